@@ -1,22 +1,22 @@
 /**
  * Decides whether a replica without a cluster may bootstrap one.
  *
- * Each replica asks every address that it knows, and learns the addresses known there. The one that
- * is asked remembers the one that asks. So if two candidates reach a common replica, the later one
- * learns of the earlier one. Then either the cluster exists, or the higher address yields.
+ * Each replica contacts every address that it knows, and learns the addresses known there. The
+ * contacted replica remembers the sender. So if two candidates reach a common replica, the later
+ * one learns of the earlier one. Then either the cluster exists, or the higher address yields.
  */
 import type { Neighbor } from './neighbors.ts';
 
 /** The rule must hold for this long, so that replicas that start together find each other. */
 export const SETTLE_MS = 3_000;
-/** An older response may be from before the other replica joined a cluster. */
+/** A response older than this may predate the other replica's joining a cluster. */
 const FRESH_MS = 2_500;
 const MAX_NAMED = 3;
 
 export interface BootstrapView {
   readonly id: string;
   readonly address: string;
-  /** The option `create` allows it now. */
+  /** Whether the option `create` allows a bootstrap now. */
   readonly mayCreate: boolean;
   /** The addresses that discovery has listed lately, or why its last call has no result. */
   readonly discovered: readonly string[] | { readonly reason: string };
@@ -24,7 +24,7 @@ export interface BootstrapView {
   readonly nowMs: number;
 }
 
-/** Returns what prevents it, as a text for people; undefined if nothing does. */
+/** Returns what prevents a bootstrap, in human-readable form; undefined if nothing does. */
 export function bootstrapObstacle(view: BootstrapView): string | undefined {
   const { id, address, discovered, neighbors, nowMs } = view;
   const responses = neighbors.flatMap(({ result }) => (result && 'id' in result ? [result] : []));

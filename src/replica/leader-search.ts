@@ -5,24 +5,25 @@ import type { BootstrapView } from './bootstrap-rule.ts';
 import type { ReplicaHost } from './contract.ts';
 import { Neighbors, type Neighbor } from './neighbors.ts';
 
-/** Without a leader, each address is asked this often, and less often if there are many. */
+/** Without a leader, each address is polled this often, and less often if there are many. */
 const ASK_MS = 250;
 const ASK_MS_PER_ADDRESS = 10;
 /**
- * So many connections are opened at once; one that takes longer than `DIAL_MS` no longer counts.
- * Nine replicas that dialed eleven others at once on busy cores never finished a TLS handshake.
+ * At most this many connections are opened at once; one that takes longer than `DIAL_MS` no longer
+ * counts. Nine replicas that dialed eleven others at once on busy cores never finished a TLS
+ * handshake.
  */
 const MAX_DIALS = 3;
 const DIAL_MS = 1_000;
-/** After the leader is lost, only the members are asked for this long. */
+/** After the leader is lost, only the members are polled for this long. */
 const MEMBERS_FIRST_MS = 2_000;
 const DISCOVER_MS = 1_000;
 /** A leader looks this often for other clusters among the discovered addresses. */
 const LOOK_AROUND_MS = 10_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 /**
- * A name service may list a few random replicas each time, so a result counts for this long. That
- * is less than the time for which the other addresses of that result are remembered.
+ * A name service may list a few random replicas each time, so a result is valid for this long. That
+ * is less than the time for which `Neighbors` remembers the other addresses of that result.
  */
 const LISTED_MS = 15_000;
 
@@ -35,7 +36,7 @@ export interface SearchHooks {
 export class Search {
   readonly neighbors: Neighbors;
   discovered: BootstrapView['discovered'] = { reason: 'it has not responded yet' };
-  /** The address of the leader, while it responds as such. */
+  /** The address of the leader, while it responds as the leader. */
   leader: string | undefined;
   readonly #host: ReplicaHost;
   readonly #hooks: SearchHooks;
@@ -43,7 +44,7 @@ export class Search {
   readonly #listedAt = new Map<string, number>();
   #ledAtMs = -Infinity;
   #discoveredAtMs = -Infinity;
-  /** The number of the call of `discover` that is awaited; 0 for none. */
+  /** The sequence number of the pending call of `discover`; 0 for none. */
   #awaited = 0;
   #discoveries = 0;
 
@@ -57,7 +58,7 @@ export class Search {
   offer(members: readonly string[]): void {
     const nowMs = this.#host.environment.now();
     for (const address of members) this.neighbors.heard(address, nowMs);
-    // An address that times out is asked again at once, so it can only be forgotten before that.
+    // An address that times out is polled again at once, so it can only be dropped before that.
     this.neighbors.forgetSilent(nowMs);
     const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
     if (leader !== undefined) {
@@ -71,7 +72,7 @@ export class Search {
     }
   }
 
-  /** On the leader: asks the discovered addresses from which it has no offers. */
+  /** On the leader: polls the discovered addresses from which it has no offers. */
   lookAround(replicas: readonly string[]): void {
     this.leader = undefined;
     this.#ledAtMs = this.#host.environment.now();
@@ -86,7 +87,7 @@ export class Search {
     const members = new Set(all.flatMap(membersNamedBy));
     const isMember = ({ address }: Neighbor): number => Number(members.has(address));
     const waitedMs = ({ askedAtMs }: Neighbor): number => nowMs - Math.max(askedAtMs, 0);
-    // Members are asked first, since one of them leads.
+    // Members are polled first, since one of them leads.
     const due = all
       .filter((one) => !one.isAsked && nowMs - one.askedAtMs >= pauseMs && isWanted(one))
       .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
@@ -116,7 +117,7 @@ export class Search {
     });
   }
 
-  /** Takes a result of discovery, and returns the addresses of all recent ones. */
+  /** Records a result of discovery, and returns the addresses of all recent results. */
   #listed(addresses: readonly string[]): string[] {
     const nowMs = this.#host.environment.now();
     for (const address of addresses) {

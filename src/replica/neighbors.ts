@@ -1,4 +1,4 @@
-/** The addresses at which other replicas may run, and what each has last responded. */
+/** The addresses at which other replicas may run, and the last response from each. */
 import type { KnownAddress, OfferResult } from '../transport/index.ts';
 
 /** A silent address may be that of a member, so it is kept this long after discovery drops it. */
@@ -7,14 +7,16 @@ const MAX_ADDRESSES = 2_000;
 
 export interface Neighbor {
   readonly address: string;
-  /** When it last responded, made an offer or was discovered, here or at another replica. */
+  /**
+   * When the address last responded, sent an offer or was discovered, here or at another replica.
+   */
   heardAtMs: number;
-  /** Undefined until it is asked. */
+  /** Undefined until the first offer to this address has a result. */
   result: OfferResult | undefined;
   /** When the offer of `result` was sent. */
   resultAtMs: number;
   askedAtMs: number;
-  /** An offer to it is in flight. */
+  /** An offer to this address is in flight. */
   isAsked: boolean;
 }
 
@@ -34,7 +36,7 @@ export class Neighbors {
     return this.#all.get(address);
   }
 
-  /** Notes that a replica was, or was said to be, at this address at that time. */
+  /** Records that a replica was seen, or reported, at this address at that time. */
   heard(address: string, atMs: number): void {
     const known = this.#all.get(address);
     if (known !== undefined) known.heardAtMs = Math.max(known.heardAtMs, atMs);
@@ -44,7 +46,10 @@ export class Neighbors {
     }
   }
 
-  /** Each address has its age, or two replicas would remind each other of a dead one for ever. */
+  /**
+   * Each address comes with its age, or two replicas would gossip a dead one back and forth
+   * forever.
+   */
   known(nowMs: number): KnownAddress[] {
     return this.all().map(({ address, heardAtMs }) => {
       return { address, silentMs: Math.max(0, Math.ceil(nowMs - heardAtMs)) };

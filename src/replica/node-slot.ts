@@ -47,7 +47,7 @@ export class NodeSlot {
   }
 
   /**
-   * Stops the node and empties its store, since it is no member at this committed index. A node
+   * Stops the node and empties its store, since it is not a member at this committed index. A node
    * with a longer log may have been added again, and may vote: it keeps its data.
    */
   drop(removedAt: number): void {
@@ -59,7 +59,7 @@ export class NodeSlot {
 
   async #drop(node: HostedNode, removedAt: number): Promise<void> {
     await node.stop(true);
-    // It may have received entries while it stopped.
+    // The node may have received entries while it stopped.
     const isOutside = (node.raft?.status().lastIndex ?? 0) <= removedAt;
     if (isOutside) await this.#host.emptyStore();
     this.#dropping = undefined;

@@ -1,7 +1,7 @@
-/** What a replica logs about lasting conditions, each at a bounded rate. */
+/** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
 
-/** An ordinary start or hand-over is done sooner. */
+/** Warnings wait this long, since an ordinary start or hand-over takes less. */
 const PATIENCE_MS = 8_000;
 const HAND_OVER_PATIENCE_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;

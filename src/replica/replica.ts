@@ -2,7 +2,7 @@
  * One of many identical processes. It finds its cluster or bootstraps one, offers itself to the
  * leader, and runs a node while the leader wants it as a member.
  *
- *     waiting ──placed, and the data are where they belong──> ready ──leave──> leaving ──> ended
+ *     waiting ──has a role, and the data are replicated──> ready ──leave──> leaving ──> ended
  */
 import { HoldfastError, messageOf } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
@@ -14,18 +14,21 @@ import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
 
-/** The pause between offers, and the one while something is about to change. */
+/** The interval between offers, and the shorter one while a change is under way. */
 const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
-/** After this share of the time for the hand-over, one successor is better than none. */
+/**
+ * After this fraction of the hand-over time the replica reports `late`: one successor is better
+ * than none.
+ */
 const LATE_SHARE = 0.75;
-/** A replica that holds no data waits so long for the leader to learn that it leaves. */
+/** A replica that holds no data waits this long for the leader to learn that it leaves. */
 const FAREWELL_MS = 1_000;
-/** A replica that is not ready, and got no data, forgets a cluster that is silent for so long. */
+/** A replica that is not ready, and got no data, forgets a cluster that is silent for this long. */
 const FORGET_CLUSTER_MS = 30_000;
 
 export class Replica {
-  /** Resolves when an orchestrator may stop another replica. Rejects if this one ends before. */
+  /** Resolves when an orchestrator may stop another replica. Rejects if this one ends first. */
   readonly ready: Promise<void>;
   /** Resolves when its node has stopped for good: to undefined, or to the error that ended it. */
   readonly ended: Promise<HoldfastError | undefined>;
@@ -38,7 +41,7 @@ export class Replica {
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
   /**
-   * It comes from the store, or is set once the replica is ready. If waiting replicas remembered a
+   * Comes from the store, or is set once the replica is ready. If waiting replicas remembered a
    * lost cluster, they would keep each other from bootstrapping a new one.
    */
   #clusterId: string;
@@ -46,7 +49,7 @@ export class Replica {
   #placedAtMs: number;
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
-  /** Since when nothing has stood in the way of a bootstrap. */
+  /** Since when nothing has prevented a bootstrap. */
   #unopposedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
   #cancelTimer: () => void = () => undefined;
@@ -76,7 +79,7 @@ export class Replica {
     this.#tick();
   }
 
-  /** '' while it has none. */
+  /** '' while the replica has no cluster. */
   get clusterId(): string {
     return this.#clusterId || (this.#slot.status()?.clusterId ?? '');
   }
@@ -123,18 +126,21 @@ export class Replica {
     return { ...response, known, placement: this.#slot.raft?.autopilot?.place(offer) };
   }
 
-  /** Hands its role over, and then ends. Ends after `handOverMs` even if that is not done. */
+  /**
+   * Hands this replica's role over, and then ends. Ends after `handOverMs` even if that is not
+   * done.
+   */
   leave(handOverMs: number): void {
     const sinceMs = this.#host.environment.now();
     const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
     if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
     this.#leaving = { sinceMs, forMs: handOverMs };
-    // An offer would begin a change of members, which may need this replica to finish.
+    // Send no offer: it would start a membership change, which may need this replica to finish.
     if (handOverMs === 0) this.#end(undefined);
     else this.#tick();
   }
 
-  /** Ends at once, since the replica cannot go on. */
+  /** Ends at once, since the replica cannot continue. */
   fail(error: unknown): void {
     const isOurs = error instanceof HoldfastError;
     this.#end(isOurs ? error : new HoldfastError('internal', messageOf(error), { cause: error }));
@@ -144,7 +150,7 @@ export class Replica {
     return this.#clusterId !== '' || !this.#slot.isEmpty;
   }
 
-  /** Notes where another replica runs. Returns false if it belongs to another cluster. */
+  /** Records where another replica runs. Returns false if it belongs to another cluster. */
   #met({ id, address, clusterId }: Pick<Offer, 'id' | 'address' | 'clusterId'>): boolean {
     const own = this.clusterId;
     if (own === '' || clusterId === '') return true;
@@ -217,7 +223,7 @@ export class Replica {
     this.#placedAtMs = environment.now();
     this.#waitsFor = waitsFor;
     if (this.#leaving !== undefined) {
-      // Its store is kept: it shows the next start here that a cluster exists.
+      // The store is kept: it shows the next start on this host that a cluster exists.
       const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
       if (isRemoved) this.#end(undefined, true);
       return;
@@ -236,7 +242,7 @@ export class Replica {
     if (waitsFor === '') this.#becomeReady(clusterId);
   }
 
-  /** Readiness then lasts: a fault of the cluster must not take the whole service out. */
+  /** Readiness is permanent: a fault of the cluster must not take the whole service down. */
   #becomeReady(clusterId: string): void {
     if (this.#readyAtMs !== undefined) return;
     this.#readyAtMs = this.#host.environment.now();
@@ -246,8 +252,9 @@ export class Replica {
   }
 
   /**
-   * The leader takes no offers: the cluster is still moving over from fixed peers. A proxy in front
-   * of a leader that has just died closes connections too, so the rejection must last.
+   * Whether the leader rejects offers, because the cluster is still migrating from fixed peers. A
+   * proxy in front of a leader that has just died closes connections too, so the rejection must
+   * persist.
    */
   get #hasFixedLeader(): boolean {
     if (this.#host.environment.now() - this.#placedAtMs <= SETTLE_MS) return false;

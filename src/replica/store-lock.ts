@@ -24,7 +24,8 @@ export class StoreLock {
   async release(): Promise<void> {
     if (!this.#isHeld) return;
     this.#isHeld = false;
-    // Nothing was written, and a node that opens the store reports a lasting fault.
+    // Ignore errors: nothing was written, and the node that opens the store reports a lasting
+    // fault.
     await this.#store.close().catch(() => undefined);
   }
 }

@@ -12,20 +12,19 @@ import {
 } from '../node/index.ts';
 import { decodeMembership, givenUp, type Membership } from '../raft/index.ts';
 
-/** The address in a seed that a replica plants by itself. It marks the seed as one to discard. */
+/** The address in a seed that a replica writes by itself. It marks the seed as one to discard. */
 export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
 
 export interface StoredMember {
   /** '' for a store without data. */
   readonly clusterId: string;
-  /** Undefined if no membership in the store names it. */
+  /** The node id; undefined if no membership in the store names this store. */
   readonly id: string | undefined;
 }
 
 /**
- * Reads the store and closes it. The remains of a bootstrap or join that was cut off are deleted:
+ * Reads the store and closes it. The remains of an interrupted bootstrap or join are deleted:
  * another cluster may exist by now.
- *
  * @throws HoldfastError `configuration-mismatch` for a store with a restored backup
  */
 export async function readStoredMember(
@@ -58,8 +57,8 @@ function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membershi
 }
 
 /**
- * Plants an empty state as the seed of a new cluster. Its revisions, tokens and terms then begin at
- * the date, above those of any cluster that was lost before.
+ * Writes an empty state as the seed of a new cluster. Its revisions, tokens and terms then start
+ * from the date, above those of any cluster that was lost before.
  */
 export function plantEmptySeed(
   store: LogStore,

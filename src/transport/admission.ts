@@ -9,16 +9,13 @@ import type { PeerIdentity } from './contract.ts';
 export interface AdmissionQuestion {
   readonly own: PeerIdentity;
   readonly peer: PeerIdentity;
-  /**
-   * The peer that the dialer wanted to reach, and its address; undefined on the side that was
-   * dialed.
-   */
+  /** The peer that the dialer wanted to reach, and its address; undefined on the accepting side. */
   readonly expected: { readonly id: NodeId; readonly address: string } | undefined;
   /** The node's own check, made last. */
   readonly admit: (peer: PeerIdentity) => string | undefined;
 }
 
-/** Why the two nodes may not be connected, or undefined. Both sides use the same rules. */
+/** Returns why the two nodes may not be connected, or undefined. Both sides use the same rules. */
 export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   const { own, peer, expected } = question;
   if (own.clusterName !== peer.clusterName) {
@@ -31,7 +28,7 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
     return { code: 'wrong-cluster', reason };
   }
   if (peer.id === own.id) {
-    // The node refuses it, too, and may have to end its start.
+    // Call `admit` anyway: the node rejects this peer too, and may have to abort its start.
     const reason = question.admit(peer) ?? sameId(own, peer);
     return { code: 'configuration-mismatch', reason };
   }

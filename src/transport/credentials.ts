@@ -1,4 +1,4 @@
-/** What nodes show each other when their certificates are checked: see `tcp/peer-verifier.ts`. */
+/** What nodes send each other when their certificates are checked: see `tcp/peer-verifier.ts`. */
 import type { FieldReader, FieldWriter } from '../base/index.ts';
 import type { NodeId } from '../raft/index.ts';
 
@@ -9,17 +9,17 @@ export interface Credentials {
   readonly joinToken?: string;
 }
 
-/** The nodes that this node takes for members: see `src/node/members/known-members.ts`. */
+/** The nodes that this node treats as members: see `src/node/members/known-members.ts`. */
 export type MembersOnRecord = Readonly<
   Record<
     NodeId,
     {
       readonly address: string;
-      /** '' before it was seen. */
+      /** '' before the member's store was seen. */
       readonly storeId: string;
-      /** Where this node's own peer list has it, if that is another address. */
+      /** The member's address in this node's own peer list, if that differs. */
       readonly listed?: string;
-      /** No membership that this node knows names it, so other nodes are not told of it. */
+      /** No membership that this node knows names it, so it is not announced to other nodes. */
       readonly isAssumed?: boolean;
     }
   >

@@ -1,4 +1,4 @@
-/** What a transport takes from outside. The node's own environment has the same shape. */
+/** The dependencies of a transport. The node's own environment has the same shape. */
 export interface TransportEnvironment {
   /** Monotonic ms. Without it, the pings of different streams are not sent together. */
   now?(): number;

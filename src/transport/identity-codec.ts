@@ -1,4 +1,4 @@
-/** Encodes the identity of a peer, which is sent in the hello and in its answer. */
+/** Encodes the identity of a peer, which is sent in the hello and in its response. */
 import { ByteReader, ByteWriter, FieldReader, FieldWriter, FIRST_LEVEL } from '../base/index.ts';
 import type { NodeId, SnapshotMeta } from '../raft/index.ts';
 import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION } from '../wire/index.ts';

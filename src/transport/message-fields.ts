@@ -19,7 +19,7 @@ export interface MessageFields<M extends PeerMessage> {
   readonly kind: number;
   /** `version`: the protocol version of the connection. */
   write(writer: ByteWriter, message: M, version: number): void;
-  /** The end of the head. These bytes are sent without a copy. */
+  /** The last part of the frame's head. These bytes are sent without a copy. */
   payload?(message: M): Uint8Array | undefined;
   /** Parts with checksums of their own. */
   tail?(message: M): readonly Uint8Array[];
@@ -45,12 +45,12 @@ function readIndex(reader: ByteReader): LogIndex {
   return reader.varint() as LogIndex;
 }
 
-/** The first version has no room for fields that later releases added. */
+/** The first protocol version cannot carry fields that later releases added. */
 function takesMore(version: number): boolean {
   return version > FIRST_PROTOCOL_VERSION;
 }
 
-/** Whether the sender knows a field that was added later. */
+/** Whether the sender included a field that a later release added. */
 function hasMore(reader: ByteReader, version: number): boolean {
   return takesMore(version) && reader.remaining > 0;
 }

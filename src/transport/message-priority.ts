@@ -1,6 +1,6 @@
 import type { PeerMessage } from './contract.ts';
 
-/** An answer up to this size delays a heartbeat by less than a tick, even at 3 Mbit/s. */
+/** A response up to this size delays a heartbeat by less than a tick, even at 3 Mbit/s. */
 const MAX_QUICK_RESPONSE = 4 * 1024;
 
 const BULK: ReadonlySet<PeerMessage['type']> = new Set([
@@ -10,12 +10,13 @@ const BULK: ReadonlySet<PeerMessage['type']> = new Set([
 ]);
 
 /**
- * Whether a message belongs on the bulk connection to its peer. The other connection carries what
- * the receiver waits for, such as heartbeats, votes and acknowledgements, so that these never wait
- * behind a large value on a slow link.
+ * Whether a message belongs on the bulk connection to its peer. The other connection carries
+ * latency-sensitive messages, such as heartbeats, votes and acknowledgements, so that these never
+ * wait behind a large value on a slow link.
  *
- * Messages whose order counts go together, whatever their size: an append that overtakes the one
- * before it is refused, and forwarded commands take effect in the order in which they were sent.
+ * Messages whose order matters share a connection, whatever their size: an append that overtakes
+ * the one before it is rejected, and forwarded commands take effect in the order in which they were
+ * sent.
  */
 export function isBulk(message: PeerMessage): boolean {
   const { type } = message;

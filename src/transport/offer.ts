@@ -1,21 +1,21 @@
-/** The one request between replicas that discover each other, and its response. */
+/** The offer, the only request between replicas that discover each other, and its response. */
 import type { ReplicaSummary } from '../base/index.ts';
 
 /** A replica offers itself to the leader, or to any replica while it knows no leader. */
 export interface Offer {
   readonly id: string;
   readonly address: string;
-  /** '' while it belongs to no cluster. */
+  /** '' while the replica belongs to no cluster. */
   readonly clusterId: string;
   readonly zone: string;
   readonly uptimeMs: number;
-  /** How long it has been ready; absent before that. */
+  /** How long the replica has been ready; absent before that. */
   readonly readyMs?: number | undefined;
-  /** `late`: it is leaving, and most of its time for the hand-over has passed. */
+  /** `late`: the replica is leaving, and most of its time for the hand-over has passed. */
   readonly state: 'up' | 'leaving' | 'late';
-  /** It runs a node that has applied what is committed. */
+  /** The replica runs a node that has applied what is committed. */
   readonly isFilled: boolean;
-  /** Its node cannot write, as with a full disk. */
+  /** The replica's node cannot write, as with a full disk. */
   readonly hasStoreFailed?: boolean | undefined;
   readonly release: string;
   readonly newestLevel: number;
@@ -28,11 +28,11 @@ export interface Offer {
 export interface Placement {
   /** The voters and standbys. A replica that is among them runs a node. */
   readonly members: readonly ReplicaSummary[];
-  /** A committed log index from which on the replica is no member; 0 if there is none. */
+  /** A committed log index from which on the replica is not a member; 0 if there is none. */
   readonly removedAt: number;
   /** Why an orchestrator must not stop another replica yet; '' if it may. */
   readonly waitsFor: string;
-  /** The level or machine version that the replica lacks, as a text for people; '' for none. */
+  /** The level or machine version that the replica lacks, in human-readable form; '' for none. */
   readonly lacks: string;
   readonly wantedVoters: number;
 }
@@ -47,7 +47,7 @@ export interface KnownAddress {
 export interface OfferResponse {
   readonly id: string;
   readonly address: string;
-  /** It belongs to a cluster, or is bootstrapping one, whose id it may not know yet. */
+  /** The responder belongs to a cluster, or is bootstrapping one, whose id it may not know yet. */
   readonly hasCluster: boolean;
   readonly clusterId: string;
   /** The members of its cluster. Without a cluster: all other addresses that it knows. */
@@ -59,7 +59,7 @@ export interface OfferResponse {
 /** Why an offer got no response. */
 export interface OfferFailure {
   readonly reason: string;
-  /** A process is there, and takes no offers: a node with fixed peers, for instance. */
+  /** A process is there, but accepts no offers: a node with fixed peers, for instance. */
   readonly isRejected: boolean;
 }
 

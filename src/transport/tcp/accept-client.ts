@@ -7,7 +7,7 @@ import type { ClientConnection } from './options.ts';
 const NO_CLIENTS =
   'this node serves no clients: it runs a state machine of its own; ask the program it is part of';
 
-/** Passes a client to `onClient`, or rejects it if its hello does not fit. */
+/** Passes a client to `onClient`, or rejects it if its hello is not acceptable. */
 export function acceptClient(
   introduction: Introduction,
   clusterName: string,

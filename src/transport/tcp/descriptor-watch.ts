@@ -1,6 +1,6 @@
 /**
- * Notices when the process has no file descriptors left. Node.js then accepts new connections and
- * closes them at once, without any event, so clients are turned away and the node knows nothing.
+ * Detects that the process has no file descriptors left. Node.js then accepts new connections and
+ * closes them at once, without any event, so clients are dropped and the node does not notice.
  */
 import { closeSync, openSync } from 'node:fs';
 import { lacksDescriptors } from '../../base/index.ts';
@@ -8,21 +8,21 @@ import { descriptorLimit } from '../../connections/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 
 const LOOK_MS = 1_000;
-/** The notice is repeated after this many looks. */
+/** The log line is repeated after this many checks. */
 const REPEAT_LOOKS = 60;
 
 export class DescriptorWatch {
   readonly #environment: TransportEnvironment;
   readonly #notice: (line: string) => void;
   readonly #limit: string;
-  /** For how many looks there have been no descriptors. */
+  /** How many consecutive checks found no free descriptor. */
   #lackingFor = 0;
   #cancelTimer: () => void = () => undefined;
 
   constructor(environment: TransportEnvironment, notice: (line: string) => void) {
     this.#environment = environment;
     this.#notice = notice;
-    // Read now: without descriptors it could not be read.
+    // Read the limit now: reading it needs a descriptor.
     this.#limit = limitOfProcess();
     this.#plan();
   }
@@ -56,7 +56,7 @@ export class DescriptorWatch {
 }
 
 function isLacking(): boolean {
-  // Windows has no limit that a process could meet.
+  // Windows has no limit that a process could reach.
   if (process.platform === 'win32') return false;
   try {
     closeSync(openSync('/', 'r'));

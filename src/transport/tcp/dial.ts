@@ -5,8 +5,8 @@ import { openSocket, parseAddress, trustOf, whenTrustEnds } from '../../wire/ind
 import type { TlsOptions } from './options.ts';
 
 /**
- * Begins to connect; calls `connected` once the socket can be used. Throws `HoldfastError` for an
- * address that cannot be dialed: peers tell their address, and it may be malformed.
+ * Starts to connect; calls `connected` once the socket can be used. Throws `HoldfastError` for an
+ * address that cannot be dialed: peers announce their own address, and it may be malformed.
  */
 export function dial(address: string, tls: TlsOptions | undefined, connected: () => void): Socket {
   try {

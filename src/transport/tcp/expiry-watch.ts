@@ -1,4 +1,4 @@
-/** Warns once a day of a certificate or an authority that is about to end. */
+/** Warns once a day about a certificate or CA certificate that is about to expire. */
 import { dateNow } from '../../system/index.ts';
 import { endWarning, firstEnd } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
@@ -9,7 +9,7 @@ const DAY_MS = 24 * HOUR_MS;
 
 export interface ExpiryWatchOptions {
   readonly environment: Pick<TransportEnvironment, 'setTimer'>;
-  /** Read anew for each look. */
+  /** Read again at each check. */
   readonly tls: Pick<TlsOptions, 'cert' | 'ca'>;
   readonly notice: (line: string) => void;
   /** Ms since 1970. */
@@ -28,7 +28,7 @@ export class ExpiryWatch {
 
   #look(): void {
     const { environment, tls, notice, now = dateNow } = this.#options;
-    // Looks more often than it warns: the machine may have been asleep.
+    // Checks more often than it warns: the host may have been suspended.
     this.#cancelTimer = environment.setTimer(HOUR_MS, () => this.#look());
     const warning = endWarning(firstEnd(tls.cert, tls.ca), now());
     if (warning === undefined || now() - this.#warnedAt < DAY_MS) return;
@@ -36,7 +36,7 @@ export class ExpiryWatch {
     notice(`this node's ${warning}`);
   }
 
-  /** The new certificate may have an authority that ends soon. */
+  /** Checks again at once: the new certificate may have a CA that expires soon. */
   renewed(): void {
     this.#cancelTimer();
     this.#warnedAt = -Infinity;

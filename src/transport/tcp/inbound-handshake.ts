@@ -15,7 +15,7 @@ export interface Introduction {
 export interface Acceptor {
   readonly address: string;
   listen(): Promise<void>;
-  /** Accepts nothing more. Resolves when the connections have sent their queues and ended. */
+  /** Stops accepting. Resolves when the connections have flushed their queues and closed. */
   stop(): Promise<void>;
   destroyAll(): void;
 }

@@ -44,7 +44,7 @@ interface InboundStream {
   readonly life: LivenessCheck;
 }
 
-/** Checks, answers and reads the streams that other nodes have opened to this one. */
+/** Verifies, accepts and reads the streams that other nodes have opened to this one. */
 export class InboundStreams {
   readonly #options: InboundOptions;
   /** The newest stream of each kind from each peer. */
@@ -54,7 +54,7 @@ export class InboundStreams {
     this.#options = options;
   }
 
-  /** Accepts or refuses a connection whose hello says `peer` or `snapshot`. */
+  /** Accepts or rejects a connection whose hello has the stream kind `peer` or `bulk`. */
   accept(introduction: Introduction): void {
     const { hello, remote } = introduction;
     const { handlers } = this.#options;
@@ -114,8 +114,8 @@ export class InboundStreams {
   }
 
   /**
-   * Two processes use one store. The newer one replaces the older, unless the older one still
-   * answers.
+   * Two processes use one store. The new connection replaces the old one, unless the old process
+   * still responds and `staysConnected` prefers it.
    */
   #compare(introduction: Introduction, peer: PeerIdentity, present: InboundStream): void {
     const { handlers } = this.#options;
@@ -135,7 +135,7 @@ export class InboundStreams {
     });
   }
 
-  /** This node's identity has changed: ends the streams that it would refuse now. */
+  /** This node's identity has changed: closes the streams that it would reject now. */
   reverify(): void {
     const { handlers } = this.#options;
     for (const { socket, peer } of this.#streams.values()) {
@@ -190,8 +190,9 @@ export class InboundStreams {
   }
 
   /**
-   * Tells the peer at every interval that its bytes arrive. (Its pings are not answered one by one,
-   * since a ping may wait behind a long frame.) Ends a stream on which nothing arrives.
+   * Sends the peer a pong in every interval in which its bytes arrived. (Pings get no individual
+   * responses, since a ping may wait behind a large frame.) Closes a stream on which nothing
+   * arrives.
    */
   #watch(socket: Socket): () => void {
     const { environment, limits } = this.#options;

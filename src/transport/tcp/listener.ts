@@ -32,7 +32,7 @@ const BROWSER_REMEDY =
   'Install a client certificate in the browser, or open the page on the machine of the node, ' +
   'at an address that `serve --http http://127.0.0.1:PORT` opens.';
 
-/** For a browser, which cannot read the refusal of a hello. */
+/** For a browser, which cannot read the rejection of a hello. */
 function httpRejection(body: string): string {
   const headers = [
     'HTTP/1.1 403 Forbidden',
@@ -57,7 +57,7 @@ export class Listener implements Acceptor {
       isHttp: false,
       tls,
       requestCert: tls?.requestClientCertificate === true,
-      // Proxies offer both, and pass gRPC on in the one that is selected.
+      // Proxies offer both protocols, and forward gRPC in the one that is selected.
       protocols: http && ['h2', 'http/1.1'],
       accepted: (connection) => this.#accepted(connection),
       failed: (error) => notice(`cannot accept a connection: ${error.message}`),
@@ -74,8 +74,8 @@ export class Listener implements Acceptor {
   }
 
   /**
-   * Accepts nothing more, and closes the connections once their queues were sent. Resolves when
-   * all have ended.
+   * Stops accepting, and closes the connections once their queues are flushed. Resolves when all
+   * have closed.
    */
   stop(): Promise<void> {
     for (const { socket, phase } of this.#port.connections) {
@@ -95,7 +95,7 @@ export class Listener implements Acceptor {
     else this.#rejectCertificate(connection, fault);
   }
 
-  /** Why this certificate lets nobody in. The peer judge demands one of each node. */
+  /** Why the certificate is not acceptable, if so. `PeerVerifier` requires one from each node. */
   #faultOf(socket: Socket): string | undefined {
     const { tls } = this.#options;
     if (tls?.requestClientCertificate !== true || !(socket instanceof TLSSocket)) return undefined;
@@ -119,7 +119,7 @@ export class Listener implements Acceptor {
       cancelTimer();
       socket.off('data', begun);
       if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRejection(page));
-      // Its hello was not read, so its kind is unknown. Every kind can read the refusal.
+      // The hello was not read, so the stream kind is unknown. Every kind can read this rejection.
       else rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
     };
     const cancelTimer = this.#options.environment.setTimer(FIRST_BYTES_MS, begun);

@@ -3,13 +3,13 @@ import { encodeFrame, FrameKind } from '../../wire/index.ts';
 import type { StartIdentity } from '../contract.ts';
 import { readPosition, writePosition } from '../identity-codec.ts';
 
-/** A running process answers within this time, unless it is stalled. */
+/** A running process responds within this time, unless it is stalled. */
 const RESPONSE_MS = 1_000;
 
-/** How long the process at the other end has run, and how far its store is. */
+/** The uptime and store position of the process at the other end. */
 export type Sign = Pick<StartIdentity, 'uptimeMs' | 'position'>;
 
-/** Undefined when the process gives no answer. */
+/** `sign` is undefined when the process does not respond. */
 type Done = (sign: Sign | undefined) => void;
 
 interface Question {
@@ -18,8 +18,8 @@ interface Question {
 }
 
 /**
- * Asks whether the process at the other end of a stream is alive. Arriving bytes do not show that:
- * the system still sends what a process wrote before it ended.
+ * Probes whether the process at the other end of a stream is alive. Arriving bytes do not prove
+ * that: the operating system still sends what a process wrote before it exited.
  */
 export class LivenessCheck {
   readonly #write: (frame: Uint8Array) => void;
@@ -63,7 +63,10 @@ export class LivenessCheck {
   }
 }
 
-/** Writes the answer to a `ping` of `LivenessCheck`. @throws MalformedBytesError */
+/**
+ * Writes the response to a `ping` of `LivenessCheck`.
+ * @throws MalformedBytesError
+ */
 export function writeResponse(writer: ByteWriter, question: Uint8Array, sign: Sign): void {
   writer.varint(new ByteReader(question).varint()).varint(Math.floor(sign.uptimeMs));
   writePosition(writer, sign.position);

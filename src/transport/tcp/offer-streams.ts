@@ -27,9 +27,9 @@ const OFFER_FRAME = FIRST_FREE_KIND;
 const MAX_OFFER_BYTES = 64 * 1024;
 const MAX_RESPONSE_BYTES = 512 * 1024;
 const RESPONSE_TIMEOUT_MS = 1_000;
-/** A busy replica may need seconds for a TLS handshake, and another attempt would add to that. */
+/** A busy replica may need seconds for a TLS handshake, and a retry would add to its load. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** The sender closes a stream that it has not used for so long. The receiver waits longer. */
+/** The sender closes a stream that it has not used for this long. The receiver waits longer. */
 const IDLE_MS = 5_000;
 const MAX_STREAMS = 2_000;
 
@@ -110,7 +110,9 @@ export class OfferClient {
     this.#options = options;
   }
 
-  /** One offer at a time may wait for each address. `done` is called once, after this returns. */
+  /**
+   * One offer at a time may be pending for each address. `done` is called once, after this returns.
+   */
   send(address: string, offer: Offer, done: (result: OfferResult) => void): void {
     const stream =
       this.#streams.get(address) ??

@@ -6,22 +6,24 @@ import type { Acceptor, Introduction } from './inbound-handshake.ts';
 
 /** Every limit and interval of the transport. Names contain the units. */
 export interface TcpLimits {
-  /** Longest frame between peers, including its header. It must have ample room for one entry. */
+  /** The largest frame between peers, including its header. It must easily fit one entry. */
   readonly maxFrameBytes: number;
-  /** Bytes waiting on one stream. Beyond it, messages are dropped until half was sent. */
+  /** The most bytes queued on one stream. Beyond that, messages are dropped until half was sent. */
   readonly maxQueueBytes: number;
   /** `snapshotReady` is true while fewer bytes wait on the bulk stream. */
   readonly maxSnapshotQueueBytes: number;
   readonly connectTimeoutMs: number;
   readonly handshakeTimeoutMs: number;
-  /** How often each side of a peer's stream shows that it is alive. */
+  /** How often each side of a peer's stream sends a keepalive. */
   readonly pingIntervalMs: number;
-  /** A stream is closed after this many intervals without a sign of life. */
+  /** A stream is closed after this many intervals without a keepalive. */
   readonly missedPings: number;
-  /** Pause before the first retry; doubles with each failure up to `maxRetryMs`. */
+  /** The backoff before the first retry; doubles with each failure up to `maxRetryMs`. */
   readonly minRetryMs: number;
   readonly maxRetryMs: number;
-  /** Pause after a refusal, which only an operator or a membership change can end. */
+  /**
+   * The retry delay after a rejection, which only an operator or a membership change can resolve.
+   */
   readonly rejectedRetryMs: number;
   /** How long `close` waits until queued messages were sent. */
   readonly closeGraceMs: number;
@@ -45,13 +47,13 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
 export interface TlsOptions {
   readonly key: string;
   readonly cert: string;
-  /** The authority for the other side's certificate; by default those of the system. */
+  /** The CA for the other side's certificate; by default those of the system. */
   readonly ca?: string;
   /** Requires a certificate signed by `ca` from every node and client that connects. */
   readonly requestClientCertificate?: boolean;
   /**
-   * `optional`: with `requestClientCertificate`, clients may come without a certificate, but nodes
-   * may not; `required` by default.
+   * `optional`: with `requestClientCertificate`, clients may connect without a certificate, but
+   * nodes may not; `required` by default.
    */
   readonly clientCertificates?: ClientCertificates;
   /** The name that peers' certificates must contain; by default the host that is dialed. */
@@ -60,7 +62,9 @@ export interface TlsOptions {
   readonly peerCertificates?: PeerCertificates;
   /** Lets this node join if its certificate alone does not. */
   readonly joinToken?: string;
-  /** Calls `listener` after each renewal; returns a function that ends that. See `RenewableTls`. */
+  /**
+   * Calls `listener` after each renewal; returns a function that unsubscribes. See `RenewableTls`.
+   */
   onRenewal?(listener: () => void): () => void;
 }
 
@@ -68,16 +72,14 @@ export interface TlsOptions {
 export type ClientCertificates = 'required' | 'optional';
 
 /**
- * Which certificates of the authority are accepted from a node:
+ * Which certificates signed by the CA are accepted from a node:
  * - `id`: those that contain the node's id,
- * - `address`: those that contain the host at which the members have the node on record,
+ * - `address`: those that contain the host of the node's address in the membership,
  * - `any`: all of them.
  */
 export type PeerCertificates = 'id' | 'address' | 'any';
 
-/**
- * A client whose hello was read and accepted. The receiver answers the hello and owns the socket.
- */
+/** A client whose hello was read and accepted. The receiver responds to it and owns the socket. */
 export interface ClientConnection {
   readonly socket: Socket;
   readonly hello: ClientHello;
@@ -100,19 +102,18 @@ export interface TcpTransportOptions {
   readonly port: number;
   readonly environment: TransportEnvironment;
   readonly tls?: TlsOptions;
-  /** Takes connections from a port that is open already, in place of `host` and `port`. */
+  /** Takes connections from a port that is already open, instead of `host` and `port`. */
   readonly acceptor?: ((introduced: (introduction: Introduction) => void) => Acceptor) | undefined;
-  /** Tracks the connections of this port with those of the node's others; by default a new one. */
+  /** The tracker that this port shares with the node's other ports; by default a new one. */
   readonly connections?: ConnectionTracker | undefined;
   /**
-   * Addresses at which this node reaches certain peers, instead of those that the peers give
-   * themselves.
+   * Addresses at which this node reaches certain peers, instead of those that the peers announce.
    */
   readonly routes?: ReadonlyMap<string, string>;
   /** Limits that differ from `DEFAULT_TCP_LIMITS`. */
   readonly limits?: Partial<TcpLimits>;
   /**
-   * Receives clients; without it they are refused. The socket is paused, and closed with the
+   * Receives clients; without it they are rejected. The socket is paused, and closed with the
    * transport.
    */
   readonly onClient?: (connection: ClientConnection) => void;

@@ -60,11 +60,11 @@ type State =
     };
 
 /**
- * The connection over which this node sends to one peer. It is made again whenever it breaks.
+ * The connection over which this node sends to one peer. It reconnects whenever it breaks.
  *
  *     stopped ──start──> dialing ──hello accepted──> open
  *                         ^   │                       │
- *                 timer,  │   │ failed, refused       │ closed, or silent for too long
+ *                 timer,  │   │ failed, rejected      │ closed, or silent for too long
  *                 hurry   │   v                       │
  *                        waiting <────────────────────┘
  *
@@ -80,7 +80,7 @@ export class OutboundStream {
   /** Pings sent since the last frame from the peer. */
   #pending = 0;
   #cancelPing: () => void = () => undefined;
-  /** This node's identity has changed since it sent its hello on the connection being made. */
+  /** This node's identity has changed since it sent its hello on the pending connection. */
   #isOutdated = false;
   /** `lost` still has to be called for the previous connection, unless this attempt succeeds. */
   #wasOpen = false;
@@ -105,14 +105,14 @@ export class OutboundStream {
     if (this.#state.type === 'stopped') this.#dial();
   }
 
-  /** The peer has just connected to this node, so it is dialed at once. */
+  /** Skips the backoff and dials at once, because the peer has just connected to this node. */
   hurry(): void {
     if (this.#state.type !== 'waiting') return;
     this.#state.cancelTimer();
     this.#dial();
   }
 
-  /** Connects again, because this node's identity has changed since its last hello. */
+  /** Reconnects, because this node's identity has changed since its last hello. */
   connectAnew(): void {
     switch (this.#state.type) {
       case 'stopped':
@@ -137,9 +137,10 @@ export class OutboundStream {
   }
 
   /**
-   * Closes the connection once the queue was sent, or after `closeGraceMs`. Returns the socket
-   * until then. With `waitsForPeer` it reads on until the peer has closed as well: closing a socket
-   * that holds unread bytes resets the connection, which the peer would take for a broken one.
+   * Closes the connection once the queue is flushed, or after `closeGraceMs`. Returns the closing
+   * socket. With `waitsForPeer` it keeps reading until the peer has closed as well: closing a
+   * socket that holds unread bytes resets the connection, which the peer would mistake for a
+   * failure.
    */
   stop(waitsForPeer: boolean = false): Socket | undefined {
     const state = this.#state;
@@ -177,7 +178,7 @@ export class OutboundStream {
   #overflowed(): void {
     const { maxQueueBytes, lost, environment } = this.#options;
     this.#notice.say(`${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages`);
-    // Deferred, since the sender is in the middle of a turn.
+    // Deferred, since the caller is in the middle of a main loop iteration.
     environment.defer(() => lost('overflow'));
   }
 
@@ -317,7 +318,7 @@ export class OutboundStream {
     this.#notice.clear();
     this.#schedulePing();
     receiveFrames(socket, decoder, {
-      // On this stream the peer only shows that it is alive, and asks whether this node is.
+      // On this stream the peer sends only keepalives and liveness probes.
       frame: ({ kind, head }) => {
         this.#pending = 0;
         this.#retries = 0;

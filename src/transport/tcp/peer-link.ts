@@ -44,8 +44,8 @@ export class PeerLink {
       ...options,
       streamKind: 'bulk',
       maxQueueBytes: limits.maxQueueBytes,
-      // A peer that ends closes both streams, and is gone. So the loss of this one alone is told
-      // once it is open again.
+      // A peer that exits closes both streams, and is gone. So the loss of this stream alone is
+      // reported only once it is open again.
       opened: () => {
         if (this.#hasLostBulk) lostSome();
         this.#hasLostBulk = false;

@@ -1,5 +1,5 @@
 /**
- * Decides whether a connection may speak as a node. A trusted certificate is not enough, since
+ * Decides whether a connection may act as a node. A trusted certificate is not enough, since
  * clients have one, too.
  */
 import type { X509Certificate } from 'node:crypto';
@@ -22,7 +22,7 @@ import type { PeerIdentity } from '../contract.ts';
 import type { MembersOnRecord } from '../credentials.ts';
 import type { PeerCertificates } from './options.ts';
 
-/** The clocks of two machines may differ this much. */
+/** The clocks of two hosts may differ this much. */
 const MAX_SKEW_MS = 300_000;
 
 /** A connection to a peer. */
@@ -36,10 +36,10 @@ export interface CertificateSource<Connection> {
   /** Undefined when no certificates are required. */
   readonly rule: PeerCertificates | undefined;
   readonly joinToken: string | undefined;
-  /** This node's present certificate. */
+  /** This node's current certificate. */
   readonly own: () => NodeCertificate | undefined;
   readonly authorities: () => readonly X509Certificate[];
-  /** The certificate of the other side; undefined unless it shows one that is trusted. */
+  /** The certificate of the other side; undefined unless it presents a trusted one. */
   readonly shownBy: (connection: Connection) => NodeCertificate | undefined;
 }
 
@@ -49,8 +49,8 @@ export interface PeerVerifierOptions<Connection> extends CertificateSource<Conne
   /** An unknown node wants to connect: the members may have added it meanwhile. */
   readonly askMembers: () => void;
   /**
-   * A node still needs its join token. It would be refused once the member that made the token has
-   * left.
+   * A node still needs its join token. It would be rejected once the member that issued the token
+   * has left.
    */
   readonly reliesOnToken: (id: NodeId, madeBy: string) => void;
 }
@@ -61,7 +61,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   /** This node's certificate, and the one that it had before a renewal. */
   #own: readonly NodeCertificate[];
   #authorities: readonly X509Certificate[];
-  /** Members that other members know: this node may have been away when they joined. */
+  /** The members that each peer has announced: this node may have been down when they joined. */
   readonly #heardOf = new Map<NodeId, ReadonlyMap<NodeId, string>>();
 
   /** Peers accepted while this node had no members on record. */
@@ -75,10 +75,10 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     this.#authorities = options.authorities();
   }
 
-  /** Nodes that are renewed later than this one still have the names that it had before. */
+  /** Also keeps the previous certificate: nodes that are renewed later still have its names. */
   renewed(): void {
     const own = this.#options.own();
-    // Often only the authority or the dates are new.
+    // Often only the CA or the dates are new.
     if (own !== undefined && !this.#isOwn(own)) this.#own = [own, ...this.#own.slice(0, 1)];
     this.#authorities = this.#options.authorities();
   }
@@ -94,7 +94,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     };
   }
 
-  /** An accepted peer tells which members it knows. */
+  /** Records the members that an accepted peer announces. */
   met({ id, members = '' }: PeerIdentity): void {
     if (this.#rule === undefined) return;
     const announced = members.split(',').map((one): [NodeId, string] => {
@@ -108,14 +108,16 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     }
   }
 
-  /** Why the other side of this connection may not speak as this peer; undefined when it may. */
+  /**
+   * Returns why the other side of this connection may not act as this peer; undefined if it may.
+   */
   check(peer: PeerIdentity, connection: Connection): Rejection | undefined {
     if (hostOf(peer.address) === undefined) {
       const reason = 'the address of a node must be host:port';
       return { code: 'configuration-mismatch', reason };
     }
     if (this.#rule === undefined) return undefined;
-    // Clients may be allowed to come without one.
+    // The listener may admit clients without a certificate, so check here.
     const certificate = this.#options.shownBy(connection);
     if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
     if (this.#rule === 'any') return undefined;
@@ -207,8 +209,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
 
   /**
    * Whether a certificate has the same names as this node's own. Clusters may use one certificate
-   * for all nodes, or several with the same names. This does not hold for a node that needs a
-   * token, since clients may have certificates like its own.
+   * for all nodes, or several with the same names. Always false on a node that needs a token, since
+   * clients may have certificates like its own.
    */
   #isOfOurKind(certificate: NodeCertificate): boolean {
     return this.#options.joinToken === undefined && this.#isOwn(certificate);
@@ -218,7 +220,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     return this.#own.some((own) => haveSameNames(certificate, own));
   }
 
-  /** Why the peer's join token does not let it in; undefined when it does. */
+  /** Why the peer's join token does not admit it; undefined when it does. */
   #faultOfToken({ id, storeId, joinToken = '' }: PeerIdentity): string | undefined {
     if (joinToken === '') return 'see `holdfast member token`';
     const token = readToken(joinToken);
@@ -229,8 +231,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       return 'its join token is for another cluster';
     }
     if (!this.#isMade(token)) return `its join token is not from a member's certificate`;
-    // Once a node has joined, its store is on record. Only the first connection has to come in
-    // time.
+    // Once a node has joined, its store is on record. Only its first connection has to come before
+    // the token expires.
     const recorded = this.#options.members()[id]?.storeId ?? '';
     const ageMs = dateNow() - token.madeAt;
     if (ageMs < TOKEN_LIFE_MS && ageMs > -MAX_SKEW_MS) return undefined;
@@ -242,7 +244,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   }
 
   /**
-   * Whether a member made the token: a client could sign one with the key of its own certificate.
+   * Whether a member issued the token: a client could sign one with the key of its own certificate.
    */
   #isMade({ by, certificates, madeAt }: ReadToken): boolean {
     const [signer] = certificates;

@@ -2,8 +2,8 @@ import type { TransportEnvironment } from '../environment.ts';
 import type { TcpLimits } from './options.ts';
 
 /**
- * Returns the ms until a stream next shows that it is alive: one interval, give or take a half. All
- * streams of a node do so at the same moment, so an idle node wakes up once for all of them.
+ * Returns the ms until a stream's next keepalive: one interval, give or take a half. All streams of
+ * a node send theirs at the same moment, so an idle node wakes up once for all of them.
  */
 export function untilPing(environment: TransportEnvironment, limits: TcpLimits): number {
   const { pingIntervalMs } = limits;

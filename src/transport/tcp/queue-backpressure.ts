@@ -1,7 +1,7 @@
 /**
  * Decides whether a queue accepts another message. A full queue accepts nothing until half of it
- * was sent. So a slow peer loses messages in one piece and is told once, instead of losing single
- * messages all the time.
+ * was sent. So a slow peer loses one contiguous run of messages, which is reported once, instead of
+ * losing single messages all the time.
  */
 export class QueueLimit {
   readonly #maxBytes: number;

@@ -1,10 +1,10 @@
 import { LogOnce } from '../log-once.ts';
 
-/** At most this many sources are remembered; then the memory is cleared. */
+/** At most this many sources are remembered; then all are forgotten. */
 const MAX_REMEMBERED = 256;
 
 /**
- * Logs refused connections, which may come again and again: one line for each source until its
+ * Logs rejected connections, which may be retried endlessly: one line for each source until its
  * reason changes.
  */
 export class RejectionLog {

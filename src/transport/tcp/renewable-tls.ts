@@ -16,23 +16,23 @@ import {
 } from '../../wire/index.ts';
 import type { ClientCertificates, PeerCertificates, TlsOptions } from './options.ts';
 
-/** PEM texts that take the place of those in use. */
+/** PEM texts that replace those in use. */
 export interface CertificateTexts {
   /** Private key of `cert`. */
   readonly key: string;
   readonly cert: string;
-  /** By default the authority stays. */
+  /** By default the CA is unchanged. */
   readonly ca?: string;
 }
 
-/** The options of a user. */
+/** The options as a user gives them. */
 type GivenTls = Omit<TlsOptions, 'requestClientCertificate' | 'onRenewal'>;
 
 /** The node that a certificate is for. */
 interface Owner {
   readonly id: string;
   readonly address: string;
-  /** With an authority, replicas admit each other by the names in the certificate. */
+  /** With a CA, replicas admit each other by the names in the certificate. */
   readonly isReplica?: boolean;
 }
 
@@ -61,7 +61,7 @@ export class RenewableTls implements TlsOptions {
     return this.ca !== undefined;
   }
 
-  /** When the certificate or an authority above it ends, in ms since 1970. */
+  /** When the certificate or a CA above it expires, in ms since 1970. */
   get expiresAt(): number | undefined {
     return this.#end?.at;
   }
@@ -71,7 +71,7 @@ export class RenewableTls implements TlsOptions {
     return endWarning(this.#end, dateNow());
   }
 
-  /** Every status needs this, and parsing the certificates takes about a millisecond. */
+  /** Cached: every status needs this, and parsing the certificates takes about a millisecond. */
   get #end(): CertificateEnd | undefined {
     return (this.#knownEnd ??= firstEnd(this.cert, this.ca));
   }
@@ -81,7 +81,7 @@ export class RenewableTls implements TlsOptions {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** @throws HoldfastError `invalid-argument` if other nodes would refuse these; nothing changes */
+  /** @throws HoldfastError `invalid-argument` if other nodes would reject these; nothing changes */
   renew(next: CertificateTexts, owner: Owner): void {
     const fault = this.#faultOf(next, owner);
     if (fault !== undefined) {
@@ -114,7 +114,7 @@ export class RenewableTls implements TlsOptions {
     if (next === undefined || present === undefined) return undefined;
     if (Date.parse(next.validTo) <= dateNow()) return `it has ended, on ${next.validTo}`;
     if (Date.parse(next.validFrom) > dateNow()) return `it begins later, on ${next.validFrom}`;
-    // A node may have a certificate that its peers do not check. What they have checked must hold.
+    // Peers may not verify this node's certificate. Require only what the current one satisfies.
     const wasIssued = isIssuedBy(before, certificatesIn(this.ca ?? ''), 0);
     if (wasIssued && !isIssuedBy(chain, certificatesIn(ca ?? this.ca ?? ''), dateNow())) {
       return 'the authority has not signed it';

@@ -14,15 +14,15 @@ export interface ReplicaPortOptions extends Omit<ListenerOptions, 'introduced'> 
 }
 
 /**
- * The port of a replica, which outlives its nodes. It takes offers and HTTP at all times, and
- * passes peers and clients to the transport of the present node.
+ * The port of a replica, which outlives its nodes. It accepts offers and HTTP at all times, and
+ * passes peers and clients to the transport of the current node.
  */
 export class ReplicaPort {
   readonly #options: ReplicaPortOptions;
   readonly #listener: Listener;
   readonly #offers: OfferServer;
   #introduceToNode: ((introduction: Introduction) => void) | undefined;
-  /** The connections of peers and clients. They end when a node comes or goes. */
+  /** The connections of peers and clients. They are closed when a node attaches or stops. */
   #sockets = new Set<Socket>();
 
   constructor(options: ReplicaPortOptions) {
@@ -74,7 +74,7 @@ export class ReplicaPort {
     const { clusterName, onClient } = this.#options;
     if (this.#introduceToNode !== undefined) this.#introduceToNode(introduction);
     else if (hello.streamKind === 'client') acceptClient(introduction, clusterName, onClient);
-    // A peer tries again sooner after this than after a rejection. The node may be about to start.
+    // A peer retries sooner after a close than after a rejection. The node may be about to start.
     else socket.destroy();
   }
 }

@@ -17,9 +17,11 @@ import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
 import { tryAnew } from './trial-connection.ts';
 
-/** After as many refusals of an unknown peer, this node asks the members whether they know it. */
+/**
+ * After this many rejections of an unknown peer, this node asks the members whether they know it.
+ */
 const REJECTIONS_BEFORE_ASKING = 5;
-/** The delay before it asks again grows to this many times the first one. */
+/** The backoff before it asks again grows to this many times the first delay. */
 const MAX_ASKING_FACTOR = 1024;
 const TOO_EARLY: Rejection = { code: 'no-leader', reason: 'it is still opening its store' };
 const NO_OFFERS: Rejection = {
@@ -28,8 +30,8 @@ const NO_OFFERS: Rejection = {
 };
 
 /**
- * Connects nodes over TCP or TLS. One port takes peers, snapshot streams and clients; the hello
- * says which. Each node sends on the connections it has made, and receives on the others.
+ * Connects nodes over TCP or TLS. One port accepts peers, bulk streams and clients; the hello says
+ * which. Each node sends on its outbound connections, and receives on its inbound ones.
  */
 export class TcpTransport implements Transport {
   readonly #options: TcpTransportOptions;
@@ -193,9 +195,9 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Connects to all peers again, because each connection begins with the members that the peer
-   * knows. This waits for a while: an unknown peer has usually just been added, and this node is
-   * about to learn of it. The pauses grow, since a removed node keeps connecting.
+   * Reconnects to all peers, because each handshake carries the members that the peer knows. It
+   * waits first: an unknown peer has usually just been added, and this node is about to learn of
+   * it. The delay backs off, since a removed node keeps connecting.
    */
   #askMembersSoon(): void {
     if (this.#cancelAsking !== undefined) return;
@@ -275,7 +277,7 @@ export class TcpTransport implements Transport {
     }
   }
 
-  /** The node's handlers, which are no longer called once the transport closes. */
+  /** Wraps the node's handlers, so that they are no longer called once the transport closes. */
   #guard(handlers: TransportHandlers, verifier: PeerVerifier): TransportHandlers {
     const open = (): boolean => this.#closing === undefined;
     return {
@@ -294,7 +296,7 @@ export class TcpTransport implements Transport {
       arriving: (peer) => void (open() && handlers.arriving?.(peer)),
       transferred: (way, id, bytes) => handlers.transferred?.(way, id, bytes),
       peerLost: (id) => {
-        // Both streams of a peer end together, but the node is told once.
+        // Both streams of a peer end together, but the node is notified once.
         if (this.#present.delete(id) && open()) handlers.peerLost(id);
       },
       staysConnected: (present, newcomer) => handlers.staysConnected(present, newcomer),

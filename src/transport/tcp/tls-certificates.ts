@@ -1,4 +1,4 @@
-/** Reads from the TLS options and sockets of a node what its `PeerVerifier` asks for. */
+/** Provides the certificates that `PeerVerifier` needs, from a node's TLS options and sockets. */
 import { X509Certificate } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
@@ -21,7 +21,7 @@ export function tlsCertificates(
   tls: TlsOptions | undefined,
   id: string,
 ): CertificateSource<Socket> {
-  // Node.js 20 returns the certificate of a server only once.
+  // Cached, since Node.js 20 returns the certificate of a server only once.
   const shown = new WeakMap<Socket, X509Certificate>();
   return {
     rule: ruleOf(tls, id),

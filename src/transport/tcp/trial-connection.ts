@@ -1,4 +1,4 @@
-/** Finds out whether a peer would let this node in again after its store was emptied. */
+/** Tests whether a peer would admit this node again after its store was emptied. */
 import type { Socket } from 'node:net';
 import { HoldfastError } from '../../base/index.ts';
 import { offerHello, PROTOCOL_VERSION, type OfferResult, failureText } from '../../wire/index.ts';
@@ -10,8 +10,8 @@ import type { TcpLimits, TlsOptions } from './options.ts';
 import type { PeerVerifier } from './peer-verifier.ts';
 
 /**
- * Peers refuse this name after they have checked the certificate, and before anything else. So a
- * trial changes nothing there. Their log contains it.
+ * Peers reject this cluster name after they have checked the certificate, and before anything else.
+ * So a trial changes nothing there. The name appears in their logs.
  */
 const TRIAL_NAME = 'a trial before a reinstallation';
 
@@ -28,8 +28,8 @@ export interface Trial {
 }
 
 /**
- * Connects once more, since the connections that exist were made with the certificates of that
- * time. Resolves to the reason why the two nodes could not connect now.
+ * Opens a new connection, since existing ones were made with the certificates of their time.
+ * Resolves to the reason why the two nodes could not connect now, or to undefined.
  */
 export function tryAnew(trial: Trial): Promise<string | undefined> {
   const { peer, address, tls, verifier, limits, environment } = trial;
@@ -64,7 +64,7 @@ function offer(
   { own, limits, environment }: Trial,
   done: (response: OfferResult) => void,
 ): void {
-  // A join token counts for a known store longer than for a new one.
+  // Send no store id: a join token stays valid longer for a known store than for a new one.
   const shown = { ...own, clusterName: TRIAL_NAME, storeId: '' };
   const payload = encodeIdentity(shown, PROTOCOL_VERSION);
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload } as const;
