@@ -1,25 +1,27 @@
-/** Shedding frees a little more than it must, since it has to look at every holder. */
+/**
+ * Shedding frees memory down to this fraction of the budget, since it has to scan every connection.
+ */
 const SHED_TO = 0.9;
-/** A holder with less is not regarded as stalled, however long it has kept its bytes. */
+/** A connection that holds less is not regarded as stalled, however long it has kept its bytes. */
 const SMALL_BYTES = 64 * 1024;
 
-/** What one connection has drawn from a budget. */
+/** One connection's use of a budget. */
 export interface Account {
   bytes: number;
   /** Orders the accounts by their last progress. */
   progressAt: number;
-  /** Ends the connection, which sets `bytes` to 0. */
+  /** Closes the connection, which sets `bytes` to 0. */
   readonly cut: (reason: string) => void;
 }
 
-/** Memory that all connections of a node share. */
+/** A memory budget that all connections of a node share. */
 export class ConnectionBudget {
   readonly maxBytes: number;
   readonly #rule: string;
   #usedBytes = 0;
   #changes = 0;
 
-  /** @param rule says in the log which limit was exceeded */
+  /** @param rule names the exceeded limit in the log */
   constructor(maxBytes: number, rule: string) {
     this.maxBytes = maxBytes;
     this.#rule = rule;
@@ -42,8 +44,8 @@ export class ConnectionBudget {
   }
 
   /**
-   * Cuts connections until the rest fits, first those that have freed nothing for longest. A
-   * connection with less than half of the average is spared: cutting it would gain little.
+   * Closes connections until the rest fits, first those that have freed nothing for longest. A
+   * connection with less than half of the average is spared: closing it would gain little.
    */
   shed(accounts: readonly Account[]): void {
     if (!this.isExceeded) return;

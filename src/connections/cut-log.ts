@@ -14,7 +14,7 @@ export interface CutEntry {
   /** Entries of one kind are summarized together. */
   readonly kind: string;
   readonly line: string;
-  /** So many lines of this kind are logged at once before summaries take over. */
+  /** This many lines of this kind are logged at once; further ones are only summarized. */
   readonly burst: number;
 }
 
@@ -25,8 +25,9 @@ interface Repeats {
 }
 
 /**
- * Logs connections that were cut or rejected. The first lines of a kind are logged at once. The
- * others are counted in one line every 10 s, so that a flood neither fills the log nor is missed.
+ * Logs connections that were closed by force or rejected. The first lines of a kind are logged at
+ * once. The rest are counted in one line every 10 s, so that a flood neither fills the log nor is
+ * missed.
  */
 export class CutLog {
   readonly #log: Log;

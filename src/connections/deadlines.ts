@@ -1,4 +1,6 @@
-/** How long a connection may stay in each phase, and the reason that is logged when it is cut. */
+/**
+ * How long a connection may stay in each phase, and the reason that is logged when it times out.
+ */
 import { unreachable } from '../base/index.ts';
 import type { Activity, Phase } from './handler.ts';
 import type { ConnectionLimits } from './limits.ts';
@@ -7,7 +9,9 @@ const HEADERS_MS = 10_000;
 const CLOSING_MS = 2_000;
 /** Replaces `clientStallMs` while more than `maxOutputBytes` are unread. */
 const OVERFULL_STALL_MS = 5_000;
-/** A slower transfer uses up its deadline, so that a byte now and then keeps nothing open. */
+/**
+ * A slower transfer uses up its deadline, so that trickling bytes cannot keep a connection open.
+ */
 const MIN_BYTES_PER_MS = 1;
 
 /** What a deadline depends on, beside the phase and the limits. */
@@ -75,7 +79,7 @@ export class WaitClock {
   #last: Activity | undefined = undefined;
   waitedMs = 0;
 
-  /** Whether this is still the wait that was seen last. */
+  /** Whether the activity is still the same wait as at the last check. */
   continues({ phase, step }: Activity): boolean {
     return phase === this.#last?.phase && step === this.#last.step;
   }

@@ -13,13 +13,13 @@ export type Phase =
   | 'headers'
   /** The rest of a request. */
   | 'body'
-  /** Nothing: the node works on a request or serves a watch. */
+  /** Nothing: the node is working on a request or serving a watch. */
   | 'busy'
-  /** That the client reads a response. */
+  /** The client, to read a response. */
   | 'response'
   /** The next request. */
   | 'idle'
-  /** That the other side closes a connection which the node has rejected or ended. */
+  /** The other side, to close a connection that the node has rejected or ended. */
   | 'closing';
 
 export interface Activity {
@@ -31,8 +31,8 @@ export interface Activity {
 }
 
 /**
- * Why the node cut a connection: a missed deadline, a lack of capacity, a broken rule, or a
- * certificate that is no longer trusted.
+ * Why the node closed a connection by force: a missed deadline, a lack of capacity, a protocol
+ * violation, or a certificate that is no longer trusted.
  */
 export type CutCause = Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
 
@@ -49,9 +49,9 @@ export interface ProtocolHandler {
   readonly idleMs?: number;
   /** The tracker itself notices unsent bytes in the socket, and a socket that was ended. */
   activity(): Activity;
-  /** Names the client in the log; by default its address does. */
+  /** Names the client in the log; by default its address is used. */
   describe?(): string;
-  /** Asks an idle client for a sign of life, well before its deadline. */
+  /** Pings an idle client, well before its deadline. */
   probe?(): void;
   /** Sends the reason if the protocol can, and frees all memory. The socket is closed next. */
   onCut(cause: CutCause, reason: string): void;

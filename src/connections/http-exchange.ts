@@ -8,18 +8,18 @@ export type HttpRequest = Pick<
 >;
 
 export interface BodyPart {
-  /** All that has arrived and was not used yet. */
+  /** All bytes that have arrived and were not consumed yet. */
   readonly bytes: Buffer;
   readonly isLast: boolean;
 }
 
-/** Both methods reject when too much waits, or when the body breaks off. Use one of them. */
+/** Both methods reject when too much is buffered, or when the body is truncated. Use only one. */
 export interface HttpBody {
   /** Resolves to the whole body. */
   bytes(): Promise<Buffer>;
   /**
-   * Reads a body that is a stream of messages: drops the first bytes of the last part, and waits
-   * for more. Between two messages, the client may be silent for any time.
+   * Reads a body that is a stream of messages: drops the first `usedBytes` of the last part, and
+   * waits for more. Between two messages, the client may be silent for any time.
    */
   next(usedBytes: number): Promise<BodyPart>;
 }
@@ -28,16 +28,16 @@ export interface HttpBody {
 export interface HttpResponse {
   readonly hasBegun: boolean;
   readonly hasEnded: boolean;
-  /** @param isStream the client may read as slowly as it likes, if its protocol lets it say so */
+  /** @param isStream the client may read as slowly as it likes, if its protocol has flow control */
   begin(status: number, headers: Readonly<Record<string, string>>, isStream?: boolean): void;
-  /** `sent` is called once the bytes have left. */
+  /** `sent` is called once the bytes have been sent. */
   write(bytes: Uint8Array, sent?: () => void): void;
   end(bytes?: Uint8Array, sent?: () => void): void;
-  /** Shows the client that the response is incomplete. */
+  /** Signals to the client that the response is incomplete. */
   abort(reason: string): void;
   /** The connection ends after this response. Call it before `begin`. */
   closeConnection(): void;
-  /** Calls `listener` once the response has left, or the client has given it up. */
+  /** Calls `listener` once the response has been sent, or the client has cancelled it. */
   onClose(listener: () => void): void;
 }
 

@@ -10,7 +10,10 @@ export interface ConnectionLimits {
   readonly maxBacklogBytes: number;
   /** The heap that streams, open requests and watches of all connections may take. */
   readonly maxHeapBytes: number;
-  /** Connections that are neither admitted clients nor peers. Beyond it, old ones are cut. */
+  /**
+   * The most connections that are neither admitted clients nor peers. Beyond it, old ones are
+   * closed.
+   */
   readonly maxPendingConnections: number;
   /** For a TLS handshake on the node's port, and again for the hello. */
   readonly handshakeTimeoutMs: number;

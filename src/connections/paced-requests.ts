@@ -2,26 +2,26 @@
  * Spreads the requests of clients over turns of the event loop.
  *
  * A client may send ten thousand requests at once. Handling one takes 5 to 10 us, so all of them
- * would hold the node for up to 100 ms. After about a thousand, clients that have sent more wait
- * for later turns. Meanwhile the node serves the other nodes and other clients. Time spent on
- * parsing and the bytes of large results count against a turn, too.
+ * would block the node for up to 100 ms. After about a thousand, clients that have sent more wait
+ * for later turns. Meanwhile the node serves its peers and other clients. Time spent on parsing and
+ * the bytes of large results count against a turn, too.
  */
 import { machineClock, setImmediate } from '../system/index.ts';
 
 const REQUESTS_PER_TURN = 1024;
-/** Work that is measured in time counts as so many requests. */
+/** A millisecond of measured work counts as this many requests. */
 const REQUESTS_PER_MS = 100;
 /**
- * So many requests that arrive together on a connection are counted as one group. A client that
+ * This many requests that arrive together on a connection are counted as one group. A client that
  * sends fewer at a time is not counted, and never waits.
  */
 export const GROUP_SIZE = 32;
 
-/** Results of queries that are made in one turn, for all clients. */
+/** The budget for query results in one event loop turn, for all clients. */
 const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
 /** Smaller results are not counted: the number of waiting reads bounds their sum. */
 const LARGE_RESULT_BYTES = 4096;
-/** The time for queries in one turn. Quicker ones are not counted, for the same reason. */
+/** The time budget for queries in one turn. Quick ones are not counted, for the same reason. */
 const QUERY_MS_PER_TURN = 10;
 const SLOW_QUERY_MS = 0.02;
 
@@ -34,7 +34,7 @@ export class PacedRequests {
   #queryMs = 0;
   #waiting: Resume[] = [];
   #isScheduled = false;
-  /** Counts the turns in which anything was counted. */
+  /** The number of event loop turns in which any work was counted. */
   turn = 0;
 
   /** @param defer runs a callback in a later turn of the event loop */
@@ -87,7 +87,7 @@ export class PacedRequests {
     return this.#handled < REQUESTS_PER_TURN && this.takesResults;
   }
 
-  /** Calls `resume` later, after those that wait already and once a turn has capacity. */
+  /** Calls `resume` later, after the callbacks that already wait and once a turn has capacity. */
   wait(resume: Resume): void {
     this.#waiting.push(resume);
     this.#schedule();
@@ -107,7 +107,7 @@ export class PacedRequests {
     this.turn += 1;
     let done = 0;
     try {
-      // A connection that waits again joins the end, and may still get more of this turn.
+      // A connection that waits again goes to the end, and may run again in this turn.
       while (done < this.#waiting.length && this.hasCapacity) this.#waiting[done++]!();
     } finally {
       this.#waiting = this.#waiting.slice(done);

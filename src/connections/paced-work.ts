@@ -11,22 +11,23 @@ interface Job {
 }
 
 /**
- * Runs the work of one connection whose cost its client can shape, such as parsing a message. The
- * time counts against the turn of the event loop. Once that is used up, connections take turns.
+ * Runs one connection's work whose cost the client controls, such as parsing a message. The time
+ * counts against the budget of the event loop turn. Once that is used up, connections run
+ * round-robin.
  */
 export class PacedWork {
   readonly #pace: PacedRequests;
   readonly #queue: Job[] = [];
   /** The last turn in which a small message went ahead of other connections. */
   #aheadInTurn = -1;
-  /** The messages that wait. */
+  /** The size of the queued messages. */
   waitingBytes = 0;
 
   constructor(pace: PacedRequests) {
     this.#pace = pace;
   }
 
-  /** Calls `work` now or in a later turn. Only its synchronous part is measured. */
+  /** Calls `work` now or in a later event loop turn. Only its synchronous part is measured. */
   run<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T> {
     if (this.#queue.length === 0 && this.#mayRunNow(bytes)) return this.#measured(work);
     return new Promise<T>((resolve, reject) => {
@@ -42,13 +43,15 @@ export class PacedWork {
     });
   }
 
-  /** Drops the work that waits. Its promises stay pending, since their client is gone. */
+  /** Drops the queued work. Its promises stay pending, since their client is gone. */
   clear(): void {
     this.#queue.length = 0;
     this.waitingBytes = 0;
   }
 
-  /** One small message a turn never waits, so that leases are renewed beside expensive requests. */
+  /**
+   * One small message per turn never waits, so that expensive requests do not delay lease renewals.
+   */
   #mayRunNow(bytes: number): boolean {
     if (this.#pace.hasCapacity) return true;
     if (bytes >= SMALL_MESSAGE_BYTES || this.#aheadInTurn === this.#pace.turn) return false;

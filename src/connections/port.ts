@@ -18,7 +18,7 @@ export interface PortTls {
   readonly key: string;
   readonly cert: string;
   readonly ca?: string;
-  /** Calls `listener` when other texts have taken the place of these. */
+  /** Calls `listener` when these texts have been replaced. */
   onRenewal?(listener: () => void): () => void;
 }
 
@@ -28,7 +28,9 @@ export interface PortOptions {
   /** The port is for HTTP alone. */
   readonly isHttp: boolean;
   readonly tls: PortTls | undefined;
-  /** Asks for a certificate. `accepted` has to check it: TLS would reject without a reason. */
+  /**
+   * Requests a client certificate. `accepted` has to check it: TLS would reject without a reason.
+   */
   readonly requestCert: boolean;
   /** For ALPN, in the order of preference. */
   readonly protocols?: readonly string[] | undefined;
@@ -49,7 +51,7 @@ export class Port {
   readonly #options: PortOptions;
   readonly #server: Server;
   readonly #open = new Set<TrackedConnection>();
-  /** By their endpoints, which are all that a TLS socket shows of the TCP socket below it. */
+  /** By endpoints, the only thing that links a TLS socket to the TCP socket below it. */
   readonly #inHandshake = new Map<string, TrackedConnection>();
 
   constructor(options: PortOptions) {
@@ -83,8 +85,8 @@ export class Port {
         reject(new HoldfastError(code, `${what}: ${reason}`, { cause: error }));
       };
       this.#server.once('error', failed);
-      // In a worker of `node:cluster`, all workers would otherwise share the port, and a connection
-      // could reach the node of any.
+      // `exclusive`: the workers of `node:cluster` would otherwise share the port, and a connection
+      // could reach any worker's node.
       this.#server.listen({ host: where.host, port: where.port, exclusive: true }, () => {
         this.#server.off('error', failed).on('error', (error) => this.#options.failed?.(error));
         resolve();
@@ -92,7 +94,7 @@ export class Port {
     });
   }
 
-  /** Accepts nothing more; resolves when every accepted connection has ended. */
+  /** Stops accepting; resolves when every accepted connection has ended. */
   stop(): Promise<void> {
     return new Promise((resolve) => {
       this.#server.close(() => resolve());
@@ -160,7 +162,7 @@ export class Port {
   }
 }
 
-/** The text of OpenSSL, or its most likely meaning. */
+/** OpenSSL's message, or its most likely meaning. */
 function tlsFailureText(error: Error): string {
   if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
   return 'plain speech to a port with TLS';

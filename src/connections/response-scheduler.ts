@@ -10,11 +10,11 @@ const CONNECTION_SHARE = 1 / 8;
 
 /** A response that is read, encoded and sent in pieces. */
 export interface LargeResponse {
-  /** The heap that it takes until it is sent. */
+  /** The heap that the response takes until it is sent. */
   readonly heapBytes: number;
-  /** Its turn has come. */
+  /** Called when the response is admitted and may start. */
   begin(): void;
-  /** The connection was closed, before or during its turn. */
+  /** Called when the connection was closed, before or after `begin`. */
   abort(): void;
 }
 
@@ -30,13 +30,14 @@ interface Queue extends Reserved {
 }
 
 /**
- * Lets large responses begin while the budgets have capacity for them, so that they wait instead of
- * getting connections cut. One response may always begin, and connections take turns.
+ * Starts large responses while the budgets have capacity for them, so that they wait instead of
+ * getting connections closed. One response may always start, and connections are served
+ * round-robin.
  */
 export class ResponseScheduler {
   readonly #backlog: ConnectionBudget;
   readonly #heap: ConnectionBudget;
-  /** By connection, in the order of their next turns. */
+  /** By connection, in round-robin order. */
   readonly #queues = new Map<object, Queue>();
   readonly #all: Reserved = { count: 0, heapBytes: 0 };
 
@@ -84,7 +85,7 @@ export class ResponseScheduler {
   }
 
   #beginNext(): void {
-    // A connection that gets a turn moves to the end, where this loop meets it again.
+    // A connection that starts a response moves to the end, where this loop visits it again.
     for (const [connection, queue] of this.#queues) {
       const [response] = queue.waiting;
       if (response === undefined || !this.#fits(queue, response, CONNECTION_SHARE)) continue;

@@ -13,9 +13,11 @@ import { queuedWrites, sentBytes } from './socket-queue.ts';
 
 /** The heap that a write takes while it waits in a socket. */
 const QUEUED_WRITE_BYTES = 200;
-/** An idle client is probed after this part of its deadline. */
+/** An idle client is probed after this fraction of its deadline. */
 const PROBE_AT = 0.6;
-/** In these phases a client that makes no progress hangs. In the others it may be healthy. */
+/**
+ * In these phases a client that makes no progress counts as hung. In the others it may be healthy.
+ */
 const HANGING_PHASES: ReadonlySet<Phase> = new Set(['headers', 'body', 'response', 'closing']);
 const HANGING_AFTER_MS = 1_000;
 
@@ -29,14 +31,14 @@ export interface ConnectionOwner {
   /** Returns why the client is rejected; undefined if it counts as a client now. */
   admit(connection: TrackedConnection): string | undefined;
   admitPeer(connection: TrackedConnection): void;
-  /** Cuts connections if a budget is exceeded. */
+  /** Closes connections if a budget is exceeded. */
   enforceBudgets(): void;
   rejected(connection: TrackedConnection, line: string): void;
   wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void;
   closed(connection: TrackedConnection): void;
 }
 
-/** Memory that is kept beside the handler, such as watches. Its owners add and subtract. */
+/** Memory held outside the handler, such as by watches. Its owners add and subtract. */
 interface Tally {
   backlogBytes: number;
   /** Events that wait to be encoded. They are part of the backlog. */
@@ -141,18 +143,20 @@ export class TrackedConnection {
     this.#opening = 'busy';
   }
 
-  /** The transport has accepted a peer. It checks that the peer lives, and no limit cuts it. */
+  /**
+   * The transport has accepted a peer. The transport checks its liveness, and no limit closes it.
+   */
   admitPeer(): void {
     this.#isPeer = true;
     this.#owner.admitPeer(this);
   }
 
-  /** From now on, `handler` says what the node waits for. */
+  /** From now on, `handler` reports what the node waits for. */
   serve(handler: ProtocolHandler): void {
     this.#handler = handler;
   }
 
-  /** Counts the connection as a client, or returns why it was rejected. May be repeated. */
+  /** Counts the connection as a client, or returns why it was rejected. Idempotent. */
   admit(): string | undefined {
     if (this.#isClosed) return 'the connection is closed';
     this.#rejection ??= this.#owner.admit(this);
@@ -178,20 +182,20 @@ export class TrackedConnection {
     this.#socket.destroy();
   }
 
-  /** Counts the memory anew. Call it after memory has grown. It may cut any connection. */
+  /** Recounts the memory. Call it after memory has grown. It may close any connection. */
   account(): void {
     this.measure();
     this.#owner.enforceBudgets();
   }
 
-  /** Changes the tally, and counts the memory anew. Growth may cut any connection. */
+  /** Changes the tally, and recounts the memory. Growth may close any connection. */
   count(what: keyof Tally, bytes: number): void {
     this.tally[what] += bytes;
     if (bytes > 0) this.account();
     else this.measure();
   }
 
-  /** Queues a large response. Returns what has to be called once it is sent, or given up. */
+  /** Queues a large response. Returns a function to call once it is sent or abandoned. */
   awaitAdmission(response: LargeResponse): () => void {
     const { responses } = this.#owner;
     if (this.#isClosed) response.abort();
@@ -200,8 +204,8 @@ export class TrackedConnection {
   }
 
   /**
-   * Why the client may not open another watch; undefined if it may. One connection gets half of
-   * the heap budget at most. Unlike `account`, this cuts no connection before it returns.
+   * Why the client may not open another watch; undefined if it may. One connection gets at most
+   * half of the heap budget. Unlike `account`, this closes no connection before it returns.
    */
   checkHeap(): string | undefined {
     this.measure();
@@ -217,7 +221,7 @@ export class TrackedConnection {
     return `this client takes ${this.heap.bytes} bytes of the node's heap, all that one client may`;
   }
 
-  /** Updates what the connection has drawn from the budgets. */
+  /** Updates the connection's use of the budgets. */
   measure(): void {
     if (this.#isClosed || this.#isPeer) return;
     const socket = this.#socket;
@@ -238,7 +242,9 @@ export class TrackedConnection {
     if (hasChanged) this.onBacklog?.();
   }
 
-  /** Called regularly. Counts the memory, and cuts the connection if it has missed its deadline. */
+  /**
+   * Called regularly. Counts the memory, and closes the connection if it has missed its deadline.
+   */
   check(elapsedMs: number): void {
     this.#queuedWrites = queuedWrites(this.#socket);
     this.measure();
@@ -270,7 +276,7 @@ export class TrackedConnection {
   #follow(socket: Socket): void {
     bySocket.set(socket, this);
     socket.once('close', () => this.#release());
-    // Most errors have closed the socket. Too many renegotiations of TLS have not.
+    // Most errors have already closed the socket, but too many TLS renegotiations do not.
     socket.on('error', (error) => {
       if (!socket.destroyed) this.cut('protocol', error.message.trim());
     });

@@ -1,12 +1,12 @@
 /**
- * The one bookkeeping of a node's inbound connections, for all ports and protocols.
+ * Tracks all inbound connections of a node, for all ports and protocols.
  *
  *     accepted ──> pending ──admit──────> client    maxClients, maxClientsPerAddress
  *                     └──────admitPeer──> peer      no limit
  *
- * A pending connection is in its handshake, was rejected, or uses HTTP for the page and probes.
- * When there are too many, an old one is cut. So a new connection always gets its chance, and
- * hanging ones cannot lock out clients or peers.
+ * A pending connection is in its handshake, was rejected, or uses HTTP for the live page and
+ * probes. When there are too many, an old one is closed. So a new connection is always accepted,
+ * and hung ones cannot lock out clients or peers.
  */
 import type { Socket } from 'node:net';
 import type { TLSSocket } from 'node:tls';
@@ -32,7 +32,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests = new PacedRequests();
-  /** Called for each connection that shows a certificate which is not trusted. */
+  /** Called for each connection that presents an untrusted certificate. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
   readonly responses: ResponseScheduler;
   readonly #log: CutLog;
@@ -41,14 +41,14 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly #clients = new AddressGroups<TrackedConnection>();
   /** The clients that hung at the last check. */
   readonly #hanging = new Set<TrackedConnection>();
-  /** By protocol and cause, with a space between them. */
+  /** Counts of forced closes, keyed by protocol and cause with a space between them. */
   readonly #cuts = new Map<string, number>();
   readonly #intervalMs: number;
   #timer: NodeJS.Timeout | undefined = undefined;
   #isEnforcing = false;
   #rejected = 0;
 
-  /** @param limits those for clients are infinite if they are left out */
+  /** @param limits limits for clients that are left out are infinite */
   constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
     this.limits = withDefaults(limits);
     const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
@@ -116,7 +116,7 @@ export class ConnectionTracker implements ConnectionOwner {
     return `this node has ${most}, the limit (maxClientsPerAddress): close some, or share one`;
   }
 
-  /** Cuts one client that hangs, if that lets a new client from `host` in. */
+  /** Closes one hung client, if that makes capacity for a new client from `host`. */
   #displaceHanging(host: string): void {
     const isHostFull = this.#clients.of(host).size >= this.limits.maxClientsPerAddress;
     for (const client of this.#hanging) {
@@ -139,7 +139,7 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#isEnforcing = true;
     try {
       const all = [...this.#all];
-      // Some may have freed memory since they were counted.
+      // Some connections may have freed memory since they were counted.
       for (const connection of all) connection.measure();
       this.backlog.shed(all.map(({ backlog }) => backlog));
       this.heap.shed(all.map(({ heap }) => heap));
@@ -181,7 +181,7 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#timer = undefined;
   }
 
-  /** Logs the cuts that were only counted so far. Call it when the node has stopped. */
+  /** Logs the forced closes that were only counted so far. Call it when the node has stopped. */
   flushLog(): void {
     this.#log.flush();
   }
@@ -216,7 +216,7 @@ export class ConnectionTracker implements ConnectionOwner {
     const plannedAt = machineClock.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      // Time in which this process stood still is not the fault of its clients.
+      // A stall of this process does not count against its clients' deadlines.
       this.#check(Math.min(machineClock.now() - plannedAt, 2 * this.#intervalMs));
       this.#scheduleCheck();
     }, this.#intervalMs).unref();
@@ -232,7 +232,7 @@ export class ConnectionTracker implements ConnectionOwner {
   }
 }
 
-/** Lines that differ only in their figures are of one kind. */
+/** Lines that differ only in their numbers are of one kind. */
 function kindOf(source: string, text: string): string {
   return `${source} ${text.slice(0, 200).replace(/\d+/g, '')}`;
 }

@@ -52,7 +52,7 @@ export async function* encodeBackup(
   hash.update(head);
   yield head;
   for await (const chunk of chunks) {
-    // A pause in long work; see `StateMachine.snapshot`.
+    // An empty chunk is only a pause in long work; see `StateMachine.snapshot`.
     if (chunk.length === 0) continue;
     const bytes = frame(Kind.chunk, chunk);
     hash.update(bytes);

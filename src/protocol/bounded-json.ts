@@ -2,9 +2,9 @@
 import { endOfJsonString, MalformedBytesError, messageOf } from '../base/index.ts';
 
 export interface JsonBounds {
-  /** Arrays and objects within each other. */
+  /** The deepest nesting of arrays and objects. */
   readonly maxDepth: number;
-  /** Elements of arrays and members of objects, at all depths. */
+  /** The most array elements and object members, at all depths together. */
   readonly maxValues: number;
   /** Returns whole numbers of 16 digits or more as strings, since a double would round them. */
   readonly keepsLongNumbers?: boolean;
@@ -23,7 +23,7 @@ const NINE = 0x39;
 const LONG_NUMBER = /^-?[1-9]\d{15,}$/;
 const MIN_LONG_NUMBER_BYTES = 16;
 const MAX_NUMBER_BYTES = 100;
-/** No request has an object with so many. A large one is slow to build and to walk. */
+/** No request has an object with this many members. A large one is slow to build and to walk. */
 const MAX_MEMBERS = 256;
 const IN_NUMBER: ReadonlySet<number> = new Set(Buffer.from('0123456789+-.eE'));
 
@@ -46,7 +46,7 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
 /** Returns the offsets at which long numbers need quotes. */
 function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
   const quotes: number[] = [];
-  /** The members so far of each array or object that is open. */
+  /** The member count so far of each open array or object. */
   const members: number[] = [];
   let values = 0;
   let scalars = 0;
@@ -69,7 +69,7 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
       const end = endOfNumber(bytes, at);
       if (keepsLongNumbers === true && isLongNumber(bytes, at, end)) quotes.push(at, end);
       at = end - 1;
-      // Only text that is no JSON has more numbers than values.
+      // Only invalid JSON has more numbers than values.
       values = Math.max(values, ++scalars);
     }
     if (values > maxValues) throw beyond(`with over ${maxValues} values`);

@@ -12,7 +12,7 @@ export interface Channel {
 export interface ChannelEvents {
   /** Each request gets exactly one final response, in any order. Watches get many before it. */
   response(response: Response): void;
-  /** No more responses will come. The outcome of every unanswered request is unknown. */
+  /** No more responses will come. The outcome of every pending request is unknown. */
   closed(reason: string): void;
 }
 

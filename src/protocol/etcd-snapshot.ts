@@ -1,6 +1,6 @@
 /** Recognises snapshots of etcd, which only a restore reads. */
 
-/** A database of etcd has this number behind the header of its first page. */
+/** An etcd database has this number after the header of its first page. */
 const MAGIC = Buffer.from('edda0ced', 'hex');
 export const ETCD_SIGNATURE_BYTES = 20;
 
@@ -8,7 +8,7 @@ export function isEtcdSnapshot(head: Uint8Array): boolean {
   return MAGIC.equals(head.subarray(ETCD_SIGNATURE_BYTES - MAGIC.length, ETCD_SIGNATURE_BYTES));
 }
 
-/** What to do with a file that begins with these bytes, if etcd has written it. */
+/** Returns advice for a file that begins with these bytes, if it is an etcd snapshot. */
 export function etcdSnapshotRemedy(head: Uint8Array): string | undefined {
   if (!isEtcdSnapshot(head)) return undefined;
   return 'this is a snapshot of etcd: `holdfast snapshot restore` begins a cluster from it';

@@ -5,15 +5,14 @@ import { isFirstVersion } from './message-header.ts';
 /** The longest timeout of a request, in ms: one day. Longer ones are reduced to it. */
 export const MAX_REQUEST_TIMEOUT_MS = 86_400_000;
 
-/** The longest examination of a node. */
+/** The longest `durationMs` of a `Diagnostic`. */
 export const MAX_DIAGNOSTIC_MS = 60_000;
 
 /** Bytes of watch events that a server sends before it waits for `watchCredit`. */
 export const WATCH_WINDOW_BYTES: number = MIB;
 
 /**
- * The longest frame between a client and a node. It has room for more than a transaction reads by
- * default.
+ * The longest frame between a client and a node. It fits more than a transaction reads by default.
  */
 export const MAX_FRAME_BYTES: number = 32 * MIB;
 /** The longest frame for release 0.1.0, and for messages with events. */
@@ -35,7 +34,7 @@ export const MAX_ADDRESS_BYTES = 320;
 /** The longest name of a user in a login. The registry allows no longer ones. */
 export const MAX_LOGIN_NAME_CHARS = 255;
 /**
- * The longest `start` and `end` of a watch, and the longest lock name. There is room for any key
- * and the byte after it.
+ * The longest `start` and `end` of a watch, and the longest lock name. It fits any key plus one
+ * byte.
  */
 export const MAX_WATCH_BOUND_BYTES = 65_536;

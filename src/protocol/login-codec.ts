@@ -1,22 +1,22 @@
-/** What a client and a node say to each other while the client logs in. */
+/** Encodes the messages that a client and a node exchange while the client logs in. */
 import { ByteReader, ByteWriter, MalformedBytesError } from '../base/index.ts';
 import type { PasswordHash } from '../wire/index.ts';
 
-/** What a client proves that it knows. Its certificate is there from the beginning. */
+/** The kind of secret that a client proves it knows. A certificate needs no login step. */
 export type SecretType = 'password' | 'token';
 
 /** See `src/wire/password-proof.ts`. */
 export type LoginStep =
-  /** Answered with a challenge. `name` is that of the user, or the id of the token. */
+  /** The response is a challenge. `name` is the user's name, or the id of the token. */
   | {
       readonly type: 'begin';
       readonly way: SecretType;
       readonly name: string;
       readonly nonce: Uint8Array;
     }
-  /** Answered with the node's own proof, or with a new challenge if rights have changed since. */
+  /** The response is the node's own proof, or a new challenge if permissions have changed since. */
   | { readonly type: 'prove'; readonly proof: Uint8Array }
-  /** From a node, which passes on what somebody with this login asks: see `ClientLogin`. */
+  /** Sent by a node that forwards the requests of a client with this login: see `ClientLogin`. */
   | { readonly type: 'actFor'; readonly login: number };
 
 /** The payload of the response to a step. */

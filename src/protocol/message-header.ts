@@ -39,8 +39,8 @@ export function mayHoldMore(version: number): boolean {
 
 /**
  * Ends the fields of a message. The registry's bytes follow, up to the end of the message. From
- * version 6 on, a length stands between the two, and as many bytes of fields that a later release
- * adds. This release adds none, so it writes 0; `readPayload` skips those of later releases.
+ * version 6 on, the two are separated by a length and that many bytes of fields from a later
+ * release. This release adds none, so it writes 0; `readPayload` skips those of later releases.
  */
 export function writeBeforePayload(writer: ByteWriter, version: number): void {
   if (mayHoldMore(version)) writer.varint(0);

@@ -232,7 +232,7 @@ export function decodeRequest(bytes: Uint8Array): Request {
   const { version, tag } = readHeader(reader);
   const id = reader.varint();
   if (id === 0) throw new MalformedBytesError('request id 0 is reserved');
-  // The texts of these requests are copied into the heap before any rule is checked.
+  // Check the size first: these requests' texts are copied into the heap before validation.
   const isPlain = tag !== PROPOSE && tag !== QUERY && tag !== LEADER_QUERY;
   if (isPlain && bytes.length > MAX_PLAIN_REQUEST_BYTES) {
     throw new OversizedRequestError(bytes.length, id);
@@ -262,7 +262,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       const start = reader.byteString();
       const end = reader.boolean() ? reader.byteString() : undefined;
       const filter = readFilter(reader);
-      // Release 0.1.0 watches the place of a lock by its key.
+      // Release 0.1.0 watches a lock queue entry by its key.
       const isPlace = mayHoldMore(version)
         ? reader.boolean()
         : end === `${start}\0` && hasQueueShape(start);
@@ -359,7 +359,7 @@ function writeTimeout(writer: ByteWriter, timeoutMs: number): void {
   writer.varint(Math.ceil(Math.min(Math.max(timeoutMs, 0), MAX_REQUEST_TIMEOUT_MS)));
 }
 
-/** The maximum is applied here too, because clients may be written by others. */
+/** The maximum is applied here too, because third-party clients may not apply it. */
 function readTimeout(reader: ByteReader): number {
   return Math.min(reader.varint(), MAX_REQUEST_TIMEOUT_MS);
 }

@@ -19,7 +19,7 @@ export interface WatchFilter {
 /** Every event, with the key as it was before. */
 export const UNFILTERED: WatchFilter = { types: 'all', causes: [], previous: true };
 
-/** A change of the cluster's members, or of the level that all of them know. */
+/** A change of the cluster's members, or of its level. */
 export type MemberChange =
   | {
       readonly type: 'add';
@@ -28,7 +28,7 @@ export type MemberChange =
       readonly promote: boolean;
     }
   | { readonly type: 'promote' | 'demote' | 'remove'; readonly id: string }
-  /** Raises the cluster to the highest level that all its members know. */
+  /** Raises the cluster to the highest level that all its members support. */
   | { readonly type: 'raiseLevel' };
 
 /** `id` is chosen by the client and unique on its connection. The response carries it too. */
@@ -41,7 +41,7 @@ export type Request =
       /** The node may replace it by equal bytes; see `ProposeOptions`. */
       command: Uint8Array;
     }
-  /** Asks an encoded registry query. */
+  /** Runs an encoded registry query. */
   | {
       readonly type: 'query';
       readonly id: number;
@@ -49,7 +49,7 @@ export type Request =
       readonly consistency: Consistency;
       readonly query: Uint8Array;
     }
-  /** Asks an encoded lease query, which only the leader answers. */
+  /** Runs an encoded lease query, which only the leader serves. */
   | {
       readonly type: 'leaderQuery';
       readonly id: number;
@@ -80,21 +80,21 @@ export type Request =
       readonly from: number;
       readonly filter: WatchFilter;
       /**
-       * `start` is the name of a place in a lock's queue (see `queueKey`), whose events are wanted
-       * under whatever key the place is stored. Such a watch ends with `stopped` when places move
+       * `start` names an entry in a lock's queue (see `queueKey`), whose events are wanted under
+       * whatever key the entry is stored. Such a watch ends with `stopped` when queue entries move
        * to other keys, and can be resumed.
        */
       readonly isPlace?: boolean;
     }
   /**
-   * Waits until a place in a lock's queue is granted or gone. The response is `ok` with the
-   * registry's answer to the query `lockPlace`. Any node serves it, once it has applied the entry
-   * that made the place. Counts as a watch.
+   * Waits until an entry in a lock's queue is granted or gone. The response is `ok` with the
+   * registry's result for the query `lockPlace`. Any node serves it, once it has applied the log
+   * entry that created the queue entry. Counts as a watch.
    */
   | ({ readonly type: 'awaitGrant'; readonly id: number } & LockPlaceRef)
   /**
    * Requests a progress mark on this watch once everything up to `revision` was sent. One mark
-   * answers all requests that wait for it. There is no response.
+   * satisfies all requests that wait for it. There is no response.
    */
   | { readonly type: 'watchProgress'; readonly id: number; readonly revision: number }
   /**
@@ -134,24 +134,24 @@ export type Request =
       readonly timeoutMs: number;
       readonly to: string;
     }
-  /** Concerns the node that receives it. */
+  /** Maintenance of the node that receives the request. */
   | {
       readonly type: 'maintain';
       readonly id: number;
       readonly timeoutMs: number;
       readonly action: MaintainAction;
     }
-  /** Concerns the node that receives it. The response is `ok` with a text in UTF-8. */
+  /** Diagnoses the node that receives the request. The response is `ok` with a text in UTF-8. */
   | { readonly type: 'examine'; readonly id: number; readonly diagnostic: Diagnostic }
-  /** Logs the client of this connection in. The response is `ok` with a `LoginAnswer`. */
+  /** Logs the client of this connection in. The response is `ok` with a `LoginResponse`. */
   | { readonly type: 'login'; readonly id: number; readonly step: LoginStep };
 
 /**
- * What helps to find out what is wrong with a node. No answer contains keys or values, except that
- * lines of the log may name keys, and that of `machines`.
+ * A request for troubleshooting data from a node. No result contains keys or values, with two
+ * exceptions: log lines may name keys, and `machines` returns entries of the state.
  */
 export type Diagnostic =
-  /** Returns the level of the node's log, and changes it before if `level` is there. */
+  /** Returns the node's log level, after setting it to `level` if that is given. */
   | { readonly type: 'logLevel'; readonly level: LogLevel | undefined }
   /**
    * - `log`: the newest lines of the log.
@@ -172,12 +172,12 @@ export type Diagnostic =
   | { readonly type: 'machines'; readonly timeoutMs: number; readonly values: boolean };
 
 /**
- * - `quarantine`: refuse clients with `quarantined`, hand leadership over, and do not campaign,
- *   until `endQuarantine` or until the process ends. The hash tree still answers.
- * - `reinstall`: discard the store's contents and restart as an empty node, which the leader fills.
- *   The response comes once nothing prevents it any more, before it is done. It is refused with
- *   `membership-refused` while another voter is out of reach or another member is being
- *   installed.
+ * - `quarantine`: reject clients with `quarantined`, transfer leadership, and do not campaign,
+ *   until `endQuarantine` or until the process ends. Hash tree queries are still served.
+ * - `reinstall`: discard the store's contents and restart as an empty node, which gets the data
+ *   from the leader. The response comes once nothing prevents the reinstallation, before it is
+ *   done. It is rejected with `membership-refused` while another voter is unreachable or another
+ *   member is being installed.
  */
 export type MaintainAction = 'quarantine' | 'endQuarantine' | 'reinstall';
 
@@ -202,7 +202,7 @@ export interface MemberStatus {
    * Absent while the responding node is not connected to the member, or runs release 0.1.0 itself.
    */
   readonly release?: string;
-  /** The highest cluster level that the member knows; absent with `release`. */
+  /** The highest cluster level that the member supports; absent when `release` is. */
   readonly newestLevel?: number;
 }
 
@@ -212,7 +212,7 @@ export interface LevelReport {
   readonly release: string;
   /** The cluster's level. */
   readonly level: number;
-  /** The highest level that the node knows. */
+  /** The highest level that the node supports. */
   readonly newestLevel: number;
   /** Why the level does not rise to `newestLevel` now; '' when nothing prevents it. */
   readonly waitsFor: string;
@@ -221,7 +221,7 @@ export interface LevelReport {
 /** How much memory the replicated state takes, and how much it may take, as one node knows it. */
 export interface StateReport {
   readonly usedBytes: number;
-  /** From here on writes that let the state grow are refused with `state-full`. */
+  /** From this size on, writes that grow the state are rejected with `state-full`. */
   readonly limitBytes: number;
   /** The member that has the least memory for the state. */
   readonly smallest: string;
@@ -230,31 +230,33 @@ export interface StateReport {
 /** A state machine beside the registry, as one node knows it. */
 export interface MachineReport {
   readonly name: string;
-  /** The version in force; 0 while the cluster does not use the machine. */
+  /** The active version; 0 while the cluster does not use the machine. */
   readonly version: number;
   /** The highest version that any connected member has. */
   readonly newest: number;
-  /** Why `newest` is not in force; '' when it is. */
+  /** Why `newest` is not active; '' when it is. */
   readonly waitsFor: string;
   /** The size of its state. */
   readonly bytes: number;
   readonly timers: number;
-  /** Effects that no handler has done yet. */
+  /** Effects that no handler has carried out yet. */
   readonly effects: number;
-  /** This node leads, and has no handler for the effects that wait. */
+  /** This node leads, and has no handler for the pending effects. */
   readonly lacksHandler: boolean;
-  /** Timers and effects that failed for good. This and the next two are absent before 0.4.0. */
+  /** Timers and effects that failed permanently. This and the next two are absent before 0.4.0. */
   readonly deadLetters?: number;
   /** How long the oldest effect has waited. */
   readonly oldestEffectMs?: number;
-  /** The log index since which this node does not serve the machine, since it differs; 0: none. */
+  /**
+   * The log index at which the machine diverged on this node, which stopped serving it; 0: none.
+   */
   readonly divergedAt?: number;
 }
 
 /** A state machine that was dropped. */
 export interface DroppedMachineReport {
   readonly name: string;
-  /** The node cannot be started without its code until the state is saved. */
+  /** The node cannot be started without the machine's code until the state is saved. */
   readonly isNeeded: boolean;
 }
 
@@ -271,7 +273,7 @@ export interface StatusReport {
   readonly lastIndex: number;
   readonly revision: number;
   readonly store: string;
-  /** Identifies the store's contents. It changes when the node is installed anew. */
+  /** Identifies the store's contents. It changes when the node is reinstalled. */
   readonly storeId: string;
   readonly clusterName: string;
   readonly clusterId: string;
@@ -280,42 +282,44 @@ export interface StatusReport {
   /** Absent while the node takes no part in a cluster, and from nodes of release 0.1.0. */
   readonly level?: LevelReport;
   /**
-   * A warning when any certificate of the authority may join as a node; once access is closed, also
-   * when a node needs none.
+   * A warning when any certificate signed by the CA may join as a node; once access is closed, also
+   * when a node needs no certificate.
    */
   readonly open?: string;
   /**
-   * The node accepts other nodes without a certificate, so whoever reaches its port can speak as
-   * one. Absent unless it is true, and from a release that does not tell it.
+   * The node accepts other nodes without a certificate, so any process that reaches its port can
+   * act as a node. Absent unless it is true, and from releases that do not report it.
    */
   readonly plainNodes?: true;
   /**
-   * Quotas and limits of users of which at least 90% are taken, each as a text. Absent when there
-   * are none, when the client may not see them, and from a release that does not tell it.
+   * Users' quotas and limits that are at least 90% used, each as a text. Absent when there are
+   * none, when the client may not see them, and from releases that do not report them.
    */
   readonly nearLimits?: readonly string[];
-  /** Absent when nothing limits the state, and from a release that does not tell it. */
+  /** Absent when nothing limits the state, and from releases that do not report it. */
   readonly state?: StateReport;
-  /** What a slow disk costs; absent while it is quick, and from a release that does not tell it. */
+  /** Describes a slow disk; absent while it is fast, and from releases that do not report it. */
   readonly slowDisk?: string;
   /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
   readonly blockedLoop?: string;
   /**
-   * A warning that the node's certificate or its authority ends soon, or has ended; absent
-   * otherwise, and from a release that does not tell it.
+   * A warning that the node's certificate or its CA expires soon, or has expired; absent otherwise,
+   * and from releases that do not report it.
    */
   readonly certificate?: string;
-  /** See `NodeStatus`. Absent from a release that does not tell it. */
+  /** See `NodeStatus`. Absent from releases that do not report it. */
   readonly ready?: boolean;
-  /** See `NodeStatus`. Absent when no member is missing, and from a release that does not tell. */
+  /**
+   * See `NodeStatus`. Absent when no member is missing, and from releases that do not report it.
+   */
   readonly missing?: string;
   /** See `NodeStatus`. Absent unless it is true. */
   readonly removed?: true;
-  /** Absent when no member has any, and from a release that does not tell. */
+  /** Absent when no member hosts a machine, and from releases that do not report it. */
   readonly machines?: readonly MachineReport[];
-  /** Absent when none was dropped, and from a release that does not tell. */
+  /** Absent when no machine was dropped, and from releases that do not report it. */
   readonly droppedMachines?: readonly DroppedMachineReport[];
-  /** The tokens of all commands and timers that operators have had skipped. Absent: none. */
+  /** The tokens of all commands and timers that `skipEntries` has skipped. Absent: none. */
   readonly skippedEntries?: readonly string[];
   /** See `Membership`. Absent below level 3. */
   readonly electionTimeoutMs?: number;
@@ -324,7 +328,7 @@ export interface StatusReport {
 }
 
 export type Response =
-  /** `payload`: the encoded registry result, answer or lease answer. */
+  /** `payload`: the encoded result of a registry command, a query or a lease query. */
   | { readonly type: 'ok'; readonly id: number; readonly payload: Uint8Array }
   | {
       readonly type: 'error';
@@ -363,21 +367,23 @@ export type Response =
   | LeaderNotice;
 
 /**
- * Sent without a request when the leader, the members or the level change. Also sent while a long
- * request arrives, as a sign of life that clients of every release understand.
+ * Sent without a request when the leader, the members or the level change. Also sent while a large
+ * request arrives, as a keepalive that clients of every release understand.
  */
 export interface LeaderNotice {
   readonly type: 'leader';
   readonly id: 0;
   /** '' when no leader is known. */
   readonly address: string;
-  /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
+  /** The cluster's level; absent at level 1, and from releases before 0.3.0. */
   readonly level?: number | undefined;
   /** The addresses of the voters; absent while none are known, and from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;
 }
 
-/** Whether a node responds to this request. The others only steer an earlier one. */
+/**
+ * Whether a node responds to this request. Those without a response only control an earlier one.
+ */
 export function hasResponse({ type }: Request): boolean {
   return type !== 'cancel' && type !== 'watchCredit' && type !== 'watchProgress';
 }

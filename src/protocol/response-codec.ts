@@ -109,7 +109,7 @@ function writeFields(writer: ByteWriter, response: Response, version: number): v
   }
 }
 
-/** The registry's bytes in a response, which are its last field. Most responses have none. */
+/** Maps an error code to one that the first version of the client protocol knows. */
 function firstCode(code: string): string {
   // Clients of release 0.1.0 try another node after `no-quorum`, and do not know newer codes.
   return code === 'removed-node' || code === 'wiped-node' ? 'no-quorum' : code;
@@ -229,7 +229,9 @@ function writeLevels(writer: ByteWriter, { level, members }: StatusReport): void
   }
 }
 
-/** `ready` came first, so it has to be there for what follows it. */
+/**
+ * Writes `ready` and the fields that were added after it, which can only follow if it is present.
+ */
 function writeNews(writer: ByteWriter, status: StatusReport): void {
   const { ready, missing, removed, machines = [], electionTimeoutMs = 0 } = status;
   if (ready === undefined) return;
@@ -385,7 +387,7 @@ function readMembers(reader: ByteReader): MemberStatus[] {
   return members;
 }
 
-/** Text from a node is shown to people in single lines. */
+/** Reads a text from a node, and makes it safe to print on one line. */
 function line(reader: ByteReader): string {
   return oneLine(reader.text());
 }

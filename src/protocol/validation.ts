@@ -1,6 +1,4 @@
-/**
- * Rules for names, addresses and ranges that people type. The error names the rule that is broken.
- */
+/** Validation of names, addresses and ranges that users type. The error names the broken rule. */
 import { isIP } from 'node:net';
 import { createSecureContext } from 'node:tls';
 import { z } from 'zod';

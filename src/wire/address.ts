@@ -9,14 +9,14 @@ export interface HostAndPort {
 /** Characters of a malformed address that an error shows. */
 const MAX_SHOWN_CHARS = 100;
 /**
- * Host names contain no spaces or control characters: such addresses are refused before they are
+ * Host names contain no spaces or control characters: such addresses are rejected before they are
  * dialed.
  */
 const PATTERN = /^(?:\[([0-9A-Fa-f:.%]+)\]|([^\s\p{C}:[\]/]{1,253})):(\d{1,5})$/u;
 
 /**
- * Reads `host:port` (`[::1]:7400` for IPv6). Throws `HoldfastError` `invalid-argument` with what is
- * wrong. Port 0 means any free port, and is useful only for listening.
+ * Parses `host:port` (`[::1]:7400` for IPv6). Throws `HoldfastError` `invalid-argument` if it is
+ * malformed. Port 0 means any free port, and is useful only for listening.
  */
 export function parseAddress(address: string): HostAndPort {
   const match = PATTERN.exec(address);
@@ -40,7 +40,7 @@ export function hostOf(address: string): string | undefined {
   }
 }
 
-/** A node could otherwise make a client dial any number of addresses. */
+/** The most addresses read from one list. A node could otherwise make a client dial any number. */
 const MAX_LISTED = 64;
 
 /** Reads addresses that a node has sent, separated by commas. Malformed ones are left out. */
@@ -59,7 +59,7 @@ export function isLoopback(address: string): boolean {
   return address === '::1' || /^(?:::ffff:)?127\./.test(address);
 }
 
-/** Whether listening at this host means listening at all interfaces. Nobody can dial it. */
+/** Whether this is a wildcard host, which listens on all interfaces and cannot be dialed. */
 export function isAnyInterface(host: string): boolean {
   return host === '0.0.0.0' || host === '::';
 }

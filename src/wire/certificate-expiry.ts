@@ -1,4 +1,4 @@
-/** Finds out when a node's certificate stops being accepted: its authority may end before it. */
+/** Finds out when a node's certificate stops being accepted: its CA may expire before it. */
 import type { X509Certificate } from 'node:crypto';
 import { oneLine } from '../base/index.ts';
 import { certificatesIn } from './join-token.ts';
@@ -6,20 +6,20 @@ import { certificatesIn } from './join-token.ts';
 export interface CertificateEnd {
   /** Ms since 1970. */
   readonly at: number;
-  /** The subject of the authority that ends; undefined when the certificate itself does. */
+  /** The subject of the CA that expires; undefined when the certificate itself does. */
   readonly authority: string | undefined;
 }
 
 const DAY_MS = 86_400_000;
-/** From so long before the end on, all places warn. `deploy/prometheus` has the same time. */
+/** All warnings start this long before the expiry. `deploy/prometheus` uses the same time. */
 const WARN_MS = 14 * DAY_MS;
 /** Longer chains are not followed. */
 const MAX_CHAIN = 10;
 
 /**
- * The certificate that ends first of those by which others check this one: itself, and every
- * authority above it. `cert` may contain the chain, and `ca` the authorities that this node trusts.
- * Undefined if there is no certificate.
+ * Returns the first expiry in the chain that peers verify: the certificate itself, and every CA
+ * above it. `cert` may contain the chain, and `ca` the CAs that this node trusts. Undefined if
+ * there is no certificate.
  */
 export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefined {
   const [own, ...sent] = certificatesIn(cert);
@@ -27,8 +27,8 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
   const trusted = certificatesIn(ca);
   const authorities = authoritiesOf(own, [...sent, ...trusted]);
   const leadsToTrusted = authorities.some((one) => trusted.includes(one));
-  // Other nodes and clients have certificates of the trusted authorities, whoever has signed this
-  // one. Nobody gets in once the last of these has ended.
+  // Other nodes and clients have certificates from the trusted CAs, whichever CA signed this one.
+  // None of them can connect once the last of these CAs has expired.
   if (!leadsToTrusted && trusted.length > 0) authorities.push(lastToEnd(trusted));
   const ends = authorities.map((one) => ({ at: endOf(one), authority: nameOf(one) }));
   return [{ at: endOf(own), authority: undefined }, ...ends].reduce((first, one) => {
@@ -36,7 +36,7 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
   });
 }
 
-/** A warning in words that follow "this node's"; undefined while the end is far. */
+/** A warning, as a phrase to follow "this node's"; undefined while the expiry is far away. */
 export function endWarning(end: CertificateEnd | undefined, now: number): string | undefined {
   if (end === undefined || end.at - now > WARN_MS) return undefined;
   const { at, authority } = end;
@@ -49,7 +49,7 @@ export function endWarning(end: CertificateEnd | undefined, now: number): string
     : `${what} ends in ${days} ${days === 1 ? 'day' : 'days'}, at ${when}: ${remedy} before`;
 }
 
-/** The authorities above a certificate. Of several that may have signed, the last to end counts. */
+/** The CAs above a certificate. Of several possible issuers, the last to expire counts. */
 function authoritiesOf(own: X509Certificate, known: readonly X509Certificate[]): X509Certificate[] {
   const found: X509Certificate[] = [];
   let one = own;

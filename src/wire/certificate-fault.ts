@@ -3,11 +3,10 @@ import type { TLSSocket } from 'node:tls';
 import { hasExpired } from './certificate-trust.ts';
 
 /**
- * Why the other side has not shown a certificate of the right authority; undefined when it has.
- *
- * `authorized` alone is not enough: Node.js reports it for every TLS 1.3 session that is resumed,
- * even if the first connection showed no certificate (nodejs/node issue 35317). A session that
- * began with a certificate keeps it, together with the result of its check, also after it expired.
+ * Why the other side has not presented a certificate from the right CA; undefined when it has.
+ * `authorized` alone is not enough: Node.js reports it for every resumed TLS 1.3 session, even if
+ * the first connection presented no certificate (nodejs/node issue 35317). A session that began
+ * with a certificate keeps it, together with the result of its check, even after it has expired.
  */
 export function certificateFault(socket: TLSSocket): string | undefined {
   if (socket.getPeerX509Certificate() === undefined) return 'is missing';

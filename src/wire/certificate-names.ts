@@ -13,7 +13,7 @@ export type NodeCertificate = Pick<
 /** Whether the id is the common name (`CN`), or one of the DNS names of the certificate. */
 export function namesId(certificate: NodeCertificate, id: string): boolean {
   const options = { subject: 'always', wildcards: false, partialWildcards: false } as const;
-  // Host names are compared without regard to case, ids exactly.
+  // `checkHost` ignores case, but ids must match exactly.
   return certificate.checkHost(id, options) === id;
 }
 
@@ -44,7 +44,7 @@ export function certificateNames(certificate: X509Certificate): readonly string[
   return [...names];
 }
 
-/** The names in the certificate of the other side; none unless it shows one that is trusted. */
+/** The names in the other side's certificate; none unless it presents a trusted one. */
 export function namesShownBy(socket: Socket): readonly string[] {
   const certificate = trustedCertificate(socket);
   return certificate === undefined ? [] : certificateNames(certificate);
@@ -56,7 +56,7 @@ export function commonNamesShownBy(socket: Socket): readonly string[] {
   return certificate === undefined ? [] : commonNames(certificate);
 }
 
-/** Whether the other side shows a trusted certificate with the same names as `pem`. */
+/** Whether the other side presents a trusted certificate with the same names as `pem`. */
 export function showsSameNames(socket: Socket, pem: string): boolean {
   const shown = trustedCertificate(socket);
   return shown !== undefined && haveSameNames(shown, new X509Certificate(pem));

@@ -1,6 +1,7 @@
 /**
- * Ends the trust in a certificate that TLS has accepted. TLS checks a certificate only in a full
- * handshake, but connections and session tickets can outlast it and its authority.
+ * Stops trusting a certificate that TLS has accepted, once it expires or its CA is removed. TLS
+ * checks a certificate only in a full handshake, but connections and session tickets can outlast it
+ * and its CA.
  */
 import { randomBytes } from 'node:crypto';
 import type { DetailedPeerCertificate, Server, TLSSocket } from 'node:tls';
@@ -14,34 +15,34 @@ type Authorities = Pick<RenewableTexts, 'ca' | 'onRenewal'>;
 interface Trust {
   /** When the first certificate of its chain expires, in ms since 1970. */
   readonly endsAt: number;
-  /** The fingerprints of the trusted authorities in its chain. */
+  /** The fingerprints of the trusted CAs in its chain. */
   readonly anchors: readonly string[];
 }
 
 const MAX_CHAIN = 10;
-/** Timers do not follow the calendar when the clock is set, so none runs for longer than this. */
+/** Timers do not follow changes of the wall clock, so none runs for longer than this. */
 const LONGEST_WAIT_MS = 10_000;
-/** Beyond this number of certificates, a server voids its session tickets. */
+/** Beyond this number of certificates, a server invalidates its session tickets. */
 const MAX_RESUMABLE = 10_000;
 const TICKET_KEY_BYTES = 48;
 
 const endDates = new WeakMap<TLSSocket, number>();
 const parsedAuthorities = new WeakMap<Authorities, { ca: string; fingerprints: Set<string> }>();
 
-/** Whether the other side's certificate, or an authority above it, has expired by now. */
+/** Whether the other side's certificate, or a CA above it, has expired by now. */
 export function hasExpired(socket: TLSSocket): boolean {
   return (endDates.get(socket) ?? Infinity) <= dateNow();
 }
 
-/** Reads the chain of a full handshake. Call it first: `getPeerX509Certificate` uses it up. */
+/** Reads the chain of a full handshake. Call it first: `getPeerX509Certificate` consumes it. */
 export function trustOf(socket: TLSSocket, tls: Authorities): Trust {
   const trusted = fingerprintsOf(tls);
   const anchors: string[] = [];
   let endsAt = Infinity;
   let one: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   for (let depth = 0; one?.valid_to !== undefined && depth < MAX_CHAIN; depth++) {
-    // A certificate is valid through its last second. An authority that had expired before the
-    // handshake was sent along, but is not the one by which TLS has accepted the chain.
+    // A certificate is valid through its last second. Skip a CA that had expired before the
+    // handshake: it was sent along, but is not the one by which TLS accepted the chain.
     const end = Date.parse(one.valid_to) + 1_000;
     if (depth === 0 || end > dateNow()) endsAt = Math.min(endsAt, end);
     if (trusted.has(one.fingerprint256!)) anchors.push(one.fingerprint256!);
@@ -61,7 +62,7 @@ function fingerprintsOf(tls: Authorities): ReadonlySet<string> {
 
 /**
  * Calls `end` with the reason when the certificate of an open connection expires, or when a renewal
- * removes its authority. If it has expired already, only `hasExpired` says so.
+ * removes its CA. If it has already expired, only `hasExpired` reports that.
  */
 export function whenTrustEnds(
   socket: TLSSocket,

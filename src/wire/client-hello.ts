@@ -1,4 +1,4 @@
-/** The hello of a client, and the answer of the node. */
+/** Encodes a client's hello, and the node's response to it. */
 import {
   ByteReader,
   ByteWriter,
@@ -10,12 +10,12 @@ import {
 import { readAddresses } from './address.ts';
 import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Rejection } from './hello.ts';
 
-/** The newest version of requests and responses, including the registry's answers in them. */
+/** The newest version of requests and responses, including the registry's results in them. */
 export const CLIENT_PROTOCOL_VERSION = 6;
 /** The only version that release 0.1.0 speaks. */
 export const FIRST_CLIENT_PROTOCOL_VERSION = 5;
 
-/** Characters of a client's cluster name that a refusal repeats. */
+/** Characters of a client's cluster name that a rejection repeats. */
 const MAX_NAME_CHARS = 100;
 /** Characters of the names of a program and its host that a node keeps. */
 const MAX_PROGRAM_CHARS = 255;
@@ -33,7 +33,7 @@ export interface ClientProgram {
 }
 
 export interface ClientHello {
-  /** The highest version that the client knows. In a hello that was read: the version to use. */
+  /** The highest version that the client supports. In a decoded hello: the version to use. */
   readonly clientProtocolVersion: number;
   /** The cluster that the client wants; '' for any. */
   readonly clusterName: string;
@@ -43,7 +43,7 @@ export interface ClientHello {
   readonly readsErrorFields?: boolean;
 }
 
-/** What a node tells a client that it accepts. */
+/** What a node sends to a client that it accepts. */
 export interface ClientWelcome {
   readonly nodeId: string;
   readonly clusterName: string;
@@ -53,7 +53,7 @@ export interface ClientWelcome {
   readonly leaderAddress: string;
   /** The version to use. */
   readonly clientProtocolVersion: number;
-  /** The cluster's level; absent at the first one, and from releases before 0.3.0. */
+  /** The cluster's level; absent at level 1, and from releases before 0.3.0. */
   readonly level?: number | undefined;
   /** The addresses of the voters; absent from releases before 0.4.0. */
   readonly members?: readonly string[] | undefined;

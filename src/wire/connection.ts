@@ -22,8 +22,8 @@ export interface HelloOptions {
   /** Longest opening frame; `MAX_HELLO_BYTES` by default. */
   readonly maxHelloBytes?: number;
   /**
-   * Called in place of `done` when the other side speaks HTTP. The socket is then paused, and gives
-   * the first bytes of the request again. Without it, such a connection fails.
+   * Called instead of `done` when the other side speaks HTTP. The socket is then paused, and will
+   * deliver the first bytes of the request again. Without it, such a connection fails.
    */
   readonly http?: (() => void) | undefined;
 }
@@ -35,7 +35,7 @@ export interface HandshakeOptions extends HelloOptions {
 }
 
 export type AcceptResult =
-  /** Answer with `acceptHello` or `rejectHello`, then `receiveFrames`. */
+  /** Respond with `acceptHello` or `rejectHello`, then call `receiveFrames`. */
   | { readonly type: 'hello'; readonly hello: Hello; readonly decoder: FrameDecoder }
   /** The caller closes the socket. `silent`: the other side has sent nothing. */
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
@@ -47,7 +47,7 @@ export type OfferResult =
       readonly payload: Uint8Array;
       readonly decoder: FrameDecoder;
     }
-  /** The socket is closed already. `version` is that of the refusal; see `otherVersion`. */
+  /** The socket is already closed. `version` is that of the rejection; see `otherVersion`. */
   | ({ readonly type: 'refused'; readonly version: number } & Rejection)
   | { readonly type: 'failed'; readonly error: WireError };
 
@@ -102,11 +102,11 @@ function readOpening(
   socket.on('data', onData).on('error', onError).on('close', onClose);
 }
 
-/** How a connection of HTTP/2 begins. */
+/** The first bytes of an HTTP/2 connection. */
 const HTTP2_PREFACE = 'PRI ';
 const HTTP_METHODS = ['GET ', 'HEAD ', 'POST ', 'PUT ', 'DELETE ', 'OPTIONS ', 'PATCH '];
 
-/** Whether a connection that begins with these bytes may be one of HTTP. */
+/** Whether a connection that begins with these bytes may speak HTTP. */
 export function mayBeHttp(received: Uint8Array): boolean {
   return [...HTTP_METHODS, HTTP2_PREFACE].some((method) => {
     const length = Math.min(method.length, received.length);
@@ -115,8 +115,8 @@ export function mayBeHttp(received: Uint8Array): boolean {
 }
 
 /**
- * Connections that have begun with HTTP/2. They cannot be asked later: a socket that is read while
- * it delivers, and given its bytes again, may wait for more for ever.
+ * Connections that began with HTTP/2. This cannot be found out by peeking later: a socket that is
+ * read while it delivers data, and then gets its bytes back, may wait for more forever.
  */
 const ofHttp2 = new WeakSet<Socket>();
 
@@ -131,8 +131,8 @@ export function speaksHttp2(socket: Socket): boolean {
 }
 
 /**
- * Reads the hello of a new connection. `done` is called once, after this function has returned.
- * The deadline is the caller's: a node's port has that of its connection tracker.
+ * Reads the hello of a new connection. `done` is called once, after this function has returned. The
+ * caller enforces the deadline: on a node's port, the connection tracker does.
  */
 export function readHello(
   socket: Socket,
@@ -150,10 +150,10 @@ export function readHello(
   });
 }
 
-/** The fields of a hello that its answer needs. */
+/** The fields of a hello that the response to it needs. */
 export type AcceptedHello = Pick<Hello, 'streamKind' | 'version'>;
 
-/** For refusing a connection whose hello was not read: every release can read this. */
+/** For rejecting a connection whose hello was not read: every release can read this. */
 export const UNKNOWN_HELLO: AcceptedHello = {
   streamKind: 'client',
   version: FIRST_PROTOCOL_VERSION,
@@ -164,10 +164,10 @@ export function acceptHello(socket: Socket, hello: AcceptedHello, payload: Uint8
   socket.write(encodeHelloReply(hello, { type: 'accepted', payload }));
 }
 
-/** Refuses the dialer with a reason, and ends this side of the connection. */
+/** Rejects the dialer with a reason, and ends this side of the connection. */
 export function rejectHello(socket: Socket, hello: AcceptedHello, rejection: Rejection): void {
   const reply: HelloReply = { type: 'refused', code: rejection.code, reason: rejection.reason };
-  // Reads what still arrives: with unread bytes, closing would reset the connection, and the reason
+  // Drain what still arrives: with unread bytes, closing would reset the connection, and the reason
   // could be lost.
   socket
     .on('data', () => undefined)
@@ -177,7 +177,7 @@ export function rejectHello(socket: Socket, hello: AcceptedHello, rejection: Rej
 }
 
 /**
- * Sends a hello on a connected socket and waits for the answer. `done` is called once, after this
+ * Sends a hello on a connected socket and waits for the response. `done` is called once, after this
  * function has returned. Unless the hello was accepted, the socket is closed.
  */
 export function offerHello(
@@ -209,8 +209,8 @@ function readResponse(opening: Opening): OfferResult {
 }
 
 /**
- * The version with which to connect again, after the other side has refused a newer one than it
- * knows; undefined when another attempt is useless.
+ * The version with which to reconnect, after the other side has rejected a newer one than it
+ * supports; undefined when a retry is useless.
  */
 export function otherVersion(offered: number, result: OfferResult): number | undefined {
   if (result.type !== 'refused' || result.code !== 'wrong-version') return undefined;
@@ -225,11 +225,11 @@ export interface FrameHandlers {
    * frames.
    */
   closed(reason: string | undefined): void;
-  /** Called before the socket is closed because the other side has broken a rule. */
+  /** Called before the socket is closed because the other side has violated the protocol. */
   violated?(reason: string): void;
   /**
-   * While this returns true, no frame is delivered; call `resume` afterwards. When the connection
-   * ends, the frames that wait are delivered all the same.
+   * Backpressure: while this returns true, no frame is delivered; call `resume` afterwards. When
+   * the connection ends, the buffered frames are delivered anyway.
    */
   isFull?(): boolean;
   /** Part of a frame has arrived. It takes this much memory until the rest comes. */
@@ -238,15 +238,15 @@ export interface FrameHandlers {
 
 /** A connection whose frames are being delivered. */
 export interface FrameFlow {
-  /** Delivers the frames that waited while the receiver was full, and reads on. */
+  /** Delivers the frames that were buffered while the receiver was full, and continues reading. */
   resume(): void;
 }
 
 /**
- * Delivers every frame of a connection, until it ends or breaks a rule. Frames in `decoder` are
- * delivered first, before this function returns. Starts the flow of the socket. A receiver that
- * cannot keep up pauses the socket and returns true from `isFull`, since many frames may have
- * arrived in one chunk.
+ * Delivers every frame of a connection, until it ends or violates the protocol. Frames in `decoder`
+ * are delivered first, before this function returns. Resumes the socket. A receiver that cannot
+ * keep up pauses the socket and returns true from `isFull`, since many frames may have arrived in
+ * one chunk.
  */
 export function receiveFrames(
   socket: Socket,

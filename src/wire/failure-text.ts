@@ -2,7 +2,7 @@
 import { messageOf } from '../base/index.ts';
 import { dateNow } from '../system/index.ts';
 
-/** Errors of OpenSSL about a certificate's days, which a wrong clock causes, too. */
+/** OpenSSL's errors about a certificate's validity period, which a wrong clock also causes. */
 const ABOUT_TIME: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 
 /** One line for a socket's error. A host name with several addresses has one error for each. */

@@ -12,7 +12,7 @@ import {
 const NOTHING = new Uint8Array(0);
 /** The smallest buffer for a frame that spans several chunks, unless the frame is smaller. */
 const FIRST_BODY_BYTES = 64 * 1024;
-/** Ten times what a writer puts into a series, whose frames may all be handled in one turn. */
+/** Ten times what a writer puts into a series, whose frames may all be handled without yielding. */
 const MAX_SERIES_FRAMES = 16_384;
 
 export interface FrameDecoderOptions {
@@ -21,7 +21,7 @@ export interface FrameDecoderOptions {
 }
 
 /**
- * Divides a stream that arrives in arbitrary pieces into frames: `push` a chunk, then call `next`
+ * Splits a stream that arrives in arbitrary pieces into frames: `push` a chunk, then call `next`
  * until it returns undefined. A frame within one chunk is returned as views of it. Any other frame
  * is copied into a buffer of its own, which grows as bytes arrive. After `next` has thrown a
  * `WireError` the stream cannot be used any more, since the start of the next frame is unknown.
@@ -63,7 +63,7 @@ export class FrameDecoder {
 
   /** Adds a chunk. The decoder keeps views of it, so the chunk must not be reused. */
   push(bytes: Uint8Array): void {
-    // Sockets deliver Buffers; plain views keep the objects of later code in one shape.
+    // Sockets deliver Buffers; plain views keep later code monomorphic.
     const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const rest = this.#chunk.length - this.#offset;
     if (rest > 0) {
@@ -140,8 +140,8 @@ export class FrameDecoder {
   }
 
   /**
-   * Makes room for `needed` bytes of a frame of `size`. That size is only a claim of the header, so
-   * at most twice as much memory is reserved as has arrived.
+   * Grows the buffer to hold `needed` bytes of a frame of `size`. That size is only what the header
+   * claims, so at most twice as much memory is reserved as has arrived.
    */
   #reserve(needed: number, size: number): void {
     if (needed <= this.#body.length) return;

@@ -15,13 +15,13 @@ export interface FrameSink {
 export interface FrameWriterOptions {
   /** Longest frame the other side accepts, header included. */
   readonly maxFrameBytes: number;
-  /** Runs a callback soon; by default after all work that the present event causes. */
+  /** Runs a callback soon; by default after all work that the current event causes. */
   readonly defer?: (callback: () => void) => void;
 }
 
 /**
- * Writes frames to a socket. All frames that one event causes leave in one write. The writer has no
- * limit: the caller checks `queuedBytes` and decides what to drop.
+ * Writes frames to a socket. All frames that one event causes are batched into one write. The
+ * writer has no limit: the caller checks `queuedBytes` and decides what to drop.
  */
 export class FrameWriter {
   readonly #sink: FrameSink;

@@ -36,8 +36,8 @@ export const FrameKind = {
   hello: 1,
   helloReply: 2,
   /**
-   * Asks whether the other side is alive, on a stream that may be silent for long; answered with
-   * `pong`.
+   * Probes whether the other side is alive, on a stream that may be silent for long. The response
+   * is `pong`.
    */
   ping: 3,
   pong: 4,
@@ -55,7 +55,7 @@ export interface Frame {
 }
 
 export type WireRule =
-  /** The header's own checksum does not match: this is no frame, or a damaged one. */
+  /** The header's own checksum does not match: this is not a frame, or a damaged one. */
   | 'header-checksum'
   | 'head-checksum'
   /** The head would be longer than the frame. */
@@ -75,7 +75,7 @@ export type WireRule =
   /** The socket failed or closed before the hello was done. */
   | 'closed';
 
-/** The other side broke a rule of the protocol. Only this connection ends. */
+/** The other side violated the protocol. Only this connection is closed. */
 export class WireError extends Error {
   readonly rule: WireRule;
 
@@ -104,7 +104,7 @@ export interface FrameHeader {
   readonly kind: number;
   readonly size: number;
   readonly headSize: number;
-  /** The checksum of everything after the header; only a series has one. */
+  /** The checksum of the head; for a series, of everything after the header. */
   readonly headChecksum: number;
   readonly isSeries: boolean;
 }

@@ -9,12 +9,12 @@
  * | 7   | 0 |
  * | 8-  | the dialer: a `hello` frame; the acceptor: a `helloReply` frame |
  *
- * The dialer names the highest version it knows. The acceptor answers with the highest version that
- * both know, and that one is used. Release 0.1.0 refuses every version but its own: after such a
- * refusal the dialer connects once more, with the version of the refusal.
+ * The dialer sends the highest version it supports. The acceptor responds with the highest version
+ * that both support, and that one is used. Release 0.1.0 rejects every version but its own: after
+ * such a rejection the dialer connects once more, with the version of the rejection.
  *
  * The eight bytes and the layout of the reply are the same in every version, so that both sides can
- * read a refusal. From version 4 on, the frames may gain fields, see `FieldWriter`.
+ * read a rejection. From version 4 on, the frames may gain fields, see `FieldWriter`.
  */
 import { ByteReader, ByteWriter, oneLine } from '../base/index.ts';
 import { FrameDecoder } from './frame-decoder.ts';
@@ -31,7 +31,7 @@ export const MAX_HELLO_BYTES: number = 64 * 1024;
 export type StreamKind =
   /** Messages between nodes. */
   | 'peer'
-  /** Long messages between nodes. Releases 0.1.0 and 0.2.0 send only snapshot chunks here. */
+  /** Large messages between nodes. Releases 0.1.0 and 0.2.0 send only snapshot chunks here. */
   | 'bulk'
   | 'client'
   /** Offers between replicas that discover each other; from release 0.4.0 on. */
@@ -39,16 +39,16 @@ export type StreamKind =
 
 export interface Hello {
   readonly streamKind: StreamKind;
-  /** The highest version that the dialer offers. In a hello that was read: the version to use. */
+  /** The highest version that the dialer offers. In a decoded hello: the version to use. */
   readonly version: number;
   /** The identity of a node or a `ClientHello`, depending on the stream kind. */
   readonly payload: Uint8Array;
 }
 
-/** Why a connection is refused; `code` is an `ErrorCode`. */
+/** Why a connection is rejected; `code` is an `ErrorCode`. */
 export interface Rejection {
   readonly code: string;
-  /** One line for people. */
+  /** One human-readable line. */
   readonly reason: string;
 }
 

@@ -11,16 +11,16 @@ export interface TokenClaims {
   /** The node that may join. */
   readonly id: string;
   readonly clusterId: string;
-  /** The ids of the members, which the new node can believe before it knows the cluster. */
+  /** The ids of the members, which the new node can trust before it knows the cluster. */
   readonly members: readonly string[];
-  /** The member that made the token. */
+  /** The member that issued the token. */
   readonly by: string;
-  /** When it was made, by the member's clock, in ms since 1970. */
+  /** When it was issued, by the member's clock, in ms since 1970. */
   readonly madeAt: number;
 }
 
 export interface ReadToken extends TokenClaims {
-  /** The member's certificates: first its own, then those up to its authority. */
+  /** The member's certificate chain: first its own, then those up to its CA. */
   readonly certificates: readonly X509Certificate[];
 }
 
@@ -41,9 +41,7 @@ export function makeToken(claims: TokenClaims, cert: string, key: KeyObject): st
   return `${VERSION}.${payload}.${signature}`;
 }
 
-/**
- * Returns undefined unless `makeToken` has made this text with the key of its first certificate.
- */
+/** Parses a token. Returns undefined unless it was signed with the key of its first certificate. */
 export function readToken(token: string): ReadToken | undefined {
   const [version, payload = '', signature = '', ...more] = token.split('.');
   if (version !== VERSION || more.length > 0) return undefined;
@@ -63,14 +61,14 @@ export function readToken(token: string): ReadToken | undefined {
     );
     return isSigned ? { ...claims, certificates } : undefined;
   } catch {
-    // Another node has sent the text. If it cannot be read, it is no token.
+    // The text comes from another node. If it cannot be parsed, it is not a token.
     return undefined;
   }
 }
 
 /**
- * Whether the certificates lead to one of the authorities, and none had expired when the token was
- * made. A certificate may begin after that moment, since the member's clock may be behind.
+ * Whether the certificates chain to one of the CAs, and none had expired when the token was issued.
+ * A certificate may become valid after that moment, since the member's clock may be behind.
  */
 export function isIssuedBy(
   certificates: readonly X509Certificate[],
@@ -90,7 +88,7 @@ export function isIssuedBy(
   return false;
 }
 
-/** The signed text names its purpose, so that no signature made for something else fits. */
+/** The signed text names its purpose, so that a signature made for something else is not valid. */
 function signed(payload: string): Buffer {
   return Buffer.from(`${VERSION}.${payload}`);
 }

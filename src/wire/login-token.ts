@@ -18,7 +18,7 @@ export function isLoginToken(text: string): boolean {
   return PATTERN.test(text.trim());
 }
 
-/** @throws HoldfastError `invalid-argument`, without the token */
+/** @throws HoldfastError `invalid-argument`, whose message does not contain the token */
 export function readLoginToken(text: string): { readonly id: string; readonly secret: Uint8Array } {
   const [, id, encoded] = PATTERN.exec(text.trim()) ?? [];
   const secret = Buffer.from(encoded ?? '', 'base64url');

@@ -2,7 +2,7 @@ import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import type { HostAndPort } from './address.ts';
 
-/** After this much silence the operating system checks whether the other side still answers. */
+/** After this much silence the operating system sends TCP keepalive probes. */
 export const KEEP_ALIVE_DELAY_MS = 10_000;
 
 /** Begins to connect to a node; `tls` undefined for plain TCP. */
@@ -17,6 +17,6 @@ export function openSocket(
       ? connectTcp({ host, port })
       : connectTls({ ...tls, host, port, rejectUnauthorized: true });
   // Set on the socket, because `tls.connect` ignores both as options in Node.js 20 and 22. With
-  // Nagle's algorithm, a small message waits until the one before it was confirmed.
+  // Nagle's algorithm, a small message waits until the one before it was acknowledged.
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
 }

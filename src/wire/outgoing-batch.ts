@@ -6,16 +6,16 @@ import {
   writeBatchedHeader,
 } from './frame.ts';
 
-/** Shorter pieces are copied into the buffer: that costs less than writing one piece more. */
+/** Shorter pieces are copied into the buffer: that costs less than writing one more piece. */
 const COPY_BELOW_BYTES = 2048;
 /**
- * A series of this length takes no further frames, because a frame that lies across two chunks is
- * copied by the receiver.
+ * A series of this length takes no further frames, because the receiver has to copy a frame that
+ * spans two chunks.
  */
 const LONG_SERIES_BYTES = 8 * 1024;
 const MIN_CAPACITY = 512;
 const MAX_CAPACITY = 64 * 1024;
-/** A buffer has room for this many batches like the last one, since turns are similar. */
+/** A new buffer fits this many batches like the last one, since consecutive batches are similar. */
 const BATCHES_PER_BUFFER = 8;
 const NOTHING = new Uint8Array(0);
 const NO_TAIL: readonly Uint8Array[] = [];
@@ -31,10 +31,10 @@ type Piece =
 export type FrameTarget = Pick<OutgoingBatch, 'begin' | 'end'>;
 
 /**
- * Frames on their way out, gathered so that one write hands over many. Fields are written straight
- * into the batch's buffer; large payloads and tails are borrowed, not copied, and must not change
- * until they are sent. Small frames that follow one another become a series, see `frame.ts`: with
- * 1,000 gets in flight, a cluster answers a tenth more of them for it.
+ * Batches outgoing frames, so that one write sends many. Fields are written straight into the
+ * batch's buffer; large payloads and tails are borrowed, not copied, and must not change until they
+ * are sent. Consecutive small frames become a series, see `frame.ts`: with 1,000 gets in flight,
+ * that raises a cluster's throughput by a tenth.
  *
  * ```ts
  * batch.begin().varint(term).varint(index);   // the head's fields
@@ -49,10 +49,12 @@ export class OutgoingBatch {
   #batchFrom = 0;
   /** Start of the buffer's bytes that do not belong to a piece yet. */
   #runFrom = 0;
-  /** Where the fields of the present frame begin. */
+  /** Where the fields of the current frame begin. */
   #fieldsFrom = 0;
   #byteLength = 0;
-  /** Where the present series has its header, which is written at its end; -1 without a series. */
+  /**
+   * The offset of the current series' header, which is written when it ends; -1 without a series.
+   */
   #seriesFrom = -1;
   #firstKind = 0;
   #firstSize = 0;
@@ -137,14 +139,12 @@ export class OutgoingBatch {
     this.#seriesFrom = -1;
   }
 
-  /**
-   * The size of the present series, including the fields of the present frame; 0 without a series.
-   */
+  /** The size of the current series, including the current frame's fields; 0 without a series. */
   get #seriesBytes(): number {
     return this.#seriesFrom < 0 ? 0 : this.#writer.length - this.#seriesFrom;
   }
 
-  /** Writes the header of the present series, which then takes no further frames. */
+  /** Writes the header of the current series, which then takes no further frames. */
   #endSeries(): void {
     const from = this.#seriesFrom;
     if (from < 0) return;
@@ -158,7 +158,7 @@ export class OutgoingBatch {
     writeFrameHeader(memory, from, header);
   }
 
-  /** Gives the present frame a header of its own after all. */
+  /** Moves the current frame out of the series, and gives it a header of its own. */
   #standAlone(): void {
     if (this.#seriesFrom < 0) return;
     const fields = this.#writer.finishFrom(this.#fieldsFrom).slice();

@@ -1,9 +1,9 @@
 /**
- * Proves that a client knows a password or token, without telling it to the node.
+ * Proves that a client knows a password or token, without sending it to the node.
  *
  *     key    = scrypt(password, salt, cost); of a token, its own random bytes
  *     client = HMAC(key, "client")    stored = SHA256(client)    server = HMAC(key, "server")
- *     proof  = client XOR HMAC(stored, text); the node answers HMAC(server, text)
+ *     proof  = client XOR HMAC(stored, text); the node responds with HMAC(server, text)
  *
  * HMAC is SHA-256. The node keeps `stored` and `server`: neither is enough to log in. The steps are
  * those of SCRAM (RFC 5802).
@@ -18,7 +18,10 @@ import {
 } from 'node:crypto';
 import { ByteWriter, composed, HoldfastError } from '../base/index.ts';
 
-/** What it costs to try one password: `log2N` doubles the time and the memory with each step. */
+/**
+ * The scrypt parameters, which set the cost of one guess: each step of `log2N` doubles time and
+ * memory.
+ */
 export interface PasswordHash {
   readonly salt: Uint8Array;
   readonly log2N: number;
@@ -26,7 +29,7 @@ export interface PasswordHash {
   readonly parallelism: number;
 }
 
-/** What a client keeps to log in again. Whoever has it can log in, too. */
+/** What a client keeps to log in again. These keys alone are enough to log in. */
 export interface LoginKeys {
   readonly client: Uint8Array;
   readonly server: Uint8Array;
@@ -38,7 +41,7 @@ export interface ProofVerifier {
   readonly server: Uint8Array;
 }
 
-/** A proof is good for these alone. */
+/** The values that a proof is bound to: it is valid only for these. */
 export interface ProofTerms {
   readonly clusterId: string;
   /** The name of the user, or the id of the token. */
@@ -55,23 +58,22 @@ const COST = { log2N: 15, blockSize: 8, parallelism: 1 } as const;
 const MAX_HASH_BYTES = 256 * 1024 * 1024;
 const MAX_PARALLELISM = 16;
 
-/** How the next password is hashed, with a salt of its own. */
+/** Returns the hash parameters for a new password, with a fresh salt. */
 export function newPasswordHash(): PasswordHash {
   return { salt: randomBytes(SALT_BYTES), ...COST };
 }
 
 /**
- * How the password of a user who does not exist seems to be hashed: always in the same way, and in
- * both Unicode forms of the name, as for a user who exists.
+ * Fake hash parameters for a user who does not exist. As for a real user, they are always the same,
+ * also for both Unicode forms of the name.
  */
 export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash {
   return { salt: hmac(secret, composed(name)).subarray(0, SALT_BYTES), ...COST };
 }
 
 /**
- * Why a client does not hash its password like this; undefined when it does. A node that is not
- * what it seems could otherwise ask for a cheap hash, and then try passwords until one fits the
- * proof.
+ * Why a client rejects these hash parameters; undefined when it accepts them. A malicious node
+ * could otherwise ask for a cheap hash, and then try passwords until one matches the proof.
  */
 export function checkHash(hash: PasswordHash): string | undefined {
   const { log2N, blockSize, parallelism } = hash;
@@ -82,7 +84,7 @@ export function checkHash(hash: PasswordHash): string | undefined {
   return 'the node asks for a hash of the password that takes too much memory';
 }
 
-/** Takes about 0.1 s of a thread that also serves files: nodes leave it to their clients. */
+/** Takes about 0.1 s in the thread pool that also does file I/O, so nodes leave it to clients. */
 export function keysOfPassword(password: string, hash: PasswordHash): Promise<LoginKeys> {
   const { salt, log2N, blockSize, parallelism } = hash;
   const options: ScryptOptions = {

@@ -5,7 +5,7 @@ export interface RenewableTexts {
   readonly key: string;
   readonly cert: string;
   readonly ca?: string;
-  /** Calls `listener` after each renewal; returns a function that ends that. */
+  /** Calls `listener` after each renewal; returns a function that unsubscribes. */
   onRenewal?(listener: () => void): () => void;
 }
 
