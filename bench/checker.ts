@@ -1,7 +1,7 @@
 /**
- * Measures how long a long history takes to be judged: a million operations of sixteen clients on a
- * few keys, with the revisions that give a witness order, and without them. Also measures
- * `jepsen-lite check` on a file with that history, whose lines have to be read first.
+ * Measures how long a long history takes to check: a million operations of sixteen clients on a few
+ * keys, with the revisions that give a witness order, and without them. Also measures `jepsen-lite
+ * check` on a file with that history, whose lines have to be read first.
  *
  * node dist/bench/checker.js [operations] [keys]
  */

@@ -16,7 +16,7 @@ export interface BenchOptions {
    * family's own.
    */
   readonly inFlight: readonly number[] | undefined;
-  /** Whether to measure etcd in the same turns. */
+  /** Whether to measure etcd in the same rounds. */
   readonly etcd: boolean;
   /** The program of etcd or its folder. By default the newest etcd is installed. */
   readonly etcdPath: string | undefined;

@@ -9,9 +9,9 @@ import { fileURLToPath } from 'node:url';
 
 const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
 const pathFrom = (folder, file) => relative(folder, file).replaceAll('\\', '/');
-/** This package is joined, too: it has 90 files, most of them translations. */
+/** This package is bundled too: it has 90 files, most of them translations. */
 const JOINED = 'zod';
-/** About comments and circular imports of zod, and `this` in code of the TypeScript compiler. */
+/** Warnings about zod's comments and circular imports, and `this` in TypeScript's emitted code. */
 const HARMLESS = new Set(['INVALID_ANNOTATION', 'CIRCULAR_DEPENDENCY', 'THIS_IS_UNDEFINED']);
 
 /**
@@ -28,7 +28,7 @@ const bundle = (input, output, isLeftOut = () => false) => ({
   output: {
     dir: output,
     chunkFileNames: '[name].js',
-    /** The license asks for a copy. */
+    /** The license requires a copy of its text. */
     banner: ({ moduleIds }) => {
       const isJoined = moduleIds.some((id) => id.includes(`/node_modules/${JOINED}/`));
       if (!isJoined) return '';

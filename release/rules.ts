@@ -1,4 +1,4 @@
-/** The rules for a release. Each refusal names its rule and what to do. */
+/** The rules for a release. Each error names its rule and what to do. */
 import semver, { type ReleaseType } from 'semver';
 import type { Level } from '../src/base/index.ts';
 import { usageError } from '../src/cli/exit.ts';
@@ -47,7 +47,7 @@ export function nextVersion(asked: string, tree: Releases): string {
   return version;
 }
 
-/** Lists, one a line, the reasons against releasing the tree as `version`. */
+/** Lists, one per line, the reasons against releasing the tree as `version`. */
 export function faultsOf(version: string, tree: Tree): string[] {
   return [
     ...versionFaults(version, tree),

@@ -1,7 +1,7 @@
 /** The files that name the version of this release. */
 import { readFileSync, writeFileSync } from 'node:fs';
 
-/** Where the version stands in the files that are not JSON. */
+/** Patterns that locate the version in the files that are not JSON. */
 const PATTERNS: Readonly<Record<string, RegExp>> = {
   'src/base/cluster-levels.ts': /(?<=^export const RELEASE = ')[^']*/m,
   'deploy/kubernetes/kustomization.yaml': /(?<=^ +newTag: )\S+/m,

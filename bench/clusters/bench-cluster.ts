@@ -142,7 +142,7 @@ export class BenchCluster {
       const status = await this.statusOf(id);
       return status !== undefined && status.appliedIndex >= index ? true : undefined;
     });
-    // A node that still restores its snapshot already shows the index of that.
+    // A node that is still restoring its snapshot already reports that snapshot's index.
     await this.#eventually(`${id} ready`, async () => {
       const { ok } = await fetch(`http://${this.endpoint(id)}/readyz`);
       return ok ? true : undefined;

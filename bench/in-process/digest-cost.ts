@@ -1,7 +1,7 @@
 /**
  * Measures what digests add to a machine's command: `node digest-cost.js JSON`. Two processes
- * differ by more than that. So one process has a cluster with digests and one without, which take
- * turns in short slices.
+ * differ by more than that. So one process has a cluster with digests and one without, which
+ * alternate in short slices.
  */
 import { register } from 'node:module';
 import { median } from '../measure/statistics.ts';

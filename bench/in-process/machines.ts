@@ -35,7 +35,7 @@ const map = defineStateMachine({
   },
 });
 
-/** The least that a map of bytes takes: the first bytes of a command are the key. */
+/** The cheapest possible map of bytes: the first bytes of a command are the key. */
 class RawMap implements StateMachine {
   readonly #result: Uint8Array = new Uint8Array(0);
   #commands = new Map<string, Uint8Array>();

@@ -6,7 +6,7 @@ import type { LoadHook, ResolveHook } from 'node:module';
 
 export const WITHOUT_DIGEST = '?without-digest';
 
-/** The beginnings of the functions that return at once, by file. */
+/** By file, patterns for the start of the functions that are stubbed out. */
 const STUBS: Readonly<Record<string, RegExp>> = {
   '/src/machine/state/digest.js': /^export function (addChange|mix|hashOf\w+)\(.*\{$/gm,
   '/src/registry/commands/machines.js': /^export function noteDigest\(.*\{$/gm,

@@ -1,6 +1,6 @@
 /**
  * The client of the bare pipeline: it keeps a fixed number of frames in flight, and sends the next
- * after each answer.
+ * after each response.
  */
 import { connect, type Socket } from 'node:net';
 import type { LoadResult } from '../load/closed-loop.ts';

@@ -4,7 +4,7 @@ export const HEADER_BYTES = 8;
 
 export type OnFrame = (number: number, bytes: Uint8Array) => void;
 
-/** Cuts a stream into frames; the frames are views of the received data. */
+/** Splits a stream into frames; the frames are views of the received data. */
 export class FrameCutter {
   readonly #onFrame: OnFrame;
   #rest: Buffer = Buffer.alloc(0);

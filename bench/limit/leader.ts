@@ -4,7 +4,7 @@ import { openDisk, type Disk } from './disks.ts';
 import { FrameCutter, framesOf, HEADER_BYTES } from './frames.ts';
 import type { LimitSpec } from './limit-spec.ts';
 
-/** A batch that waits for a majority: the clients to answer, and the numbers of their frames. */
+/** A batch that waits for a majority: the clients to respond to, and their frame numbers. */
 interface Batch {
   readonly number: number;
   readonly responses: ReadonlyMap<Socket, number[]>;
@@ -63,7 +63,7 @@ export class Leader {
     setImmediate(() => this.#flush());
   }
 
-  /** Sends everything that arrived in this turn as one batch. */
+  /** Sends everything that arrived in this event loop iteration as one batch. */
   #flush(): void {
     this.#isScheduled = false;
     const [entries, responses] = [this.#entries, this.#results];
@@ -92,7 +92,7 @@ export class Leader {
     });
   }
 
-  /** Answers everything that a majority has. */
+  /** Responds to all batches that a majority has. */
   #respond(): void {
     const known = [this.#own, ...this.#acknowledged].toSorted((a, b) => b - a);
     const through = known[Math.floor(known.length / 2)] ?? 0;

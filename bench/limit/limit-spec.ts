@@ -1,8 +1,8 @@
 /**
  * The bare pipeline measures what the machine achieves when processes only transfer bytes and make
  * them durable. It has a client process, a leader and two followers, which exchange frames over
- * TCP. Everything that arrived meanwhile is written with one write and one fsync, and answered when
- * a majority has it. There are no terms, elections, checksums or state.
+ * TCP. Everything that arrived meanwhile is written with one write and one fsync, and acknowledged
+ * when a majority has it. There are no terms, elections, checksums or state.
  */
 import type { LoadResult } from '../load/closed-loop.ts';
 
@@ -11,7 +11,7 @@ export type DiskKind = 'none' | 'file' | 'sqlite' | 'level' | 'level-blocks';
 export interface LimitSpec {
   readonly disk: DiskKind;
   /**
-   * With 0, the leader answers at once, as it does for lease reads. With 1, leader and follower
+   * With 0, the leader responds at once, as it does for lease reads. With 1, leader and follower
    * have a core each.
    */
   readonly followers: 0 | 1 | 2;

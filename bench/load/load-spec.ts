@@ -26,7 +26,7 @@ export interface LoadSpec {
   readonly endpoints: readonly string[];
   /** `any`: clients are spread over the endpoints and stay there, whichever node leads. */
   readonly route: 'leader' | 'any';
-  /** As whom clients of the leader log in; guests by default. */
+  /** The login of the leader's clients; anonymous by default. */
   readonly login?: Login | undefined;
   readonly inFlight: number;
   /** The number of open sessions for keep-alives; by default as many as calls in flight. */

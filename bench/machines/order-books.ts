@@ -21,7 +21,7 @@ const books = [
 const flow = new OrderFlow();
 let index = 0;
 
-/** Returns the answers, which do not depend on how a book is kept. */
+/** Returns the results, which do not depend on how a book is stored. */
 function applyAll(machine: StateMachine, commands: readonly Uint8Array[]): string {
   const results = commands.map((command, i) => {
     return machine.apply(command, { index: index + i, term: 1, time: 0, version: 1 });

@@ -9,7 +9,7 @@ export interface Command {
   readonly amount: number;
 }
 
-/** The answer is what was paid, or whether there was an order to withdraw. */
+/** A command's result is the amount paid, or whether there was an order to withdraw. */
 export type OrderBook = StateMachineDefinition<
   Command,
   number | boolean,
@@ -20,10 +20,10 @@ export type OrderBook = StateMachineDefinition<
 
 const MIDDLE = 10_000;
 const SPREAD = 1_000;
-/** Offers may be so much better than the middle, and are matched then. */
+/** Offers may cross the middle price by this much, and are then matched. */
 const OVERLAP = 3;
 const MOST = 100;
-/** Commands of each 100 that offer something; the others withdraw an order. */
+/** The percentage of commands that place an order; the others withdraw one. */
 const OFFERS = 55;
 
 export class OrderFlow {

@@ -1,4 +1,4 @@
-/** Binds processes to cores, which takes `taskset` (util-linux). */
+/** Pins processes to cores, which requires `taskset` (util-linux). */
 import { execFile } from 'node:child_process';
 import { availableParallelism } from 'node:os';
 import { promisify } from 'node:util';
@@ -17,8 +17,8 @@ export function canPin(): Promise<boolean> {
 }
 
 /**
- * Binds the first process to the first core, the second to the second, and so on. Others may use
- * these cores too.
+ * Pins the first process to the first core, the second to the second, and so on. Other processes
+ * may use these cores too.
  */
 export async function setApart(pids: readonly (number | undefined)[]): Promise<void> {
   if (pids.length > availableParallelism()) {

@@ -44,7 +44,7 @@ export function medians(runs: readonly Figures[]): Figures {
 }
 
 /**
- * The factor between two rows for `figure`. It compares runs of the same turn, so that changes on
+ * The factor between two rows for `figure`. It compares runs of the same round, so that changes on
  * the machine cancel out, and returns the median.
  */
 export function ratio(row: Row, other: Row, figure: string): number | undefined {

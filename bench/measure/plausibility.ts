@@ -1,4 +1,6 @@
-/** Recognizes a peer that does not work, whose figures would give a flattering ratio. */
+/**
+ * Detects a compared system that is malfunctioning, whose figures would give a flattering ratio.
+ */
 import { isRate, ratio, type Row } from './figures.ts';
 import { median } from './statistics.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Measures contestants in turns, one after the other and repeatedly, so that changes on the machine
- * affect all alike.
+ * Measures contestants in rounds, one after the other and repeatedly, so that changes on the
+ * machine affect all alike.
  */
 import type { Figures, Row } from './figures.ts';
 
@@ -10,7 +10,7 @@ export interface Point {
   readonly x?: number;
 }
 
-/** A system to be measured. It starts before the first turn and stops after the last. */
+/** A system to be measured. It starts before the first round and stops after the last. */
 export interface Contestant<P extends Point> {
   readonly name: string;
   measure(point: P, run: number): Promise<Figures>;

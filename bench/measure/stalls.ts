@@ -10,7 +10,7 @@ const LINE = 'bench-stall ';
 /** Arguments for Node.js; the probe wakes the process a thousand times a second. */
 export const PROBING: readonly string[] = ['--import', PROBE];
 
-/** Asks processes that run with `PROBING`, and finds the answers in their output. */
+/** Queries processes that run with `PROBING`, and finds the responses in their output. */
 export class StallReports {
   readonly #waiting = new Map<string, (longestMs: number) => void>();
 

@@ -15,7 +15,7 @@ export interface EtcdClientSpec {
   readonly endpoint: string;
   readonly operation: 'put' | 'range' | 'watch';
   readonly inFlight?: number;
-  /** For `watch`: how many there are, and the time between two puts. */
+  /** For `watch`: the number of watchers, and the time between two puts. */
   readonly watchers?: number;
   readonly pauseMs?: number;
   readonly warmUpMs: number;

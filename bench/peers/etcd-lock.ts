@@ -1,4 +1,4 @@
-/** Locks of etcd: as its client library takes them, and as its server's lock service does. */
+/** etcd's locks, acquired as its client library does it, and through its server's lock service. */
 import { closedLoop, type LoadResult } from '../load/closed-loop.ts';
 import type { LoadFigures } from '../load/load-spec.ts';
 import { percentiles } from '../measure/statistics.ts';
@@ -57,7 +57,7 @@ async function release(channel: GrpcChannel, key: string): Promise<void> {
   await channel.call(ETCD_PATHS.deleteRange, grpcMessage(deleteRequest(key)));
 }
 
-/** Each worker takes a separate name. It keeps one lease, as a client of ours keeps a session. */
+/** Each worker locks a separate name. It keeps one lease, as a Holdfast client keeps a session. */
 export async function uncontended(load: EtcdLockLoad): Promise<EtcdLockResult> {
   return await withWorkers(load, async (workers) => {
     const result = await closedLoop(load, async (_, worker) => {

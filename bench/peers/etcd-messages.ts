@@ -1,6 +1,6 @@
 /**
  * The requests of etcd's API that the benchmark needs, as protocol buffers, and the fields that it
- * reads from the answers. The numbers are those of etcd's `rpc.proto`.
+ * reads from the responses. The numbers are those of etcd's `rpc.proto`.
  */
 
 /** The prefix of a gRPC message: a byte for "not compressed", then the size. */
@@ -97,7 +97,7 @@ export function unlockRequest(key: Uint8Array): Buffer {
   return message([1, key]);
 }
 
-/** The value of a top-level field of an answer; undefined if it is missing. */
+/** The value of a top-level field of a response; undefined if it is missing. */
 export function fieldOf(response: Uint8Array, wanted: number): number | Uint8Array | undefined {
   let at = 0;
   const number = (): number => {

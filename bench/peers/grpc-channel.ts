@@ -1,7 +1,7 @@
 /**
  * A minimal gRPC client over HTTP/2, which sends requests one after another or many at once.
- * Headers are sent as literals, so they are the same bytes every time; the headers of answers are
- * skipped. An answer without a message is an error of the server.
+ * Headers are sent as literals, so they are the same bytes every time; response headers are
+ * skipped. A response without a message is a server error.
  */
 import { connect, type Socket } from 'node:net';
 

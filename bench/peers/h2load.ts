@@ -26,7 +26,7 @@ export interface H2loadSpec {
   readonly digitsAt: readonly number[];
   readonly keyStep: number;
   readonly keys: number;
-  /** The smallest plausible average size of an answer; gRPC errors have no body. */
+  /** The smallest plausible average size of a response; gRPC errors have no body. */
   readonly leastReplyBytes: number;
   readonly connections: number;
   readonly inFlight: number;
@@ -123,8 +123,8 @@ function doneOf(output: string): number {
 }
 
 /**
- * Each line of the log describes one answer: when it was requested, its status, and its duration in
- * us.
+ * Each line of the log describes one response: when it was requested, its status, and its duration
+ * in us.
  */
 function figuresOf(spec: H2loadSpec, output: string, log: string): Figures {
   const done = doneOf(output);

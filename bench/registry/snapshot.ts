@@ -4,9 +4,7 @@ import { percentiles, type Percentiles } from '../measure/statistics.ts';
 import { BATCH, batchOf, keyOf, LoadedRegistry, putOf, timeOf } from './loaded-registry.ts';
 
 export interface SnapshotFigures {
-  /**
-   * Latency of puts in us. Each waits for the snapshot's step in its turn, and for earlier puts.
-   */
+  /** Latency of puts in us. Each waits for its iteration's snapshot step, and for earlier puts. */
   readonly quiet: Percentiles;
   readonly during: Percentiles;
   /** Durations of the writer's steps, in ms. */
@@ -17,9 +15,7 @@ export interface SnapshotFigures {
   readonly restoreMs: number;
 }
 
-/**
- * In one turn, a node's event loop applies this many puts, and creates one chunk of the snapshot.
- */
+/** In one iteration, a node's event loop applies this many puts, and creates one snapshot chunk. */
 const PUTS_PER_TURN = 64;
 const WARM_UP_PUTS = 150_000;
 const QUIET_TURNS = 1500;

@@ -1,4 +1,7 @@
-/** Measures what rights cost: a user while access is closed, against a guest while it is open. */
+/**
+ * Measures the cost of authorization: a user with access closed, against an anonymous user with it
+ * open.
+ */
 import { randomUUID } from 'node:crypto';
 import { connect, type HoldfastClient } from '../../src/client/index.ts';
 import { BenchCluster } from '../clusters/bench-cluster.ts';
@@ -32,7 +35,7 @@ async function addUsers(
   return await connect({ endpoints, user: 'admin', password });
 }
 
-/** Both contestants are the same processes: two clusters differ by more than rights cost. */
+/** Both contestants share the processes: two clusters differ by more than authorization costs. */
 async function contest(
   bench: Bench,
   name: string,

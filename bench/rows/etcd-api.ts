@@ -135,7 +135,7 @@ export const etcdWatches: Family = {
       );
     };
     const point = { label: '20 puts/s', watchers: 1000, pauseMs: 50 };
-    // At the rate of the measurement, a node would take minutes to compile the way of a put.
+    // At the measurement's rate, a node would take minutes to JIT-compile the code path of a put.
     const rehearsal = { label: 'rehearsal', watchers: 10, pauseMs: 0 };
     return contest(bench, 'etcd-watch', [point], entrants(bench, measure), { rehearsal });
   },

@@ -22,7 +22,7 @@ const KEY = 'failover';
 interface Outage {
   /** Time until another node led. */
   readonly leaderMs: number;
-  /** Time until a put that was sent afterwards was answered. */
+  /** Time until a put that was sent afterwards was acknowledged. */
   readonly serviceMs: number;
 }
 
@@ -83,7 +83,7 @@ async function ours(bench: Bench, store: DurableStore): Promise<Contestant<Failo
   return { name: store, measure, stop };
 }
 
-/** Repeats a put to a member of etcd until it is answered. */
+/** Retries a put to an etcd member until it is acknowledged. */
 async function firstPut(endpoint: string): Promise<void> {
   const request = grpcMessage(putRequest(KEY, new Uint8Array(1)));
   for (;;) {

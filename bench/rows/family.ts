@@ -59,8 +59,8 @@ const REHEARSAL_MS = 15_000;
 const QUICK_REHEARSAL_MS = 3_000;
 
 /**
- * Repeats a load for a quarter of a minute. A Holdfast node gets faster all that time: hot code is
- * compiled, and new memory costs more than memory that is used again.
+ * Repeats a load for 15 seconds. A Holdfast node gets faster all that time: hot code is compiled,
+ * and new memory costs more than memory that is reused.
  */
 export async function rehearse(bench: Bench, load: () => Promise<unknown>): Promise<void> {
   const until = performance.now() + (bench.options.quick ? QUICK_REHEARSAL_MS : REHEARSAL_MS);
@@ -69,8 +69,8 @@ export async function rehearse(bench: Bench, load: () => Promise<unknown>): Prom
 }
 
 /**
- * Starts all contestants, measures them in turns, and stops them. One that cannot start is reported
- * and left out.
+ * Starts all contestants, measures them in rounds, and stops them. One that cannot start is
+ * reported and left out.
  */
 export async function contest<P extends Point>(
   bench: Bench,

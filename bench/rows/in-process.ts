@@ -81,14 +81,14 @@ interface MachinePoint extends ClientsPoint {
   readonly isDurable: boolean;
 }
 
-/** What each is compared with: the least that the same work takes. */
+/** The baseline that each kind is compared with: the cheapest way to do the same work. */
 const LEAST: Readonly<Record<string, MachineKind>> = {
   'typed map': 'raw map',
   'registry put': 'raw map',
   'client command': 'client put',
 };
 
-/** Pairs of slices scatter by more than the cost of digests, so their median needs many. */
+/** Pairs of slices vary by more than the cost of digests, so their median needs many samples. */
 const DIGEST_TIMES = { warmUpMs: 10_000, measureMs: 20_000 };
 
 async function measureDigest(clients: number): Promise<Figures> {

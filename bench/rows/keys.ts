@@ -79,7 +79,7 @@ export const memory: Family = {
     ]),
 };
 
-/** A cluster that gets more keys from point to point, or always has so many. */
+/** A cluster that gets more keys from point to point, or keeps a fixed number. */
 async function cluster(
   bench: Bench,
   name: string,
@@ -118,7 +118,9 @@ async function cluster(
   return { name, measure, stop };
 }
 
-/** A cluster that takes turns with the growing one, since the machine's speed changes. */
+/**
+ * A cluster that is measured alternately with the growing one, since the machine's speed changes.
+ */
 const FEW_KEYS = 'sqlite, 1,000 keys';
 
 export const keys: Family = {

@@ -40,7 +40,7 @@ async function startOurs(programs: Programs): Promise<StartedStore> {
   return { store, pids: () => store.cluster.ids.map((id) => store.cluster.pid(id)) };
 }
 
-/** Like our nodes, the members demand certificates from clients and from each other. */
+/** Like Holdfast's nodes, the members require certificates from clients and from each other. */
 async function startEtcd(program: EtcdProgram, { directory }: Programs): Promise<StartedStore> {
   const authority = await writeCertificate(directory, 'etcd-ca');
   await writeCertificate(directory, 'member', authority);

@@ -114,7 +114,7 @@ async function measure(system: System, megabytes: number): Promise<Map<string, F
   }
 }
 
-/** One turn yields a run for each of three rows, since the restarts need the loaded state. */
+/** One round yields a run for each of three rows, since the restarts need the loaded state. */
 async function run(bench: Bench): Promise<void> {
   const megabytes = bench.options.quick ? QUICK_MEGABYTES : MEGABYTES;
   const rounds = new Map<string, Map<string, Figures>[]>();

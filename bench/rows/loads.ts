@@ -22,7 +22,7 @@ import { LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts
 const NODES = 3;
 const FEWER_IN_FLIGHT = [1, 100, 1000];
 const FIRST_KEY = keyAt(0);
-/** The smallest size of an answer without its value: revision, term, ids. */
+/** The smallest size of a response without its value: revision, term, ids. */
 const LEAST_HEADER_BYTES = 20;
 
 function valueOf(bytes: number): Uint8Array {
@@ -107,7 +107,7 @@ export const put: Family = {
       ...(bench.options.stores.includes('level')
         ? limit(bench, 'limit level records', 'level')
         : []),
-      // The limit of the file store is there already.
+      // If the file store is measured, its bare pipeline is already included.
       ...(bench.options.stores.includes('file') ? [] : limit(bench, 'limit file', 'file')),
       ...limit(bench, 'limit no disk', 'none'),
     ]),

@@ -13,7 +13,7 @@ const PAGE_ROUTES = ['/ui/cluster', '/ui/pulse?after=', '/ui/changes?limit=12'] 
 const SLOW_ROUTES = ['/ui/timeline', '/ui/locks?waited=1', '/ui/locks?limit=100'] as const;
 const SLOWLY = 2;
 
-/** Reads the metrics of all nodes, and as much of one node as five pages do. */
+/** Reads the metrics of all nodes, and loads one node as five open pages do. */
 class Audience {
   readonly #agent = new Agent({ keepAlive: true });
   readonly #timer: NodeJS.Timeout;
@@ -91,8 +91,7 @@ function entrants(bench: Bench): Entrant<Point>[] {
 }
 
 /**
- * Processor time shows a cost of one hundredth, which the throughput of two runs does not: it
- * changes by more from run to run.
+ * Processor time shows a cost of 1%, which throughput does not: it varies by more from run to run.
  */
 export const watched: Family = {
   name: 'watched',

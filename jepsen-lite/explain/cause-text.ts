@@ -1,4 +1,4 @@
-/** Says why replicas differ, and what to do about it. */
+/** Describes why replicas differ, and how to fix it. */
 import { unreachable } from '../../src/base/index.ts';
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Explanation } from '../simulation/run-record.ts';
@@ -72,7 +72,7 @@ function effectOf(circumstance: Circumstance): string {
   }
 }
 
-/** What is said behind each of the two values that differ. */
+/** The labels that follow each of the two differing values. */
 function ownersOf(circumstance: Circumstance): readonly [string, string] {
   switch (circumstance.type) {
     case 'none':
@@ -121,7 +121,7 @@ function remedyOf(cause: Cause, haveOwnModules: boolean): string {
     case 'version':
       return `let the new rule begin with: if (context.version >= ${circumstance.earlier + 1})`;
     case 'restore':
-      // Without `after`, the process went on: had that made no difference, this was not tried.
+      // `after` means a restore in a new process, tried only if restores in the same one agreed.
       return restoreRemedy(cause, haveOwnModules && circumstance.after !== undefined);
     default:
       return unreachable(circumstance);

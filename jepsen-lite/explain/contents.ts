@@ -6,16 +6,16 @@ import { Table } from '../../src/machine/state/table.ts';
 
 /** Larger ones are compared as bytes, since their values would take several times the memory. */
 const MOST_BYTES = 64 * 1024 * 1024;
-/** What a snapshot of `defineStateMachine` begins with. */
+/** The prefix of a `defineStateMachine` snapshot. */
 const DEFINED = '["holdfast state machine",';
-/** Under this name the effects stand beside the properties of the state. */
+/** The property name under which the effects appear beside those of the state. */
 const EFFECTS = 'pendingEffects';
-/** What a result of `defineStateMachine` begins with: its log index. */
+/** The prefix of a `defineStateMachine` result: its log index. */
 const INDEX = /^\d+ /;
 
 /**
- * The state in a snapshot. That of `defineStateMachine` has its properties; another one is read as
- * JSON or lines of JSON. Undefined if it is neither.
+ * Decodes the state in a snapshot: as properties for `defineStateMachine`, otherwise as JSON or
+ * JSON lines. Undefined if it is neither.
  */
 export async function stateIn(bytes: Uint8Array): Promise<unknown> {
   const text = textIn(bytes);
@@ -55,7 +55,7 @@ export function resultIn(bytes: Uint8Array): unknown {
   return text === undefined ? undefined : jsonIn(text.replace(INDEX, ''));
 }
 
-/** A command for people: its JSON if it is text, else its bytes. */
+/** Formats a command for display: its JSON if it is text, else its bytes. */
 export function commandText(command: Uint8Array): string {
   const text = textIn(command);
   if (text === undefined || /[\p{Cc}]/u.test(text)) return `bytes ${hexOf(command)}`;

@@ -1,4 +1,4 @@
-/** Finds the smallest parts in which two values differ, and says it in words. */
+/** Finds the smallest parts in which two values differ, and describes them. */
 import { hexOf } from './contents.ts';
 
 /** The texts of one part in both values. */
@@ -7,13 +7,15 @@ export interface Difference {
   readonly path: string;
   readonly one: string;
   readonly other: string;
-  /** The entries are equal, but stand in another order: the texts are those of the first place. */
+  /**
+   * Set if the entries are equal but in another order. The texts are those of the first mismatch.
+   */
   readonly isOrder?: true;
 }
 
 const MISSING = Symbol('missing');
 const MOST_TEXT = 60;
-/** How much equal text is shown before the place where two long texts differ. */
+/** How much equal text is shown before the position where two long texts differ. */
 const BEFORE = 20;
 const NAME = /^[\p{L}_$][\p{L}\p{N}_$]*$/u;
 
@@ -100,7 +102,7 @@ function pathOf(path: string, kind: Entries['kind'], key: unknown): string {
   return NAME.test(name) ? `${path}.${name}` : `${path}[${JSON.stringify(name)}]`;
 }
 
-/** Long texts are shown from shortly before the place where they differ. */
+/** Long texts are shown from shortly before the position where they differ. */
 function textsOf(one: unknown, other: unknown): readonly [string, string] {
   const [left, right] = [textOf(one), textOf(other)];
   let same = 0;

@@ -12,7 +12,7 @@ export interface HandlerCall {
   /** Undefined if the process ended first. */
   readonly toMs?: number | undefined;
   readonly isDone: boolean;
-  /** What shows that it is done, if that was no handler. */
+  /** The evidence that the effect is done, if no handler did it. */
   readonly how?: string;
 }
 
@@ -28,7 +28,7 @@ export async function effectsTwice(
 ): Promise<readonly Explanation[]> {
   const byId = new Map<string, HandlerCall[]>();
   for (const call of calls) {
-    // A handler that threw says that it did nothing.
+    // By throwing, a handler reports that it did nothing.
     if (!call.isDone && call.toMs !== undefined) continue;
     byId.set(call.id, [...(byId.get(call.id) ?? []), call]);
   }
@@ -83,7 +83,7 @@ function callEvent({ node, fromMs, toMs, isDone, how }: HandlerCall): Event {
     : { atMs: fromMs, text: `its handler was called at ${node}, whose process then ended` };
 }
 
-/** Faults of the two nodes that were in force meanwhile, and changes of the leader. */
+/** Faults of the two nodes that were active meanwhile, and changes of the leader. */
 function eventsBetween(
   { faults, nodes }: RunRecord,
   first: HandlerCall,

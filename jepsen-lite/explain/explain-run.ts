@@ -11,7 +11,7 @@ import { differencesOf, differenceText, type Difference } from './differences.ts
 import { effectsTwice, type HandlerCall } from './effects-twice.ts';
 import { findCause, type RunReplica } from './replica-pairs.ts';
 
-/** Something that two nodes have, though it should be the same. */
+/** A value on two nodes that should be the same on both. */
 export interface Pair {
   readonly nodes: readonly [string, string];
   readonly bytes: readonly [Uint8Array, Uint8Array];
@@ -49,7 +49,7 @@ export async function explainRun(
   const { violation, results } = record;
   if (violation === undefined) return [];
   const isDifference = violation.check === 'state-equal';
-  // A complaint about the history may come from replicas that differ, too.
+  // A violation in the history may come from replicas that differ, too.
   const isOfHistory = results.some(({ verdict }) => verdict.type === 'illegal');
   if (!isDifference && !isOfHistory) return [];
   const { causes, failure, blamed } = await causesOf(record, machines);
@@ -66,8 +66,8 @@ export async function explainRun(
 }
 
 /**
- * Repeats the commands of a run without a violation. Its nodes may have stayed equal by luck, such
- * as when none of them restored a snapshot. Returns the violation that the repetition shows.
+ * Replays the commands of a run that had no violation. Its nodes may have stayed equal by luck,
+ * such as when none of them restored a snapshot. Returns the violation that the replay shows.
  */
 export async function violationByRepetition(
   record: RunRecord,
@@ -119,7 +119,7 @@ function textsOf(differences: Iterable<Difference>, { nodes }: Pair): readonly s
 
 interface Causes {
   readonly causes: readonly Explanation[];
-  /** Why the commands could not be repeated. */
+  /** Why the commands could not be replayed. */
   readonly failure?: string;
   readonly blamed?: RunEvidence;
   /** The use of an ambient input that is the cause. */
@@ -178,7 +178,7 @@ function restoreText(restores: readonly Restore[], node: string): string | undef
   return `${node} restored the snapshot of entry ${restore.index} at ${secondsText(restore.atMs)}`;
 }
 
-/** What may have made the nodes of the violation unlike the others. */
+/** The events that may have made the nodes of the violation diverge from the others. */
 function beforeViolation(
   { faults }: RunRecord,
   { nodes, atMs }: Violation,

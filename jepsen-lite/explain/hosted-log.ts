@@ -1,4 +1,4 @@
-/** Records what the nodes of a run have one machine beside the registry do, for `HostedReplica`. */
+/** Records the nodes' calls to one machine beside the registry, for `HostedReplica` to replay. */
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { HostedMachine, MachineCall, MachineReader } from '../../src/registry/index.ts';
 import type { KeyView } from '../../src/registry/schema/types.ts';
@@ -6,7 +6,7 @@ import { callWith, HostedReplica } from './hosted-replica.ts';
 import type { RecordedContext, RegistryCall, RegistryResponse } from './hosted-replica.ts';
 import { SeenMachines } from './seen-machines.ts';
 
-/** A command whose changes are neither committed nor taken back yet. */
+/** A command whose changes are neither committed nor rolled back yet. */
 interface OpenCommand {
   readonly command: Uint8Array;
   readonly context: RecordedContext;
@@ -22,7 +22,7 @@ export class HostedLog {
   readonly #commands = new Map<string, AppliedCommand>();
   #lastIndex = 0;
 
-  /** In the order of the log, since some node is the first at each entry. */
+  /** In log order, since each entry is recorded when the first node applies it. */
   get commands(): readonly AppliedCommand[] {
     return [...this.#commands.values()];
   }

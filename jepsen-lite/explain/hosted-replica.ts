@@ -1,6 +1,6 @@
 /**
- * A machine of the registry as a `StateMachine` of its own, so that its commands can be repeated
- * like those of any other. The registry's responses to it come from a recording.
+ * Wraps a machine that the registry hosts as a standalone `StateMachine`, so that its commands can
+ * be replayed like those of any other. The registry's responses to it come from a recording.
  */
 import { isBytes } from '../../src/base/index.ts';
 import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
@@ -87,7 +87,7 @@ export class HostedReplica implements StateMachine {
     }
   }
 
-  /** What the machine asks of the registry is a part of the result, since it has to be equal. */
+  /** The machine's requests to the registry are part of the result, since they have to be equal. */
   #run(command: Uint8Array, context: RecordedContext): Uint8Array {
     if ('migratesFrom' in context) {
       this.#hosted.migrate?.(context.migratesFrom, context.version);

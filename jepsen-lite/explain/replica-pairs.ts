@@ -1,7 +1,7 @@
 /**
  * Finds out why replicas differ. Applies the commands of a run to pairs of new replicas that differ
- * in one circumstance each, and looks for the first command with another result or state. The use
- * of an ambient input is a cause even if no pair differs, unless it is for logging.
+ * in one circumstance each, and looks for the first command with a different result or state. The
+ * use of an ambient input is a cause even if no pair differs, unless it is for logging.
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Kind } from './ambient/sources.ts';
@@ -17,7 +17,7 @@ export type RunReplica = (order: ReplicaOrder, isEarlier?: boolean) => Promise<R
 export interface TwinOptions {
   readonly run: RunReplica;
   readonly commands: readonly AppliedCommand[];
-  /** The newest version that the earlier code knows. */
+  /** The newest version that the earlier code supports. */
   readonly earlierVersion?: number | undefined;
   /** Log indexes of snapshots that nodes restored in the run; the last one is tried. */
   readonly restoredAt: readonly number[];
@@ -31,7 +31,7 @@ export type Circumstance =
   /** An ambient input is different. */
   | { readonly type: Kind }
   | { readonly type: 'version'; readonly earlier: number }
-  /** The second replica restored the snapshot after this command; absent: one before each. */
+  /** The second replica restored a snapshot after this command; if absent, before each command. */
   | { readonly type: 'restore'; readonly after?: number };
 
 export interface Cause {
@@ -40,7 +40,7 @@ export interface Cause {
   readonly command: AppliedCommand | undefined;
   /** Empty if an ambient input was used, but the values that were tried changed nothing. */
   readonly differences: readonly Difference[];
-  /** Whether the replicas seem to have met the same entries in another order. */
+  /** Whether the replicas seem to have iterated over the same entries in a different order. */
   readonly isReordered?: boolean;
   /** The ambient inputs that may be to blame. */
   readonly uses: readonly Use[];
@@ -56,7 +56,7 @@ interface Pair {
 
 const MOST_DIFFERENCES = 5;
 const MOST_USES = 3;
-/** What is tried in place of the usual values. The extremes cross every deadline and threshold. */
+/** The values to try instead of the usual ones. The extremes cross every deadline and threshold. */
 const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<Surroundings>[]>> = {
   clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }, { clock: 'present' }],
   chance: [{ chance: 'other' }, { chance: 'lowest' }, { chance: 'highest' }],
@@ -91,7 +91,8 @@ class Twins {
     const [first] = this.#breaches;
     const kinds = new Set([...this.#uses.values()].map(({ kind }) => kind));
     const pairs = [
-      // Not every input can be replaced, so one that is used also explains a pair of equals.
+      // Not every input can be faked, so a used input also explains a difference within an
+      // identical pair.
       ...(first === undefined ? [this.#pair({ type: 'none' }, USUAL)] : this.#ambient(first.kind)),
       ...[...kinds].filter((kind) => kind !== first?.kind).flatMap((kind) => this.#ambient(kind)),
       ...this.#versions(),
@@ -108,7 +109,7 @@ class Twins {
     return this.#causeByUse();
   }
 
-  /** The uses that count whatever they returned. */
+  /** The uses that are violations regardless of their values. */
   get #breaches(): readonly Use[] {
     const { harmless = [] } = this.#options;
     const uses = [...this.#uses.values()];
@@ -161,7 +162,7 @@ class Twins {
     };
   }
 
-  /** Both versions have to agree as long as the earlier one is in force. */
+  /** Both versions have to agree as long as the earlier one is active. */
   #versions(): Pair[] {
     const { earlierVersion: earlier, run } = this.#options;
     if (earlier === undefined) return [];
@@ -172,8 +173,8 @@ class Twins {
   }
 
   /**
-   * The number of commands after which a replica begins with a snapshot: as a node did in the run,
-   * or half of them. In a process of its own it lacks what others keep beside their state.
+   * The number of commands after which a replica starts from a snapshot: as a node did in the run,
+   * or half of them. In its own process, it lacks whatever other replicas keep outside their state.
    */
   #restart(): number {
     const commands = this.#commands;
@@ -192,7 +193,7 @@ class Twins {
     };
   }
 
-  /** Repeats ever fewer commands, until the last one is the first with a difference. */
+  /** Replays ever fewer commands, until the last one is the first with a difference. */
   async #causeOf(plain: ReplicaTrace, pair: Pair): Promise<Cause | undefined> {
     const { begin, second } = pair;
     let [first, end, from, width] = [plain, pair.end, begin, Infinity];
@@ -204,7 +205,7 @@ class Twins {
       const before = width;
       width = found.end - found.equal;
       const isLast = found.end === end && found.end === first.results.length;
-      // The state may be too large to be looked at after each command.
+      // The state may be too large to be hashed after each command.
       if (isLast && (width <= 1 || width >= before)) {
         return await this.#described(pair, end, first, other);
       }

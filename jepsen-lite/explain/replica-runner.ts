@@ -22,7 +22,7 @@ export function inThisThread(
 }
 
 async function inThread(order: ThreadOrder): Promise<ReplicaTrace> {
-  // What the module prints was printed before.
+  // Discard the module's output, which was already printed.
   const thread = new Worker(new URL('replica-thread.js', import.meta.url), {
     workerData: order,
     stdout: true,

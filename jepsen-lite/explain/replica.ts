@@ -1,4 +1,4 @@
-/** A replica outside of any cluster: applies the commands of a run once more. */
+/** A replica outside of any cluster, which replays the commands of a run. */
 import { createHash } from 'node:crypto';
 import { isBytes, messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand, StateMachine } from '../../src/node/index.ts';
@@ -14,7 +14,7 @@ export interface ReplicaOrder {
   readonly snapshot?: Uint8Array | undefined;
   readonly commands: readonly AppliedCommand[];
   readonly surroundings: Surroundings;
-  /** The states after fewer commands are of no interest. */
+  /** States after fewer than this many commands are not needed. */
   readonly from?: number;
   /** The number of commands after which the snapshot is returned, too. */
   readonly kept?: number;
@@ -36,11 +36,11 @@ export interface ReplicaTrace {
   readonly kept: Uint8Array | undefined;
   readonly lastResult: Uint8Array;
   readonly lastState: Uint8Array;
-  /** The ambient inputs that the machine used, each place once. */
+  /** The ambient inputs that the machine used, once for each call site. */
   readonly uses: readonly Use[];
 }
 
-/** So many bytes of snapshots are made in one repetition, about. */
+/** The approximate number of snapshot bytes that one replay produces. */
 const MOST_BYTES = 2 * 1024 * 1024;
 
 export async function runReplica(
@@ -54,7 +54,7 @@ export async function runReplica(
   return await whilePatched(order.keepsDate === true ? work : () => whileDateIsPatched(work));
 }
 
-/** Adds uses by their texts. A place that was once seen to be for logging stays so. */
+/** Adds uses by their texts. A call site that was once seen to be for logging stays so. */
 export function addUses(known: Map<string, Use>, uses: readonly Use[]): void {
   for (const { kind, name, text, command, isAside } of uses) {
     const first = known.get(text) ?? { kind, name, text, command, isAside };
@@ -141,12 +141,12 @@ async function applyAll(
   return { results, states, kept, lastResult, lastState, uses: [...machine.uses.values()] };
 }
 
-/** After how many commands a state of this size is looked at again. */
+/** The number of commands between two hashes of a state of this size. */
 function gapFor({ length }: Uint8Array, commands: number): number {
   return Math.max(1, Math.ceil((length * commands) / MOST_BYTES));
 }
 
-/** A refusal is a result, too. */
+/** A rejection is a result, too. */
 function applied(machine: StateMachine, { command, context }: AppliedCommand): Uint8Array {
   try {
     const result: unknown = machine.apply(command, context);

@@ -1,4 +1,4 @@
-/** What to do about a command that has another effect on a node which restored a snapshot. */
+/** Advice for a command that behaves differently on a node which restored a snapshot. */
 import type { Difference } from './differences.ts';
 
 /** Sums of the same fractions differ by less than this share. */
@@ -47,7 +47,7 @@ function isRounded({ one, other }: Difference): boolean {
   return a !== b && Math.abs(a - b) <= ROUNDING * Math.max(Math.abs(a), Math.abs(b));
 }
 
-/** Whether the differences look like those of a command that met entries in another order. */
+/** Whether the differences suggest that a command iterated over entries in a different order. */
 export function isReordered(
   ofResult: readonly Difference[],
   ofState: readonly Difference[],

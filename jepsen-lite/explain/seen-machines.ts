@@ -9,11 +9,11 @@ interface SeenResult {
 }
 
 export class SeenMachines {
-  /** By node, the one of its latest start. */
+  /** By node, the machine of its latest start. */
   readonly #machines = new Map<string, StateMachine>();
   /** By log index, the first result. */
   readonly #results = new Map<number, SeenResult>();
-  /** The first command with two results. */
+  /** The first command with two different results. */
   differing: RunEvidence['results'];
 
   /** @param node undefined for a machine that belongs to no node */
@@ -36,7 +36,7 @@ export class SeenMachines {
   }
 
   /**
-   * Looks for a node whose state differs from that of `node`. Those that are behind get the
+   * Looks for a node whose state differs from that of `node`. Machines that are behind apply the
    * commands that they lack, so the machines must no longer be in use.
    */
   async unlike(
@@ -67,6 +67,6 @@ function applyAnyway(machine: StateMachine, { command, context }: AppliedCommand
   try {
     machine.apply(command, context);
   } catch {
-    // A refusal changes nothing.
+    // A rejected command changes nothing.
   }
 }

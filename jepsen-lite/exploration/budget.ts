@@ -7,16 +7,16 @@ export interface Budget {
   readonly reads: number;
   /** A node crashes, and starts again with what its disk has. */
   readonly crashes: number;
-  /** A write ends later than the step that began it. */
+  /** A write completes later than the step that began it. */
   readonly slowWrites: number;
   /** A node is cut off, until it is connected again. */
   readonly cuts: number;
   readonly losses: number;
-  /** A message comes twice. */
+  /** A message is delivered twice. */
   readonly repeats: number;
-  /** A leader is asked to hand over to a certain node. */
+  /** A leader is asked to transfer leadership to a certain node. */
   readonly transfers: number;
-  /** A leader is asked to remove a voter, or to make a learner of it until it has caught up. */
+  /** A leader is asked to remove a voter, or to demote it to a learner until it has caught up. */
   readonly changes: number;
   /** A node saves a snapshot, and drops the log before it. */
   readonly snapshots: number;
@@ -35,7 +35,7 @@ export interface Setting {
   readonly singleEntries: boolean;
 }
 
-/** A setting in short: what is not named is 0 or false, and there are three nodes. */
+/** A partial setting: omitted fields are 0 or false, and there are three nodes by default. */
 export type Plan = Partial<Budget> & Partial<Omit<Setting, 'budget'>>;
 
 export const DEFAULT_PLAN: Plan = { timeouts: 1, commands: 1, crashes: 1 };
@@ -76,7 +76,7 @@ export const ITEMS: readonly Item[] = [
   'snapshots',
   'ticks',
 ];
-/** Of each item. */
+/** The maximum of each item. */
 export const MOST = 15;
 export const MOST_NODES = 5;
 

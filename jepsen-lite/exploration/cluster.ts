@@ -29,10 +29,10 @@ import {
 } from './history-invariants.ts';
 import type { Step } from './step.ts';
 
-/** Numbers name the parts, which many states share. */
+/** The parts are interned as numbers, since many states share them. */
 export interface ClusterState {
   readonly nodes: readonly number[];
-  /** Messages under way, in the order in which they were sent. */
+  /** Messages in flight, in the order in which they were sent. */
   readonly flight: readonly number[];
   readonly past: number;
   readonly left: Left;
@@ -40,7 +40,10 @@ export interface ClusterState {
   readonly cut: number | undefined;
 }
 
-/** Receives a step, the state after it or the rule that it breaks, and whether it is a surprise. */
+/**
+ * Receives a step, the state after it or the rule that it breaks, and whether it is a surprise: a
+ * deviation from the expected order.
+ */
 export type Visit = (step: Step, next: ClusterState | Finding, isSurprise: boolean) => void;
 
 const MIDDLE = 0.5;
@@ -85,7 +88,7 @@ export class Cluster {
     return nodes.map((node) => this.nodes.view(node));
   }
 
-  /** A text that only equal states have. The order counts only among messages of one link. */
+  /** A key that only equal states share. Message order counts only within one link. */
   keyOf({ nodes, flight, past, left, cut }: ClusterState): string {
     const chars: number[] = [(cut ?? -1) + 1];
     for (const node of nodes) addChars(chars, node);
@@ -97,7 +100,7 @@ export class Cluster {
     return String.fromCharCode.apply(undefined, chars);
   }
 
-  /** Visits them in an order that depends on nothing but the key of the state. */
+  /** Visits the possible steps, in an order that depends only on the state's key. */
   eachStep(state: ClusterState, visit: Visit): void {
     const views = this.views(state);
     const isBusy = state.flight.length > 0 || views.some(({ writes }) => writes > 0);
@@ -123,7 +126,7 @@ export class Cluster {
       const step = { node, message };
       this.#act(rest, { type: 'message', ...step }, message, at > 0, visit);
       if (has(state, 'repeats')) {
-        // It comes again after everything else that is on the way now.
+        // The copy arrives after all messages that are in flight now.
         const kept = { ...spend(rest, 'repeats'), flight: [...rest.flight, message] };
         this.#act(kept, { type: 'message', ...step, isRepeated: true }, message, true, visit);
       }
@@ -131,7 +134,7 @@ export class Cluster {
     }
   }
 
-  /** The places of the oldest messages of all links, in the order of links. */
+  /** The indexes of the oldest message of each link, in the order of links. */
   #heads(flight: readonly number[]): readonly number[] {
     const heads = new Map<number, number>();
     flight.forEach((message, at) => {
@@ -188,7 +191,7 @@ export class Cluster {
     return next;
   }
 
-  /** What operators ask of a leader. */
+  /** Visits the requests that an operator can make to a leader. */
   #eachRequest(state: ClusterState, node: number, isBusy: boolean, visit: Visit): void {
     for (const to of state.nodes.keys()) {
       if (has(state, 'transfers')) {
@@ -209,7 +212,7 @@ export class Cluster {
 
   /**
    * Nodes that do not lead have waited nearly as long as the one that campaigns, so they no longer
-   * refuse their votes.
+   * withhold their votes.
    */
   #waited(state: ClusterState, campaigning: number): ClusterState {
     const nodes = state.nodes.map((one, node) => {
@@ -230,7 +233,7 @@ export class Cluster {
     const { node, type } = step;
     const wasWriting = this.#writesOf(state, node) > 0;
     const begun = attempt(() => this.#given(state, node, type, value));
-    // Whatever is possible now was so before, with more of the budget left.
+    // Skip an input that changes nothing: every later step was possible before, with more budget.
     if (type !== 'message' && !isFinding(begun) && isSame(begun, state)) return;
     if (isFinding(begun) || wasWriting || this.#writesOf(begun, node) === 0) {
       visit(step, begun, isSurprise);
@@ -251,7 +254,7 @@ export class Cluster {
     return this.nodes.view(nodes[node]!).writes;
   }
 
-  /** All writes end at once. */
+  /** Completes all of the node's writes at once. */
   #quick(begun: ClusterState, node: number): ClusterState {
     let state = begun;
     for (let writes = this.#writesOf(state, node); writes > 0; writes = this.#writesOf(state, node))
@@ -287,7 +290,7 @@ export class Cluster {
     return { ...next, flight: this.#flight(next, sent, node) };
   }
 
-  /** The messages under way after a node has changed, without those that nobody waits for. */
+  /** The messages in flight after a node has changed, without stale responses. */
   #flight(state: ClusterState, sent: readonly number[], node: number): readonly number[] {
     const { flight, nodes, cut } = state;
     const isOpen = (message: number): boolean => {

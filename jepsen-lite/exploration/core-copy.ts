@@ -5,7 +5,7 @@ import type { Raft } from '../../src/raft/index.ts';
 /** A core whose private fields have ordinary names: see `expose-private-fields.ts`. */
 export type OpenRaft = Raft & { readonly $core: Core };
 
-/** Names of fields that only these objects have. Nothing ever changes them. */
+/** Field names that identify immutable objects. No other object has them. */
 const CONSTANT = [
   'clusterId', // a membership
   'recorded', // an entry
@@ -18,7 +18,7 @@ export function copyOf<T>(value: T): T {
   return copied(value, new Map()) as T;
 }
 
-/** @param copies what was copied already: two references to one object stay two to one */
+/** @param copies the objects copied so far, so that shared references stay shared */
 function copied(value: unknown, copies: Map<object, unknown>): unknown {
   if (typeof value !== 'object' || value === null || ArrayBuffer.isView(value)) return value;
   const known = copies.get(value);

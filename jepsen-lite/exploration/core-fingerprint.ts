@@ -1,7 +1,7 @@
 /**
- * Writes a consensus core as text. Two cores with the same text behave alike from here on, so only
- * one of them is explored. What is left out has no influence, or follows from the rest: with one
- * counter too many, states would hardly ever meet again.
+ * Serializes a consensus core as a fingerprint. Two cores with the same fingerprint behave alike
+ * from here on, so only one of them is explored. Omitted fields have no influence, or follow from
+ * the rest: with one counter too many, states would hardly ever be equal.
  */
 import { invariant } from '../../src/base/index.ts';
 import type { OpenRaft } from './core-copy.ts';
@@ -19,11 +19,11 @@ const SETTINGS = [
 ];
 /** The entries follow from the terms in the log, and from the disk. */
 const KNOWN = ['$tail', 'time', '$lastTime', 'recorded', 'uncommittedBytes'];
-/** They only name things. */
+/** These serve only as identifiers. */
 const COUNTERS = ['$lastToken', 'token', 'tickCount'];
-/** Unless time passes in single ticks, it always brings them to the same values. */
+/** Unless time passes in single ticks, a timeout always brings these to the same values. */
 const TIMERS = ['electionElapsed', 'electionTimeout', '$missesLeader'];
-/** Only matters to nodes that are told how far they have applied the log. */
+/** These matter only to nodes that are notified of their applied index. */
 const FOR_APPLYING = [
   'applyDelay',
   'heardCommit',
@@ -31,19 +31,19 @@ const FOR_APPLYING = [
   'ticksWithoutCommit',
   'isNeeded',
 ];
-/** Is told to others, or makes messages faster. */
+/** These are only reported outside the core, or make messages faster. */
 const FOR_OTHERS = ['out', 'announced', 'handover', 'responseOrder', 'mayWait', 'lastPartTick'];
-/** Never changes, since explored nodes count as observed. */
+/** These never change, since explored nodes count as observed. */
 const FOR_OBSERVERS = ['isObserved', 'isUnobserved'];
 const LEFT_OUT = [SETTINGS, KNOWN, COUNTERS, FOR_APPLYING, FOR_OTHERS, FOR_OBSERVERS].flat();
 /** Only reads need to know which replies came after which event. */
 const FOR_READS = ['rounds', 'round', 'ackedRound'];
-/** Only leases need to know when. */
+/** Only leases need to know when replies arrived. */
 const FOR_LEASES = ['$begun', 'ackedRoundTick', 'leaseVoid'];
 /** Only changes of the membership need them. */
 const FOR_MEMBERS = ['hasFollowed', 'catchUpMark'];
 
-/** Moments, counted in ticks. Written as the time since then. */
+/** Points in time, in ticks. They are written as the time elapsed since. */
 const MOMENTS = new Set([
   'lastReplyTick',
   'lastAdvanceTick',
@@ -54,11 +54,11 @@ const MOMENTS = new Set([
   'tick',
 ]);
 
-/** Texts by which states are told apart. */
+/** Fingerprints that distinguish states. */
 export interface StateText {
   readonly ofCore: (raft: OpenRaft) => string;
   readonly ofMessage: (message: Message) => string;
-  /** Something without moments. */
+  /** The fingerprint of a value that contains no points in time. */
   readonly of: (value: unknown) => string;
 }
 

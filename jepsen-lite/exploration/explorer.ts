@@ -1,4 +1,4 @@
-/** Runs an exploration in a process of its own, which has the changed core and its own memory. */
+/** Runs an exploration in its own process, which has the rewritten core and its own memory. */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { plant, type PlantedSources } from '../mutants/planting.ts';
@@ -48,7 +48,7 @@ export async function explore(
   return response;
 }
 
-/** Takes the same steps again. @throws PlantingError, ExplorerDied */
+/** Replays the same steps. @throws PlantingError, ExplorerDied */
 export async function repeat(
   setting: Setting,
   path: readonly number[],

@@ -8,7 +8,7 @@ import type { PlantedSources } from '../mutants/planting.ts';
 const CORE = new URL('../../src/raft/', import.meta.url);
 const PRIVATE_NAME = /#([a-zA-Z]\w*)/g;
 
-/** The sources of the core with open fields, by URL. `planted` has those that were changed. */
+/** The core's sources with private fields exposed, by URL. `planted` has the mutated sources. */
 export async function openSources(planted: PlantedSources = {}): Promise<PlantedSources> {
   const files = (await readdir(CORE)).filter((name) => name.endsWith('.js'));
   const sources = files.map(async (name) => {

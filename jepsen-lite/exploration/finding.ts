@@ -4,7 +4,7 @@ export interface Finding {
   readonly message: string;
 }
 
-/** Thrown while a step is judged. */
+/** Thrown while a step is checked. */
 export class RuleBroken extends Error {
   override readonly name = 'RuleBroken';
   readonly check: string;

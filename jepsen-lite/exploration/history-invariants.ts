@@ -1,4 +1,4 @@
-/** What has happened, as far as rules need it, and the rules about several nodes. */
+/** The history that invariants need, and the invariants that span several nodes. */
 import type { Message, NodeId } from '../../src/raft/index.ts';
 import { isQuorum } from '../simulation/elections.ts';
 import { hold } from './finding.ts';
@@ -17,7 +17,7 @@ export interface Past {
   readonly leaders: readonly (NodeId | undefined)[];
   /** The committed entries, by index; there is none at 0. */
   readonly committed: readonly Committed[];
-  /** By read, how much was committed when it was asked for. */
+  /** By read, the commit index when it was requested. */
   readonly reads: readonly number[];
 }
 
@@ -28,14 +28,14 @@ export function pastText({ leaders, committed, reads }: Past): string {
   return `${leaders.join()}|${entries.join()}|${reads.join()}`;
 }
 
-/** A read is asked for now. */
+/** Records that a read is requested now. */
 export function withRead(past: Past, read: number): Past {
   const reads = [...past.reads];
   reads[read] = past.committed.length - 1;
   return { ...past, reads };
 }
 
-/** Judges the state after one node has changed; returns the past that includes it. */
+/** Checks the state after one node has changed; returns the history that includes it. */
 export function checkedPast(past: Past, views: readonly NodeView[], changed: NodeView): Past {
   let next = past;
   if (changed.role === 'leader') next = withLeader(next, views, changed);
@@ -60,7 +60,7 @@ function withLeader(past: Past, views: readonly NodeView[], leader: NodeView): P
     () => `${id} leads term ${term} without durable votes of a majority`,
   );
   past.committed.forEach((entry, index) => {
-    // A late vote may make a leader of a term that is over.
+    // A late vote may elect a leader in a term that is already over.
     const isHeld = entry.by >= term || terms[index] === undefined || terms[index] === entry.term;
     hold(isHeld && (entry.by >= term || index < terms.length), 'leader-completeness', () => {
       const lacking = `entry ${index} of term ${entry.term}`;
@@ -115,7 +115,7 @@ function checkLogs(one: NodeView, other: NodeView): void {
   }
 }
 
-/** Judges what a message says about other nodes, at the moment when it leaves. */
+/** Checks a message's claims about other nodes, at the moment when it is sent. */
 export function checkMessage(message: Message, views: readonly NodeView[], past: Past): void {
   if (message.type === 'timeoutNowRequest') checkHandover(message, views);
   if (message.type !== 'appendResponse' || message.result.type !== 'accepted') return;

@@ -6,13 +6,14 @@ import { afterTimeout } from './liveness.ts';
 const TICKS = 4;
 
 /**
- * Empty nodes, or nodes whose leader has committed its first entry everywhere. What that takes is
- * not counted. Where a planted bug prevents it, the nodes stay as far as they came.
+ * Returns empty nodes, or nodes whose leader has committed its first entry everywhere. Those steps
+ * do not count against the budget. If a planted bug prevents it, the nodes stay in the state
+ * reached.
  */
 export function beginningOf(cluster: Cluster, { isEmpty, budget }: Setting): ClusterState {
   let state = cluster.start();
   if (isEmpty) return state;
-  // The last timeout but one elects a, and the last one tells the others what is committed.
+  // The second-to-last timeout elects node a, and the last one sends the others the commit index.
   for (let timeouts = cluster.isTicking ? TICKS : 2; timeouts > 0; timeouts--) {
     const next = afterTimeout(cluster, state, 0);
     if (!isFinding(next)) state = next;

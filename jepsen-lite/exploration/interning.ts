@@ -1,9 +1,11 @@
-/** Gives equal things the same number, counted from 0. So a state is a short row of numbers. */
+/**
+ * Interns values: equal values get the same number, from 0. So a state is a short list of numbers.
+ */
 export class Numbered<T> {
   readonly #numbers = new Map<string, number>();
   readonly #things: T[] = [];
 
-  /** The number of the thing with this text; `make` is called for the first with it. */
+  /** The number of the value with this text; `make` is called only the first time. */
   numberOf(text: string, make: () => T): number {
     let number = this.#numbers.get(text);
     if (number === undefined) {

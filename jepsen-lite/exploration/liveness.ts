@@ -1,8 +1,7 @@
 /**
  * Liveness: from every state on, if nothing else goes wrong, a leader must emerge, commit its log
- * everywhere and answer reads. If one node is cut off, the others must do so without it. Only
- * states in which nothing is under way are tried. Each other state leads to one of them without
- * surprises.
+ * everywhere and serve reads. If one node is cut off, the others must do so without it. Only states
+ * with nothing in flight are tried. Each other state leads to one of them in the expected order.
  */
 import { settingOf, packed } from './budget.ts';
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
@@ -12,10 +11,10 @@ import type { Step } from './step.ts';
 
 const ONE_TIMEOUT = packed(settingOf({ timeouts: 1 }).budget);
 const ONE_TICK = packed(settingOf({ ticks: 1 }).budget);
-/** After one timeout, all is quiet again within so many messages. */
+/** After one timeout, the cluster is quiescent again within this many messages. */
 const MOST_MESSAGES = 500;
 const ENDLESS = 'the nodes answer each other without end, though nothing goes wrong any more';
-/** Each node campaigns so many times, as long as there is no leader. */
+/** Each node campaigns this many times, as long as there is no leader. */
 const ROUNDS = 6;
 
 export function isQuiet(cluster: Cluster, { flight, nodes }: ClusterState): boolean {
@@ -67,7 +66,7 @@ function stepFrom(
 export class Liveness {
   readonly #cluster: Cluster;
   readonly #onStep: StepListener | undefined;
-  /** States of all nodes from which it is known that a leader emerges. */
+  /** Cluster states from which a leader is known to emerge. */
   readonly #live = new Set<string>();
 
   constructor(cluster: Cluster, onStep?: StepListener) {
@@ -75,7 +74,7 @@ export class Liveness {
     this.#onStep = onStep;
   }
 
-  /** Takes a state in which nothing is under way. Returns what prevents a leader. */
+  /** Takes a state with nothing in flight. Returns what prevents a leader from emerging. */
   faultOf(state: ClusterState): Finding | undefined {
     const passed: string[] = [];
     const isMajority = this.#isMajority(state);
@@ -103,7 +102,7 @@ export class Liveness {
     return { check: 'liveness', message: faultText(leaderOf(this.#cluster.views(at))) };
   }
 
-  /** Whether those that are not cut off have to get on without the other one. */
+  /** Whether the connected nodes have to make progress without the node that is cut off. */
   #isMajority({ cut, nodes }: ClusterState): boolean {
     const views = this.#cluster.views({ nodes });
     const isWhole = views.every(({ membership }) => {
@@ -113,7 +112,7 @@ export class Liveness {
   }
 }
 
-/** The one of the latest term. Others find out when they hear from it. */
+/** The leader of the latest term. Older leaders step down when they hear from it. */
 function leaderOf(views: readonly NodeView[]): NodeView | undefined {
   const leaders = views.filter(({ role }) => role === 'leader');
   return leaders.toSorted((a, b) => b.term - a.term)[0];

@@ -6,14 +6,14 @@ import type { StoryLine } from './trace-text.ts';
 
 export type ToExplorer =
   | ({ readonly type: 'explore' } & Exploration)
-  /** End the search, and answer with the results so far. */
+  /** End the search, and respond with the results so far. */
   | { readonly type: 'stop' };
 
 export interface Exploration {
-  /** The core with open fields: see `expose-private-fields.ts`. */
+  /** The core with its private fields exposed: see `expose-private-fields.ts`. */
   readonly sources: PlantedSources;
   readonly setting: Setting;
-  /** To search; or the steps to repeat, by their numbers. */
+  /** The limits of a search, or the numbers of the steps to replay. */
   readonly task: Limits | readonly number[];
 }
 

@@ -4,7 +4,7 @@ import { hold } from './finding.ts';
 import type { Disk } from './node-state.ts';
 import type { NodeView } from './node-view.ts';
 
-/** A message leaves. What it says must be on the sender's disk. */
+/** Checks that the contents of a message are on the sender's disk when it is sent. */
 export function checkSent(message: Message, disk: Disk): void {
   const { type, from, to, term } = message;
   if (type === 'voteRequest') checkVote(from, from, term, disk);
@@ -29,7 +29,7 @@ function checkVote(voter: string, candidate: string, term: number, disk: Disk): 
   });
 }
 
-/** What a node takes for durable must be on its disk. */
+/** Whatever a node considers durable must be on its disk. */
 export function checkDurable({ id, durable, terms, disk }: NodeView): void {
   hold(
     durable === 0 || disk.terms[durable] === terms[durable],
@@ -38,7 +38,7 @@ export function checkDurable({ id, durable, terms, disk }: NodeView): void {
   );
 }
 
-/** The newest membership in the log is in force, and no other one. */
+/** The newest membership in the log is active, and no other one. */
 export function checkMembership({ id, membership, storedMembership, writes }: NodeView): void {
   const isSame = writes > 0 || sameMembership(membership, storedMembership);
   hold(isSame, 'membership-log', () => `${id} has a membership in force that is not in its log`);
@@ -64,7 +64,7 @@ export function checkChange(before: NodeView, after: NodeView): void {
   );
 }
 
-/** A leader that hands over takes no commands, or its successor would lack them. */
+/** A leader accepts no commands during a transfer, or its successor would lack them. */
 export function checkCommand({ transferTo, terms, id }: NodeView, after: NodeView): void {
   hold(
     transferTo === undefined || after.terms.length === terms.length,

@@ -24,7 +24,7 @@ export interface Disk {
   readonly entries: readonly Entry[];
 }
 
-/** Messages that leave once this write and all before it are durable. */
+/** Messages that are sent once this write and all before it are durable. */
 interface Held {
   readonly after: PersistToken;
   readonly messages: readonly Message[];
@@ -33,7 +33,7 @@ interface Held {
 export interface NodeState {
   readonly raft: OpenRaft;
   readonly disk: Disk;
-  /** Writes under way, oldest first. */
+  /** Pending writes, oldest first. */
   readonly writes: readonly PersistRequest[];
   readonly held: readonly Held[];
 }

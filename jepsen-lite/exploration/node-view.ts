@@ -1,4 +1,4 @@
-/** What the rules look at in a node. */
+/** The part of a node's state that the invariants check. */
 import { decodeMembership, type Membership } from '../../src/raft/index.ts';
 import type { NodeId, Role } from '../../src/raft/index.ts';
 import type { LeaderReads } from '../../src/raft/roles.ts';
@@ -9,11 +9,11 @@ export interface NodeView {
   readonly role: Role;
   readonly term: number;
   readonly commit: number;
-  /** The node to which it hands its leadership. */
+  /** The target of its leadership transfer. */
   readonly transferTo: NodeId | undefined;
-  /** The last entry that the core takes for durable. */
+  /** The last entry that the core considers durable. */
   readonly durable: number;
-  /** The membership in force. */
+  /** The active membership. */
   readonly membership: Membership;
   /** The newest membership on the disk. */
   readonly storedMembership: Membership;
@@ -21,16 +21,16 @@ export interface NodeView {
   readonly openReads: number;
   /** The term of each entry by its index, as far as it is known. Index 0 comes before them all. */
   readonly terms: readonly (number | undefined)[];
-  /** Through where a read may be served under the lease; undefined without one. */
+  /** The index up to which a read may be served under the lease; undefined without one. */
   readonly leaseIndex: number | undefined;
   readonly disk: {
-    /** Everything through here is in the snapshot. */
+    /** The last index in the snapshot. */
     readonly snapshot: number;
     readonly term: number;
     readonly votedFor: NodeId | undefined;
     readonly terms: readonly (number | undefined)[];
   };
-  /** Writes under way. */
+  /** The number of pending writes. */
   readonly writes: number;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The states that single nodes have been in, and how each of them reacts to each input. The same
- * node meets the same message in very many states of the cluster, but the core runs only once.
+ * Caches the states of single nodes, and how each reacts to each input. The same node state
+ * receives the same message in very many cluster states, but the core runs only once.
  */
 import { InvariantError } from '../../src/base/index.ts';
 import type {
@@ -33,7 +33,7 @@ import {
 import { viewOf, type NodeView } from './node-view.ts';
 import { Numbered } from './interning.ts';
 
-/** Names an input, together with a number. */
+/** The input types. Each input also has a number, whose meaning is given below. */
 const INPUTS = {
   /** The number of the message. */
   message: 0,
@@ -70,7 +70,7 @@ export interface ConfirmedRead {
 export interface Effect {
   /** The state after the input. */
   readonly node: number;
-  /** The messages that leave. */
+  /** The messages that are sent. */
   readonly sent: readonly number[];
   readonly reads: readonly ConfirmedRead[];
   readonly finding: Finding | undefined;
@@ -82,7 +82,7 @@ interface Known {
   readonly effects: Map<number, Effect>;
 }
 
-/** What a node has let out during a step. */
+/** A node's output during a step. */
 interface Outcome {
   readonly sent: Message[];
   readonly reads: ConfirmedRead[];
@@ -242,7 +242,7 @@ function ticksUntilTimeout({ raft }: NodeDraft): number {
   return role.type === 'leader' ? raft.ticksUntilDue : electionTimeout - electionElapsed;
 }
 
-/** Carries out what the core asks for. Only writes take time. */
+/** Executes the core's output. Only writes take time. */
 function takeOutput(draft: NodeDraft, { sent, reads }: Outcome): void {
   const { raft, writes, held } = draft;
   const send = (message: Message): void => {
@@ -290,7 +290,7 @@ function wholeSnapshot(
   return { type: 'snapshotChunkRequest', from, to, term, ...content };
 }
 
-/** Saves everything that is applied, and drops the log through there. */
+/** Saves a snapshot of everything that is applied, and drops the log up to there. */
 function saveSnapshot(draft: NodeDraft): void {
   const { raft, disk } = draft;
   const index = raft.status().appliedIndex;

@@ -1,4 +1,4 @@
-/** The result of an exploration in words. */
+/** Formats the result of an exploration as text. */
 import { counted } from '../report/numbers.ts';
 import type { Explored } from './messages.ts';
 import type { StoryLine } from './trace-text.ts';

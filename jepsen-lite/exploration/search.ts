@@ -1,8 +1,8 @@
 /**
- * Goes through all states that a cluster can reach, those with the fewest surprises first. The
- * expected order is: writes end at once, the oldest message comes next, and all else happens while
- * nothing is under way. Each deviation is one surprise. So deep bugs are found early, and a search
- * that is broken off has still covered all orders with few surprises.
+ * Visits all states that a cluster can reach, those with the fewest surprises first. The expected
+ * order is: writes complete at once, the oldest message comes next, and all else happens while
+ * nothing is in flight. Each deviation is one surprise. So deep bugs are found early, and a search
+ * that is aborted has still covered all orders with few surprises.
  */
 import { getHeapStatistics } from 'node:v8';
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
@@ -19,7 +19,7 @@ export interface Limits {
 export interface SearchResult {
   /** `all`: every order was tried. Otherwise the limit that ended the search. */
   readonly ended: 'all' | 'violation' | 'time' | 'memory' | 'surprises' | 'interrupted';
-  /** All orders with up to so many surprises were tried; -1 if not even those without any. */
+  /** All orders with up to this many surprises were tried; -1 if not even those without any. */
   readonly surprises: number;
   readonly states: number;
   readonly steps: number;
@@ -40,9 +40,9 @@ interface Waiting {
 
 type Broken = Required<Pick<SearchResult, 'finding' | 'path'>>;
 
-/** Time and memory are looked at after so many states. */
+/** Time and memory are checked once in this many states. */
 const LOOK_EVERY = 256;
-/** A `Map` takes no more. */
+/** The maximum size of a `Map`. */
 const MOST_STATES = 2 ** 24 - 1;
 
 export class Search {
@@ -55,7 +55,7 @@ export class Search {
   readonly #surprises: number[] = [];
   readonly #before: number[] = [];
   readonly #stepTo: number[] = [];
-  /** By number of surprises, the states to go on from. */
+  /** By number of surprises, the states that are still to be expanded. */
   readonly #waiting: Waiting[][] = [];
   #steps = 0;
 
@@ -103,7 +103,7 @@ export class Search {
     return getHeapStatistics().used_heap_size > this.#limits.bytes ? 'memory' : undefined;
   }
 
-  /** A leader has to emerge from here. */
+  /** Checks that a leader emerges from this state. */
   #stuck(state: ClusterState, number: number): Broken | undefined {
     if (!isQuiet(this.#cluster, state)) return undefined;
     const finding = this.#runningOn.faultOf(state);

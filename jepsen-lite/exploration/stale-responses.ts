@@ -1,13 +1,13 @@
 /**
- * Answers to a candidacy or leadership that is over. They must not change anything any more, at
- * whatever time they come. So each is delivered as soon as it is one, which saves most states.
+ * Responses to a candidacy or leadership that is over. They must have no effect, whenever they
+ * arrive. So each is delivered as soon as it becomes stale, which eliminates most states.
  */
 import type { Message, Role } from '../../src/raft/index.ts';
 import { hold, RuleBroken } from './finding.ts';
 import type { NodeView } from './node-view.ts';
 import type { Nodes } from './nodes.ts';
 
-/** The only role that waits for the answer. A node has it once in a term. */
+/** The only role that waits for each type of response. A node has that role once in a term. */
 const WAITING: Partial<Record<Message['type'], Role>> = {
   voteResponse: 'candidate',
   appendResponse: 'leader',

@@ -1,4 +1,4 @@
-/** A step of a cluster, and what people read about it. */
+/** A step of a cluster, and its description. */
 import type { Message } from '../../src/raft/index.ts';
 import { nameOf } from './names.ts';
 import type { NodeView } from './node-view.ts';
@@ -20,14 +20,14 @@ export interface Step {
     | 'cut'
     | 'joined';
   readonly node: number;
-  /** The number of the message that comes. */
+  /** The number of the message that is delivered. */
   readonly message?: number;
   readonly isRepeated?: boolean;
   /** The number of the node that shall lead, or whose membership changes. */
   readonly to?: number;
   /** What the disk does with the writes of this step; if absent, they end at once. */
   readonly disk?: 'slow' | 'crash';
-  /** At a crash, how many writes were under way, and how many of them are done. */
+  /** At a crash, how many writes were pending, and how many of them completed. */
   readonly writes?: number;
   readonly kept?: number;
 }

@@ -1,4 +1,4 @@
-/** Tells the steps of one path, each with what it changed. */
+/** Describes the steps of one path, each with what it changed. */
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
 import type { Finding } from './finding.ts';
 import type { NodeView } from './node-view.ts';
@@ -8,12 +8,12 @@ import { stepText, type Step } from './step.ts';
 export interface StoryLine {
   /** What happened. */
   readonly step: string;
-  /** The state of the node after it, if the step has changed what rules look at. */
+  /** The state of the node after the step, if the step changed what the invariants check. */
   readonly node?: string;
   readonly finding?: Finding;
 }
 
-/** If nothing else goes wrong, so many steps are told at most. */
+/** At most this many steps are shown of a continuation without further faults. */
 const MOST_SHOWN = 40;
 
 /** @param path the number of each step among those that are possible there */
@@ -39,7 +39,7 @@ export function storyOf(
   return isQuiet(cluster, state) ? [...story, ...endOf(cluster, state)] : story;
 }
 
-/** What happens from here on by itself, if that breaks a rule. */
+/** The continuation from here without further faults, if it breaks a rule. */
 function endOf(cluster: Cluster, state: ClusterState): readonly StoryLine[] {
   const lines: StoryLine[] = [{ step: 'from here on, everything happens in the expected order' }];
   const finding = new Liveness(cluster, (before, step, next) => {

@@ -19,7 +19,7 @@ export interface CallerParts {
   /** The node that it calls. */
   readonly node: string;
   readonly recorder: Recorder;
-  /** Whether the node listens: a call to one that does not would only be of unknown outcome. */
+  /** Whether the node listens. A call to one that does not would only add an unknown outcome. */
   readonly isListening: () => Promise<boolean>;
   /** The result in the form that the checker expects. */
   readonly outputOf: (call: Call, result: unknown) => unknown;
@@ -57,7 +57,7 @@ export class Caller {
       return this.#parts.outputOf(call, result);
     };
     const output = await this.#record.invoke(f, what, made, (found) => ({ output: found }));
-    // After an error nobody knows what the connection still brings.
+    // After an error, the state of the connection is unknown.
     if (this.failure !== undefined) await this.#disconnect();
     return output;
   }
@@ -100,18 +100,18 @@ export class Caller {
   };
 }
 
-/** `fetch` tells what happened only in the cause. */
+/** Includes the error's `cause`, the only place where `fetch` reports what happened. */
 export function reasonOf(error: unknown): string {
   const message = messageOf(error);
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';
   return oneLine(message.includes(cause) ? message : `${message}: ${cause}`);
 }
 
-/** Whether trying again would not help, since the plan itself is wrong. */
+/** Whether a retry would not help, since the plan itself is wrong. */
 export function isMistake(error: unknown): boolean {
   if (error instanceof HoldfastError) return error.code === 'invalid-argument';
   if (error instanceof ReferenceError || error instanceof SyntaxError) return true;
-  // `fetch` throws one for every lost connection, with the cause.
+  // `fetch` throws a `TypeError` for every lost connection, but with a cause.
   return error instanceof TypeError && error.cause === undefined;
 }
 

@@ -1,4 +1,4 @@
-/** The calls that clients make by themselves, for each model that has such calls. */
+/** The built-in workloads: the calls that clients generate for each model that has one. */
 import type { Dice } from '../simulation/random.ts';
 import type { Call } from './clients/connection.ts';
 import type { Plan, PlanStep } from './plan.ts';
@@ -15,7 +15,7 @@ export interface Calls {
   swap?(write: Call): Call | undefined;
 }
 
-/** So many keys are in use at a time, each for so many calls. */
+/** The number of keys in use at a time, and the number of calls on each. */
 const KEYS = 4;
 const CALLS_PER_KEY = 150;
 
@@ -146,13 +146,13 @@ const transactions: CreateCalls = () => {
 
 interface ModelCalls {
   readonly create: CreateCalls;
-  /** A client must have these. */
+  /** The calls that a client must implement. */
   readonly needs: readonly string[];
-  /** A client may have these too. */
+  /** The calls that a client may also implement. */
   readonly takes: readonly string[];
 }
 
-/** The models whose calls need not be written by users. */
+/** The models that have a built-in workload. */
 export const MODEL_CALLS: Readonly<Record<string, ModelCalls>> = {
   register: { create: register, needs: ['get', 'put'], takes: ['cas', 'delete'] },
   set: { create: set, needs: ['add', 'read'], takes: [] },

@@ -39,7 +39,7 @@ export async function loadPlan(file: string): Promise<Plan> {
   throw new HoldfastError('invalid-argument', `'${file}': ${fault}`);
 }
 
-/** A model without calls of its own needs a workload. */
+/** A model without a built-in workload needs the user's. */
 function callsFault({
   model = DEFAULT_MODEL,
   workload,

@@ -1,4 +1,4 @@
-/** The clients of a run: each calls one node, and the nodes have equally many. */
+/** The clients of a run: each calls one node, and they are spread evenly over the nodes. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../real/guard.ts';
 import { ClientProxies } from '../real/proxies.ts';
@@ -30,7 +30,7 @@ export interface ClientsParts {
 }
 
 export class Clients {
-  /** Those that make calls while faults occur. */
+  /** The clients that make calls while faults occur. */
   readonly callers: Caller[] = [];
   readonly #parts: ClientsParts;
   readonly #others: Caller[] = [];

@@ -30,7 +30,7 @@ export function isPlanFault(fault: Fault): fault is PlanFault {
   return KINDS.some((kind) => kind === fault.type);
 }
 
-/** The groups come in turn; what is named twice comes twice as often. */
+/** The groups are used in rotation; one that is listed twice occurs twice as often. */
 const ROTATION: readonly PlanGroup[] = ['kill', 'kill', 'pause', 'partition', 'disk'];
 const ONE_NODE: Readonly<Record<PlanGroup, Kinds>> = {
   kill: ['crash'],
@@ -74,7 +74,7 @@ export function drawPlanFaults(dice: Dice, options: PlanFaults): Fault[] {
   return faults;
 }
 
-/** One item after another, in an order that is drawn anew when all have come. */
+/** Returns one item after another, and reshuffles after each full round. */
 function roundRobin<T>(dice: Dice, all: () => readonly T[]): () => T {
   let left: T[] = [];
   return () => {
@@ -89,8 +89,8 @@ export function kindsOf(nodes: readonly string[], groups: readonly PlanGroup[]):
 }
 
 /**
- * Nothing is known of a leader, so any node takes its place. Bytes arrive as they were sent: TCP
- * promises that, and only few programs check it again.
+ * The leader is unknown, so any node is hit instead. Bytes are not corrupted: TCP guarantees that,
+ * and few programs check it again.
  */
 function forAnyProgram(dice: Dice, nodes: readonly string[], fault: PlanFault): PlanFault {
   const one = dice.pick(nodes);

@@ -1,4 +1,4 @@
-/** Judges the history of a plan's run, and makes its record. */
+/** Checks the history of a plan's run, and builds its record. */
 import { basename } from 'node:path';
 import { checkers } from '../checkers/index.ts';
 import type { Checker } from '../checkers/verdict.ts';
@@ -37,7 +37,7 @@ export function evaluateRun(
   const { seed, clients, faultsMs, everyMs, faults, file, replay } = options;
   const checker = checkerFor(plan);
   const { results, broken } = evaluate({ checkers: [checker] }, facts.history);
-  // What clients saw says more than how the run ended.
+  // A violation that clients saw is more informative than how the run ended.
   const found = broken === undefined ? violations.first : violationOf(broken, facts);
   const violation = found && withExplanations(found, outputs);
   const ids = facts.nodes.map(({ node }) => node);
@@ -84,7 +84,7 @@ function violationOf(
   return { ...found, ...read, operations: positions };
 }
 
-/** The verdict of a checker names the contradiction that the violation does. */
+/** Makes the checker's verdict name the same contradiction as the violation. */
 function withSameContradiction(result: CheckResult, violation: Violation | undefined): CheckResult {
   const { checker, verdict } = result;
   if (verdict.type !== 'illegal' || violation?.check !== checker) return result;

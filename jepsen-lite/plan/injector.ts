@@ -1,4 +1,4 @@
-/** Carries out faults on the processes of a plan. */
+/** Injects faults into the processes of a plan. */
 import { unreachable } from '../../src/base/index.ts';
 import type { Evidence } from '../faults/evidence.ts';
 import type { CrashFault, Fault } from '../faults/fault.ts';
@@ -29,7 +29,7 @@ export class PlanInjector implements Injector {
     this.#parts = parts;
   }
 
-  /** Whether a disk fault has acted on this node: such a program may end. */
+  /** Whether a disk fault has hit this node, in which case its program may exit. */
   wasTroubled(node: string): boolean {
     return this.#diskFaults.some(({ id, evidence }) => id === node && evidence?.hasActed === true);
   }
@@ -62,7 +62,7 @@ export class PlanInjector implements Injector {
     }
   }
 
-  /** Ends all that faults did to the programs. */
+  /** Undoes all faults on the programs. */
   heal(): void {
     const { programs, network, troubles, clients } = this.#parts;
     network.healAll();

@@ -1,7 +1,7 @@
 /**
  * The network between the nodes of a plan. Each node has one address for all others, since programs
- * such as etcd demand that all nodes know the same addresses. So the proxy at that address finds
- * out which node has connected.
+ * such as etcd require that all nodes know the same addresses. So the proxy at that address
+ * determines which node has connected.
  */
 import { LinkConditions } from '../real/link-conditions.ts';
 import { Links } from '../real/links.ts';

@@ -1,4 +1,4 @@
-/** What clients return, in the form that the models compare. */
+/** Converts the clients' results into the form that the models compare. */
 import { HoldfastError } from '../../src/base/index.ts';
 import { short } from '../history/describe.ts';
 import type { Call } from './clients/connection.ts';
@@ -6,7 +6,7 @@ import type { PlanStep } from './plan.ts';
 
 /**
  * Outputs are compared with the values that were written, which are text.
- * @throws HoldfastError `invalid-argument` for a result that is no answer to such a call
+ * @throws HoldfastError `invalid-argument` for a result that is invalid for such a call
  */
 export function outputOf({ f, value }: Call, result: unknown): unknown {
   switch (f) {
@@ -23,7 +23,7 @@ export function outputOf({ f, value }: Call, result: unknown): unknown {
   }
 }
 
-/** Null if there is no value. Empty text is one. */
+/** Null if there is no value. Empty text counts as a value. */
 function valueOf(result: unknown): unknown {
   if (result === undefined || result === null) return null;
   if (typeof result === 'number' || typeof result === 'bigint') return String(result);
@@ -43,7 +43,7 @@ function stepsOf(steps: readonly PlanStep[], result: unknown): unknown {
   });
 }
 
-/** A command prints an element a line. Without a result there are no elements. */
+/** A command prints one element per line. Without a result there are no elements. */
 function listOf(f: string, result: unknown): readonly unknown[] {
   if (result === undefined || result === null) return [];
   if (result instanceof Set) return [...(result as Set<unknown>)];
@@ -52,7 +52,7 @@ function listOf(f: string, result: unknown): readonly unknown[] {
   throw wrong(f, result, 'a list');
 }
 
-/** Also what programs such as `redis-cli` print for yes and no. */
+/** Also accepts what programs such as `redis-cli` print for yes and no. */
 function isTrue(result: unknown): boolean {
   if (typeof result !== 'string') return Boolean(result);
   return !['', '0', 'false', 'no'].includes(result.trim().toLowerCase());

@@ -18,6 +18,6 @@ export interface PlanOptions {
   /** The command that repeats the run. */
   readonly replay: string;
   readonly onProgress: (line: string) => void;
-  /** Ends the run early; the part up to then is judged. */
+  /** Ends the run early; the part up to then is checked. */
   readonly signal: AbortSignal;
 }

@@ -1,4 +1,4 @@
-/** What a user writes to test any program: see `docs/fault-testing/any-program.md`. */
+/** A plan: the test definition for any program. See `docs/fault-testing/any-program.md`. */
 import type { Checker, CheckOptions } from '../checkers/verdict.ts';
 import type { CheckHistory } from '../user/machine-workload.ts';
 
@@ -6,7 +6,7 @@ import type { CheckHistory } from '../user/machine-workload.ts';
 export interface PlanNode {
   /** `n1`, `n2`, ... */
   readonly id: string;
-  /** Where it has to listen for clients, on 127.0.0.1. */
+  /** The port on 127.0.0.1 where it has to listen for clients. */
   readonly port: number;
   /** A port to listen on for other nodes, if they do not use `port`. */
   readonly peerPort: number;
@@ -16,7 +16,7 @@ export interface PlanNode {
   readonly address: string;
   /** `host:port` at which other nodes reach `peerPort`, unless the link is cut. */
   readonly peerAddress: string;
-  /** All nodes, with this one. */
+  /** All nodes, including this one. */
   readonly nodes: readonly Omit<PlanNode, 'nodes'>[];
 }
 
@@ -33,10 +33,10 @@ export interface PlanCall {
   readonly key: string;
   /** Text that no other call writes. */
   readonly value: string;
-  /** For `cas`: the value that is expected, and the one that takes its place. */
+  /** For `cas`: the expected value, and the new one. */
   readonly from: string;
   readonly to: string;
-  /** For `txn`: what the transaction does. It returns the same, with what its reads found. */
+  /** For `txn`: the transaction's steps. The call returns them, with the results of its reads. */
   readonly steps: readonly PlanStep[];
 }
 
@@ -52,12 +52,12 @@ export interface PlanCalls {
   readonly [call: string]: (call: PlanCall) => unknown;
 }
 
-/** What a client gives: its calls, and optionally how to end it. */
+/** A connected client: its calls, and optionally a function that closes it. */
 export type PlanConnection = PlanCalls & { readonly close?: () => unknown };
 
-/** One client in a workload of the user's own. */
+/** One client in a custom workload. */
 export interface PlanClient {
-  /** Counts from 0. */
+  /** The client's number, from 0. */
   readonly client: number;
   /**
    * Makes a call, and records it. Resolves to its result, or to undefined if it failed; the client
@@ -74,11 +74,11 @@ export interface PlanClient {
   readonly stopped: () => boolean;
 }
 
-/** How to run a program, and what it promises. */
+/** How to run a program, and which guarantee to check. */
 export interface Plan {
   /**
-   * Starts one node, in the foreground. Text is a command line for the shell, with `$PORT`,
-   * `$PEER_PORT`, `$DATA` and `$ID`; a list has the program and its arguments.
+   * Starts one node, in the foreground. A string is a shell command line, with `$PORT`,
+   * `$PEER_PORT`, `$DATA` and `$ID`; an array holds the program and its arguments.
    */
   readonly start: string | ((node: PlanNode) => string | readonly string[]);
   /**
@@ -92,23 +92,23 @@ export interface Plan {
     | ((target: PlanTarget) => PlanConnection | Promise<PlanConnection>)
     | Readonly<Record<string, string>>
     | string;
-  /** The model that judges the history: `register` by default. */
+  /** The model that the history is checked against: `register` by default. */
   readonly model?: string;
-  /** How strictly the model `transactions` judges: `strict-serializable` by default. */
+  /** The isolation level for the model `transactions`: `strict-serializable` by default. */
   readonly level?: CheckOptions['level'];
   /** How many nodes the program has, 1 by default. */
   readonly nodes?: number;
-  /** Further calls that a client program takes, such as `cas`. */
+  /** Further calls that a client program supports, such as `cas`. */
   readonly calls?: readonly string[];
-  /** The calls of each client until `stopped()`, in place of those that fit the model. */
+  /** The calls of each client until `stopped()`, instead of the model's built-in workload. */
   readonly workload?: (client: PlanClient) => Promise<void>;
-  /** The last calls, after everything was healed, in place of reading everything. */
+  /** The final calls, after all faults have been healed, instead of reading everything. */
   readonly finish?: (client: PlanClient) => Promise<void>;
-  /** Judges the history in place of a model, as with `simulate`. */
+  /** Checks the history instead of a model, as with `simulate`. */
   readonly check?: CheckHistory | Checker;
 }
 
-/** Returns the plan as it is. It is there for editors, which then know the names and types. */
+/** Returns the plan unchanged. It exists so that editors can complete and type-check the plan. */
 export function definePlan(plan: Plan): Plan {
   return plan;
 }

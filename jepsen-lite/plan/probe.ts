@@ -23,8 +23,8 @@ interface Probed {
 }
 
 /**
- * Repeats a probe until all its calls succeed. Throws the last error if they do not in time, or if
- * trying again would not help. Resolves to undefined if there is nothing to compare.
+ * Retries a probe until all its calls succeed. Throws the last error if they do not in time, or if
+ * a retry would not help. Resolves to undefined if there is nothing to compare.
  */
 export async function probe(
   caller: Caller,
@@ -105,7 +105,7 @@ async function swapFault(caller: Caller, swap: Call | undefined): Promise<string
   return undefined;
 }
 
-/** A transaction of a probe has one step, whose value stands in the third place. */
+/** A probe's transaction has one step, whose third element is the value. */
 function foundBy({ f }: Call, output: unknown): unknown {
   if (f !== 'txn') return output;
   const [step] = output as readonly (readonly unknown[])[];

@@ -1,4 +1,4 @@
-/** What Linux tells of processes in `/proc`. */
+/** Reads information about processes from Linux's `/proc`. */
 import { readdirSync, readFileSync } from 'node:fs';
 
 export const HAS_PROC: boolean = process.platform === 'linux';
@@ -18,7 +18,7 @@ export function statOf(pid: string, field: keyof typeof FIELDS): number | undefi
   return value === undefined ? undefined : Number(value);
 }
 
-/** All that this process has started, directly or not. */
+/** All descendants of this process. */
 export function descendantsOf(pid: number): readonly number[] {
   const children = new Map<number | undefined, number[]>();
   for (const one of allProcesses()) {
@@ -32,7 +32,7 @@ export function descendantsOf(pid: number): readonly number[] {
   return found;
 }
 
-/** All that were started with this variable, unless they have written over it since. */
+/** All processes that were started with this variable, unless they have overwritten it since. */
 export function processesWith(name: string, value: string): readonly number[] {
   const wanted = `${name}=${value}`;
   const found = allProcesses().filter((pid) => {
@@ -41,7 +41,7 @@ export function processesWith(name: string, value: string): readonly number[] {
   return found.map(Number);
 }
 
-/** '' for what no longer exists, or belongs to other users. */
+/** Returns '' for a file that no longer exists, or belongs to another user. */
 export function textOf(path: string): string {
   try {
     return readFileSync(path, 'latin1');

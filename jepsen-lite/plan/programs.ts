@@ -13,7 +13,7 @@ import { youngerListener } from './sockets.ts';
 
 /** A program that ended by itself is started again after this time. */
 const RESTART_MS = 800;
-/** How long a program in the background may take until it listens. */
+/** How long a daemonized program may take until it listens. */
 const HIDDEN_MS = 500;
 const POLL_MS = 20;
 
@@ -23,7 +23,7 @@ export interface ProgramsParts {
   /** The folder of the plan. */
   readonly cwd: string;
   readonly guard: Pick<Guard, 'begun' | 'ended'>;
-  /** Further environment variables, asked for at each start. */
+  /** Further environment variables, evaluated at each start. */
   readonly environmentOf: (id: string) => Readonly<Record<string, string>>;
   readonly now: () => number;
   /** Nothing starts once it is true, since a start would change the data that are kept. */
@@ -38,7 +38,7 @@ interface Program {
   readonly log: ProgramLog;
   process: ManagedProcess | undefined;
   isPaused: boolean;
-  /** It ended as if all were well, so it may go on in the background. */
+  /** It exited with code 0, so it may have daemonized. */
   mayHide: boolean;
 }
 
@@ -105,7 +105,7 @@ export class Programs {
       leadsGroup: true,
       onLine: (text) => log.printed(text),
       onExit: (code) => {
-        // Killed, or held by `kill` until it has ended.
+        // The harness killed this process, so its exit is expected.
         if (program.process !== started) return;
         program.process = undefined;
         program.mayHide ||= code === 0;
@@ -170,11 +170,11 @@ export class Programs {
     for (const { log } of this.#programs.values()) log.close();
   }
 
-  /** Ends what went to the background, where no signal to the group reaches it. */
+  /** Kills daemonized processes, which no signal to the group reaches. */
   async #endHidden({ node: { id, port, data }, mayHide }: Program): Promise<void> {
     const hidden = processesWith('DATA', data);
     for (const pid of hidden) sendSignal(pid);
-    // Programs such as Redis write over their variables, but have the port.
+    // Programs such as Redis overwrite their variables, but can be found by their port.
     const deadline = performance.now() + (mayHide && hidden.length === 0 ? HIDDEN_MS : 0);
     while (performance.now() < deadline) {
       const pid = (await this.isListening(id)) ? youngerListener(port) : undefined;

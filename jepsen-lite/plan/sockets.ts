@@ -1,4 +1,4 @@
-/** Finds out which process on this machine has a socket: Linux tells it in `/proc`. */
+/** Finds which process on this machine owns a socket, from Linux's `/proc`. */
 import { readdirSync, readlinkSync } from 'node:fs';
 import type { Socket } from 'node:net';
 import { allProcesses, HAS_PROC, statOf, textOf } from './processes.ts';

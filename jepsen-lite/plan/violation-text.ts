@@ -1,11 +1,11 @@
-/** Tells how a violation came about: the calls that contradict each other, and faults near them. */
+/** Describes how a violation arose: the calls that contradict each other, and faults near them. */
 import { describeBriefly } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { faultDetail, faultName, wasCarriedOut } from '../report/fault-text.ts';
 import type { InjectedFault, RunRecord } from '../simulation/run-record.ts';
 
 const NS_PER_MS = 1e6;
-/** At most this many of the last calls and faults are told. */
+/** At most this many of the last calls and faults are shown. */
 const MOST_SHOWN = 12;
 
 interface Moment {

@@ -8,7 +8,7 @@ import type { Operation } from '../history/operation.ts';
 import type { Explanation } from '../simulation/run-record.ts';
 
 const NS_PER_S = 1e9;
-/** Shorter times are not told. */
+/** Shorter durations are not shown. */
 const LEAST_NS = 1e6;
 const WRITES: ReadonlySet<string> = new Set(['put', 'cas', 'delete']);
 
@@ -30,10 +30,10 @@ interface Found {
 }
 
 /**
- * Tells of the read that came soonest after a write that it misses, since least happened in
- * between. If there is none, tells of the first one with a value that nothing wrote. Reads beside a
- * write that they may have seen half done come last.
- * @param isAlone there is a single node, so what it does not show, it has lost
+ * Describes the read that came soonest after a write that it misses, since least happened in
+ * between. If there is none, describes the first one with a value that nothing wrote. Reads
+ * concurrent with a write that they may have seen half done come last.
+ * @param isAlone there is a single node, so data that it does not show is lost
  */
 export function wrongReadOf(
   history: readonly Operation[],
@@ -41,7 +41,7 @@ export function wrongReadOf(
 ): WrongRead | undefined {
   const parts = byKey(history.filter(({ type }) => type !== 'fail'));
   const all = [...parts.values()].flatMap(wrongReadsIn).toSorted(byPlainness);
-  // Beside a write under way, a lost value looks like one that is half written.
+  // During a concurrent write, a lost value looks like one that is half written.
   const found = all.find((one) => halfDoneIn(one).length === 0) ?? all[0];
   if (found === undefined) return undefined;
   const { read, missed, isInvented } = found;
@@ -101,7 +101,7 @@ function halfDoneIn(found: Found): readonly Operation[] {
   return unfinishedIn(found).filter((write) => mayShowHalf(write, found));
 }
 
-/** Whether the read may have seen this write half done: it was under way, and the value fits. */
+/** Whether the read may have seen this write half done: it was in progress, and the value fits. */
 function mayShowHalf({ f, value, return: end }: Operation, { read, isInvented }: Found): boolean {
   if (end === null || f === 'delete') return false;
   const written = f === 'cas' ? (value as readonly unknown[])[1] : value;
@@ -130,7 +130,7 @@ function shownText({ output }: Operation): string {
   return output === null ? 'nothing' : `the older ${short(output)}`;
 }
 
-/** Whether the call may have left this value, or with null nothing. */
+/** Whether the call may have written this value, or for null deleted the key. */
 function wroteThat({ f, value }: Operation, output: unknown): boolean {
   if (f === 'delete') return output === null;
   return (f === 'cas' ? (value as readonly unknown[])[1] : f === 'put' ? value : {}) === output;

@@ -4,7 +4,7 @@ import type { RunRecord } from '../simulation/run-record.ts';
 import { SITUATIONS_OF_FAULTS } from '../simulation/sometimes.ts';
 import { wasCarriedOut } from './fault-text.ts';
 
-/** What happened less often than this may as well have had no effect by chance. */
+/** An event that happened less often than this may have had no effect by chance. */
 const FEW = 3;
 
 export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
@@ -51,7 +51,7 @@ interface Rare {
   readonly count: number;
 }
 
-/** How often each kind that this run could have was carried out, the most frequent first. */
+/** How often each kind that this run could have was injected, the most frequent first. */
 export function faultCounts({ faults, possibleFaults = [] }: RunRecord): [Fault['type'], number][] {
   const counts = new Map<Fault['type'], number>(possibleFaults.map((type) => [type, 0]));
   for (const injected of faults) {

@@ -56,7 +56,7 @@ const SHAPES: Readonly<Record<PartitionShape, string>> = {
   leader: 'leader alone',
 };
 
-/** A fault counts only if it found a target, such as a leader, and was seen to act on it. */
+/** A fault counts only if it found a target, such as a leader, and had an observed effect on it. */
 export function wasCarriedOut({ targets }: InjectedFault): boolean {
   return targets.length > 0;
 }

@@ -63,7 +63,7 @@ interface DrawnOperation {
 function drawnHistory(history: readonly Operation[]): readonly DrawnOperation[] {
   const factor = unitOf(history) === 'tick' ? NS_PER_MS : 1;
   const { first, last } = spanOf(history);
-  // Clocks that count from long before the history would leave its picture empty.
+  // A clock that began long before the history would leave the timeline mostly empty.
   const begin = first > last - first ? first : 0;
   const at = (time: number): number => (time - begin) * factor;
   const lines = linesOf(history);

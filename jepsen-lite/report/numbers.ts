@@ -24,7 +24,7 @@ export function countText(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, '\u2009');
 }
 
-/** A value of the history as text, cut to a maximum length. */
+/** A value of the history as text, truncated to a maximum length. */
 export function valueText(value: unknown, maxLength = 60): string {
   const text = value === undefined ? '' : JSON.stringify(value);
   return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;

@@ -7,7 +7,7 @@ import type { DrawnOrder } from './encoding.ts';
 /** The verdict is known already, so a drawing may cost only this much time. */
 const TIME_LIMIT_MS = 5_000;
 
-/** Orders from every checker that judged the run and whose promise is about an order. */
+/** The orders found by each of the run's checkers whose guarantee is about an order. */
 export function drawnOrders({ results, history, initial }: RunRecord): DrawnOrder[] {
   const positions = new Map<Operation, number>(history.map((operation, i) => [operation, i]));
   const drawn: DrawnOrder[] = [];

@@ -16,7 +16,7 @@ import { countText, durationText, plural, secondsText } from './numbers.ts';
 import { settingText, situationText } from './words.ts';
 import { untestedOf } from './untested.ts';
 
-/** Longer lists are cut, with a note. */
+/** Longer lists are truncated, with a note. */
 const MOST_ROWS = 200;
 /** A longer list of what was not tested is folded. */
 const MOST_OPEN = 5;
@@ -228,7 +228,7 @@ function faults(record: RunRecord): Html {
   </section>`;
 }
 
-/** Faults that were drawn, but found nothing to hit, or did not act. */
+/** Faults that were drawn, but found nothing to hit, or had no effect. */
 function leftOut({ faults: all }: RunRecord): Html {
   const reasons = idleReasons(all);
   if (reasons.length === 0) return NOTHING;

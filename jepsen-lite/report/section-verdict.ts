@@ -80,7 +80,7 @@ function firstLine(message: string): string {
   return message.split('\n', 1)[0]!;
 }
 
-/** Ends the text with a point. The beginning stays as it is, since it is often a key. */
+/** Ends the text with a full stop. The beginning stays as it is, since it is often a key. */
 function ended(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }

@@ -35,7 +35,7 @@ function unchecked({ results, history }: RunRecord): readonly string[] {
   return items;
 }
 
-/** A fault that was drawn, but never acted, has its reasons below the table of faults. */
+/** A fault that was drawn, but never took effect, has its reasons below the table of faults. */
 function absentFaults({ faults, possibleFaults }: RunRecord): readonly string[] {
   const met = new Set(faults.filter(wasCarriedOut).map(({ fault }) => fault.type));
   const possible = new Set(possibleFaults ?? (Object.keys(FAULT_FAMILIES) as Fault['type'][]));

@@ -23,7 +23,7 @@ export function settingText(value: unknown): string {
   return entries.map(([name, one]) => `${name} ${settingText(one)}`).join(', ');
 }
 
-/** The text with a capital letter and a final point. */
+/** The text with a capital letter and a full stop. */
 export function sentenceOf(text: string): string {
   const whole = /[.!?]$/.test(text) ? text : `${text}.`;
   return whole.slice(0, 1).toUpperCase() + whole.slice(1);

@@ -1,7 +1,7 @@
 /**
- * Notices calls of functions that a module kept before any patch, as in `const { now } = Date`. The
- * debugger of this thread evaluates a condition at each call, and never pauses. That discards all
- * optimized code, so it is done for a few replays only.
+ * Detects calls of functions that a module captured before any patch, as in `const { now } = Date`.
+ * The debugger of this thread evaluates a condition at each call, and never pauses. That discards
+ * all optimized code, so it is done for a few replays only.
  */
 import type { Session } from 'node:inspector';
 import { SOURCES, type Source } from './sources.ts';

@@ -1,4 +1,4 @@
-/** Finds the line of a user's code that has used an ambient input, from the current stack. */
+/** Finds, from the current stack, the line of a user's code that used an ambient input. */
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -7,7 +7,7 @@ export interface CallSite {
   readonly location: string;
   /** The package that made the call for the user's code. */
   readonly library: string | undefined;
-  /** Whether the call was made in a package or a function for logging. */
+  /** Whether the call was made in a logging package or function. */
   readonly isInLogger: boolean;
   /** Whether the call was made by `state` of a definition. */
   readonly isInFirstState: boolean;
@@ -22,14 +22,14 @@ interface Frame {
 
 const MOST_FRAMES = 40;
 const FRAME = /^\s*at (?:async )?(?:(.*?) \()?(.+?)(:\d+:\d+)\)?$/;
-/** Holdfast's own files lie below it. Source maps leave out `dist`. */
+/** The directory that contains Holdfast's own files. Source maps leave out `dist`. */
 const ROOT = slashed(fileURLToPath(new URL('../../../', import.meta.url))).replace(/dist\/$/, '');
 const OWN_FOLDER = /^(dist\/)?(src|bundle|jepsen-lite)\//;
 const LOGGER_PACKAGE = /^(pino|winston|logform|bunyan|debug|log4js|loglevel|consola|tslog|roarr)\b/;
 const LOGGER_FUNCTION = /(^|[.#])(log|debug|trace|info|warn|error)$|[lL]ogger\b/;
 
 /**
- * Undefined if Node.js or Holdfast made the call for its own needs.
+ * Undefined if Node.js or Holdfast made the call for its own purposes.
  * @param depth how many frames on top of the stack belong to the function that was called
  */
 export function callSite(depth: number): CallSite | undefined {

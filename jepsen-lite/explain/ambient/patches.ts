@@ -15,12 +15,12 @@ const CONSOLE_METHODS = ['log', 'info', 'warn', 'error', 'debug', 'trace'];
 
 const isDate = ({ key }: Source): boolean => key === 'Date';
 
-/** While it is set, modules that import a number by name get a stand-in for it. */
+/** While this is set, modules that import a number by name get a proxy object instead. */
 let givesStandIns = false;
 
 /**
- * The proxies are in place during the work. A module that is loaded meanwhile and keeps one, as in
- * `const { env } = process`, stays watched.
+ * Installs the proxies for the duration of the work. A module that is loaded meanwhile and keeps
+ * one, as in `const { env } = process`, stays watched.
  */
 export const whilePatched: During = shared(() => [
   stopTracking,
@@ -35,7 +35,7 @@ export const whilePatched: During = shared(() => [
 /** No module may keep this proxy, since serializers compare `Date` with a value's constructor. */
 export const whileDateIsPatched: During = shared(() => SOURCES.filter(isDate).map(patchFunction));
 
-/** Replicas of several runs may be at work at once, so the last one undoes the patches. */
+/** Replicas of several runs may be active at once, so the last one to finish undoes the patches. */
 function shared(patch: () => readonly Undo[]): During {
   let users = 0;
   let undos: readonly Undo[] = [];
@@ -128,7 +128,9 @@ function patchValue(key: string): Undo {
   };
 }
 
-/** An imported name cannot have a getter, but an object notices when it is converted or stored. */
+/**
+ * An imported name cannot have a getter, but a proxy object detects when it is converted or stored.
+ */
 function standIn(key: string, value: number): object {
   return new Proxy(
     {},
@@ -147,7 +149,7 @@ function standIn(key: string, value: number): object {
   );
 }
 
-/** The prototype notices variables that are not set, also through a reference that was kept. */
+/** Patching the prototype detects reads of unset variables, even through a captured reference. */
 function patchEnvironment(): Undo {
   const { env } = process;
   const prototype = Object.getPrototypeOf(env) as object;

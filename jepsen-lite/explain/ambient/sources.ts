@@ -1,4 +1,7 @@
-/** The ambient inputs of a process: all that differs between nodes, and needs no argument. */
+/**
+ * The ambient inputs of a process: values that differ between nodes and are not passed as
+ * arguments, such as the clock, random numbers and the environment.
+ */
 import crypto from 'node:crypto';
 import os from 'node:os';
 
@@ -22,7 +25,7 @@ export interface Source {
   readonly key: string;
   /** Whether a call with these arguments depends on the process; by default every call does. */
   readonly isAmbient?: (given: Arguments) => boolean;
-  /** Returns what the call results in on a replica; `real` makes the call. */
+  /** Returns the call's result on a replica; `real` makes the real call. */
   readonly fake?: (fakes: Fakes, real: (given: Arguments) => unknown, given: Arguments) => unknown;
 }
 
@@ -77,7 +80,7 @@ function hrtimeOf(ms: number, [since]: Arguments): readonly number[] {
 const NOW: Partial<Source> = { fake: (fakes) => fakes.now() };
 const TEMPORAL_NOW = Object(Reflect.get(globalThis, 'Temporal')).Now as object | undefined;
 
-/** Without a date, a `DateTimeFormat` formats the present. */
+/** Without a date, a `DateTimeFormat` formats the current time. */
 export const FORMAT_NOW: Omit<Source, 'owner' | 'key'> = {
   name: 'dateTimeFormat.format()',
   kind: 'clock',

@@ -1,6 +1,6 @@
 /**
  * One call of a user's state machine on a replica, and the ambient inputs that it uses. The clock
- * and the random numbers of a command follow from its log index and from the chosen surroundings.
+ * and the random numbers of a command are derived from its log index and the chosen `Surroundings`.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callSite, type CallSite } from './call-site.ts';
@@ -8,11 +8,11 @@ import type { Fakes, Kind } from './sources.ts';
 
 export interface Surroundings {
   readonly clock: 'usual' | 'other' | 'past' | 'present' | 'future';
-  /** `lowest` and `highest` are about the first number of each command, so that loops end. */
+  /** `lowest` and `highest` apply only to the first random number of each command, so loops end. */
   readonly chance: 'usual' | 'other' | 'lowest' | 'highest';
-  /** Whether the environment, the locale and the time zone seem to be others. */
+  /** Whether the environment, the locale and the time zone are altered. */
   readonly isElsewhere: boolean;
-  /** The uses of the locale and the time zone that keep their values even so. */
+  /** The uses of the locale and the time zone that keep their values even with `isElsewhere`. */
   readonly trusted?: readonly string[] | undefined;
 }
 
@@ -30,7 +30,10 @@ export interface Use {
   readonly text: string;
   /** The position of the command among those of the replica; undefined outside of commands. */
   readonly command: number | undefined;
-  /** It seems to be for logging or a temporary file, so it counts only if it changes an effect. */
+  /**
+   * Whether it seems to be for logging or a temporary file. It then counts only if it changes a
+   * result or the state.
+   */
   readonly isAside: boolean;
 }
 
@@ -46,8 +49,8 @@ interface SeenUse extends Use {
 
 const HOUR_MS = 3_600_000;
 /**
- * When each clock begins, and how far it advances with each command and each reading. The commands
- * of the future meet every hour and every day of the week.
+ * When each clock begins, and how far it advances with each command and each reading. With the
+ * `future` clock, the commands cover every hour and every day of the week.
  */
 const CLOCKS = {
   usual: { fromMs: Date.UTC(2030, 0, 1), commandMs: 1_000, stepMs: 1 },
@@ -56,10 +59,10 @@ const CLOCKS = {
   future: { fromMs: Date.UTC(2999, 5, 15, 13), commandMs: 25 * HOUR_MS, stepMs: 1_000 * HOUR_MS },
 } as const;
 const { now: realNow } = Date;
-/** Stacks are expensive, so only the first uses of each input in a call are looked at. */
+/** Stack traces are expensive, so only the first uses of each input in a call are traced. */
 const MOST_STACKS = 4;
 const LOG_SWITCH = /^process\.env\.(\w*_)?(DEBUG|LOG|LOGGING|VERBOSE|TRACE|COLOR)(_\w*)?$/;
-/** The caller of a use that has left no line on the stack. */
+/** The call site of a use that has no frame on the stack. */
 const NO_SITE: CallSite = {
   location: '',
   library: undefined,
@@ -82,7 +85,7 @@ export function stopTracking(): void {
 
 export class WatchedCall implements Fakes {
   readonly uses: SeenUse[] = [];
-  /** False after the call, and while the watch itself works. */
+  /** False after the call, and while the watcher's own code runs. */
   isListening = true;
   readonly #phase: Phase;
   readonly #surroundings: Surroundings;
@@ -99,12 +102,12 @@ export class WatchedCall implements Fakes {
     this.#command = command?.at;
   }
 
-  /** Other calls keep the real values, since they may name files with them. */
+  /** Calls outside commands keep the real values, since they may name files with them. */
   get isFaked(): boolean {
     return this.#command !== undefined;
   }
 
-  /** The nodes have printed the lines of a state machine already, so replicas drop them. */
+  /** The nodes have already printed the state machine's log lines, so replicas drop them. */
   get isMuted(): boolean {
     return this.#phase !== 'a module';
   }
@@ -113,7 +116,7 @@ export class WatchedCall implements Fakes {
     return calls.run(this, work);
   }
 
-  /** Does work of the watch, in which no use counts. */
+  /** Runs the watcher's own code, during which uses are not recorded. */
   unheard<T>(work: () => T): T {
     this.isListening = false;
     try {
@@ -124,7 +127,7 @@ export class WatchedCall implements Fakes {
   }
 
   /**
-   * Notes a use, and returns the value that the state machine gets.
+   * Records a use, and returns the value that the state machine gets.
    * @param depth see `callSite`; `anywhere` counts the use whichever code has made it
    */
   used({ kind, name }: Input, value: unknown, depth: number | 'anywhere' = 0): unknown {
@@ -136,7 +139,7 @@ export class WatchedCall implements Fakes {
     );
     if (site === undefined) return value;
     const phase = site.isInFirstState ? 'state' : this.#phase;
-    // What a constructor keeps shows in the snapshots, and the rest is its own business.
+    // What a constructor stores shows in the snapshots, and its other uses do not matter.
     if (phase === 'constructor') return value;
     const isSwitch = LOG_SWITCH.test(name) || (name === 'process.env.NODE_ENV' && !!site.library);
     const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()';
@@ -147,7 +150,7 @@ export class WatchedCall implements Fakes {
     return this.isFaked && isElsewhere && mayDiffer ? altered(value) : value;
   }
 
-  /** Earlier readings of a clock, and values that the line contains, were for this line. */
+  /** Marks earlier clock readings, and values that the log line contains, as used for logging. */
   logged(line: string): void {
     for (const use of this.uses) {
       const { kind, value } = use;
@@ -164,7 +167,7 @@ export class WatchedCall implements Fakes {
     return fromMs + this.#index * commandMs + this.#readings++ * stepMs;
   }
 
-  /** From 0 to below 1; the same for the same command, place in it, and surroundings. */
+  /** From 0 to below 1; the same for the same command, position in it, and surroundings. */
   random(): number {
     this.#drawn += 1;
     const { chance } = this.#surroundings;
@@ -183,7 +186,7 @@ function useText(phase: Phase, name: string, { location, library }: CallSite): s
   return `${phase} ${how}${through}${location === '' ? '' : ` at ${location}`}`;
 }
 
-/** What another node could have in place of this value. */
+/** A different value that another node could plausibly have. */
 function altered(value: unknown): unknown {
   if (typeof value === 'number') return value + 1;
   if (typeof value === 'string') return `${value}1`;

@@ -24,8 +24,8 @@ export interface ClientLocation {
 }
 
 /**
- * What every kind of client gets: a swap has `from` and `to` in place of `value`, and a transaction
- * has `steps`.
+ * The arguments for every kind of client: a swap has `from` and `to` in place of `value`, and a
+ * transaction has `steps`.
  */
 export function argumentsOf({ f, key, value }: Call): Partial<Record<keyof PlanCall, unknown>> {
   if (f === 'txn') return { steps: value };
@@ -39,7 +39,7 @@ export function missingCall(f: string, there: readonly string[]): HoldfastError 
   return new HoldfastError('invalid-argument', `client: there is no call '${f}', only ${found}`);
 }
 
-/** The variables that a client's command lines know. */
+/** The variables available in a client's command lines. */
 export function variablesOf({ port, ports }: PlanTarget): Record<string, string> {
   return { PORT: String(port), PORTS: ports.join(',') };
 }

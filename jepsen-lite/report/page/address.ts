@@ -1,6 +1,4 @@
-/**
- * Stores the current view in the part of the address after `#`, so that a link shows the same view.
- */
+/** Stores the current view in the URL's fragment, so that a link shows the same view. */
 import type { Filter } from './scene.ts';
 
 export interface Route {

@@ -11,7 +11,8 @@ export interface Buckets {
   readonly fail: Float64Array;
   readonly info: Float64Array;
   /**
-   * In ms, of answered calls; NaN for buckets without any. Notes, which take no time, do not count.
+   * In ms, of completed calls; NaN for buckets without any. Notes, which take no time, do not
+   * count.
    */
   readonly median: Float64Array;
   readonly p99: Float64Array;

@@ -50,7 +50,7 @@ function drawReadings({ context, theme, run, layout, filter }: Scene, atMs: numb
     context.font = `11px ${theme.text}`;
     context.fillStyle = role === 'leader' && life === 'up' ? theme.accent : theme.muted;
     const what = life === 'up' ? role : life;
-    // Programs other than Holdfast tell no role.
+    // Programs other than Holdfast report no role.
     const isKnown = timeline.role.length > 0;
     const text = isKnown ? `${what}, term ${valueAt(timeline.term, atMs) ?? 0}` : life;
     context.fillText(fitted(context, text, GUTTER - 10), 0, top + 33);

@@ -11,7 +11,7 @@ const MERGE_PX = 0.25;
 const LEAST_PX = 0.7;
 const ROUND_PX = 6;
 const LABEL_PX = 44;
-/** The length over which an unanswered call fades out. */
+/** The length over which a call without a result fades out. */
 const FADE_PX = 260;
 /** The opacity of operations that are not highlighted. */
 const DIMMED = 0.16;

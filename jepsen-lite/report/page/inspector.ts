@@ -84,7 +84,7 @@ export class Inspector {
 
 function showNode(timeline: NodeTimeline, atMs: number, cells: readonly HTMLElement[]): void {
   const life = valueAt(timeline.life, atMs) ?? 'down';
-  // Programs other than Holdfast tell no role, and have no such counters.
+  // Programs other than Holdfast report no role, and have no such counters.
   const isKnown = timeline.role.length > 0;
   const role = life === 'up' && isKnown ? (valueAt(timeline.role, atMs) ?? 'follower') : life;
   const disk = valueAt(timeline.disk, atMs) ?? 'ok';

@@ -73,7 +73,7 @@ export function heading({ context, theme }: Scene, text: string, top: number): v
   context.fillText(text, 0, top);
 }
 
-/** Text cut to the available width; '' if hardly a letter fits. */
+/** Text truncated to the available width; '' if hardly a letter fits. */
 export function fitted(context: CanvasRenderingContext2D, text: string, width: number): string {
   if (width < 14) return '';
   const whole = context.measureText(text).width;

@@ -211,7 +211,7 @@ export class Stage {
     this.redraw();
   }
 
-  /** Waits, because browsers refuse an address that changes with every frame. */
+  /** Debounced, because browsers reject a URL that changes with every frame. */
   #rememberAddress(): void {
     clearTimeout(this.#addressTimer);
     this.#addressTimer = setTimeout(() => {
