@@ -1,4 +1,4 @@
-/** The options of `registry.map` without the types of a map's values, for use inside the client. */
+/** The options of `registry.map` with the value types erased, for use inside the client. */
 
 import type { StandardSchema } from '../../base/standard-schema.ts';
 import type { CallOptions, Codec } from './common.ts';

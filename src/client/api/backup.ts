@@ -5,7 +5,7 @@ import type { CallOptions } from './common.ts';
 
 /** Options of `saveBackup`. */
 export interface SaveOptions {
-  /** Replace an existing file. Without it the call is refused when the file exists. */
+  /** Replace an existing file. Without this option the call rejects if the file exists. */
   readonly force?: boolean;
   /** Called with the number of bytes written so far. */
   readonly onProgress?: (bytes: number) => void;
@@ -15,7 +15,7 @@ export interface SaveOptions {
 export interface BackupOptions extends CallOptions {
   /**
    * With `linearizable`, the default, the backup contains every write acknowledged before the call.
-   * With `local` it contains the state of the node that is asked, which needs no quorum.
+   * With `local` it contains the state of the serving node, which requires no quorum.
    */
   readonly consistency?: Consistency;
 }

@@ -1,4 +1,4 @@
-/** Types that all calls share: keys, values, durations, and options for waiting. */
+/** Types that all calls share: keys, values, durations, timeouts and codecs. */
 
 /**
  * A key, as text or bytes. Text is stored as UTF-8. A key has at least one byte, at most 4 KiB by
@@ -12,25 +12,24 @@ export type Key = string | Uint8Array;
  */
 export type Value = Uint8Array | JsonValue;
 
-/** Everything that JSON can express. */
+/** Any value that JSON can represent. */
 export type JsonValue =
   string | number | boolean | null | readonly JsonValue[] | { readonly [name: string]: JsonValue };
 
-/** A number of milliseconds, or a text such as `'250ms'`, `'10s'`, `'5m'`, `'2h'`, `'1d'`. */
+/** A number of milliseconds, or a string such as `'250ms'`, `'10s'`, `'5m'`, `'2h'`, `'1d'`. */
 export type Duration = number | string;
 
 /** Options of every call. */
 export interface CallOptions {
-  /** Maximum time to wait for the answer; the client's `requestTimeout` by default. */
+  /** Maximum time to wait for the response; the client's `requestTimeout` by default. */
   readonly timeout?: Duration;
-  /** Stops waiting for the answer. A write that was already sent may still be applied. */
+  /** Aborts the wait for the response. A write that was already sent may still be applied. */
   readonly signal?: AbortSignal;
 }
 
 /**
  * Converts values of one type to bytes and back. Both methods throw a `HoldfastError` with code
- * `invalid-value` for a value or bytes that they cannot convert. A value that `encode` refuses is
- * never sent.
+ * `invalid-value` for input that they cannot convert. A value that `encode` rejects is never sent.
  */
 export interface Codec<T> {
   encode(value: T): Uint8Array;

@@ -42,19 +42,19 @@ export interface Leadership extends AsyncDisposable {
   readonly name: string;
   readonly session: number;
   /**
-   * The fencing token. Each leader has a larger one than the leaders before. Send it with each
-   * write to a shared resource, and let the resource refuse a token smaller than the largest it has
+   * The fencing token, which is larger than that of every earlier leader. Send it with each write
+   * to a shared resource, and have the resource reject any token smaller than the largest it has
    * seen.
    */
   readonly token: number;
-  /** Aborts before another candidate can lead. Stop all work of the leader then. */
+  /** Aborts before another candidate can become leader. Stop all leader work when it does. */
   readonly signal: AbortSignal;
   /**
-   * Replaces the value that this leader proclaims. Rejects with `not-held` or `locked` when it no
-   * longer leads.
+   * Replaces the value that this leader proclaims. Rejects with `not-held` or `locked` if the
+   * leadership has ended.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
-  /** Gives up the leadership; the next candidate in the queue leads. Can be called repeatedly. */
+  /** Gives up the leadership to the next candidate in the queue. Can be called repeatedly. */
   resign(options?: CallOptions): Promise<void>;
 }
 
@@ -74,8 +74,8 @@ export interface Election {
    */
   leader(options?: ReadOptions): Promise<ElectionLeader | undefined>;
   /**
-   * Yields the current leader, if any, then every new leader, proclamation and vacancy in order.
-   * When the history no longer reaches back far enough, it continues with the leader at that time.
+   * Yields the current leader, if any, then every new leader, proclamation and vacancy in order. If
+   * the history that it needs has been compacted, it continues with the current leader.
    */
   observe(options?: ObserveOptions): AsyncIterable<ElectionEvent>;
 }

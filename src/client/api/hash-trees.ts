@@ -1,13 +1,13 @@
-/** Comparing replicas by hash trees; see `Registry.hashTree`. */
+/** Types for comparing replicas by hash trees (Merkle trees); see `Registry.hashTree`. */
 
 import type { TreeHash } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from './common.ts';
 import type { SessionRef } from './sessions.ts';
 
 /**
- * The path of a node in the tree. `[]` is the root; `[prefix]` contains the keys with this text
- * before their first `/`; `[prefix, subPrefix]` contains those of them with this text between the
- * first and the second `/`. A key that lacks a part has '' there. Example: `jobs/nightly/1` is in
+ * The path of a tree node. `[]` is the root. `[prefix]` contains the keys that have `prefix` before
+ * their first `/`. `[prefix, subPrefix]` contains those of them that have `subPrefix` between the
+ * first and the second `/`. A missing part counts as ''. For example, `jobs/nightly/1` is in
  * `['jobs', 'nightly']`.
  */
 export type TreePath = readonly [] | readonly [prefix: Key] | readonly [prefix: Key, sub: Key];
@@ -27,14 +27,14 @@ export interface TreeNodeOptions extends CallOptions {
   readonly node: string;
 }
 
-/** The point in the log that the trees of all replicas describe once they are rehashed. */
+/** The log position whose state the trees of all replicas describe once they are rehashed. */
 export interface TreePoint {
   /** Log index. */
   readonly index: number;
   readonly revision: number;
 }
 
-/** The result of `lock`. `holder` is the session that holds the lock of the trees. */
+/** The result of `lock`. `holder` is the session that holds the tree lock. */
 export type TreeLocked =
   ({ readonly type: 'ok' } & TreePoint) | { readonly type: 'locked'; readonly holder: number };
 /** The result of `update`. `not_allowed` when another session holds the lock. */
@@ -48,15 +48,14 @@ export type TreeReleased =
   | { readonly type: 'not_locked' }
   | { readonly type: 'not_allowed'; readonly holder: number };
 
-/** Why a replica's tree cannot answer. */
+/** Why a replica's tree cannot serve a query. */
 export type TreeUnready =
   /** The tree was never built, or the replica's state was replaced. The next `lock` builds it. */
   | { readonly type: 'not_built' }
   /** The tree is being built or rehashed. Try again later. */
   | { readonly type: 'ongoing_update' }
   /**
-   * The trees are not locked. An unlocked tree answers only with the hashes of the root and of
-   * prefixes.
+   * The trees are not locked. An unlocked tree only returns the hashes of the root and of prefixes.
    */
   | { readonly type: 'not_locked' };
 
@@ -99,8 +98,8 @@ export interface KeyDifference {
 /** A difference between the trees of two replicas. */
 export type TreeDifference =
   /**
-   * One replica has no key under this prefix or sub-prefix. The keys that the other replica has
-   * there follow.
+   * One replica has no key under this prefix or sub-prefix. The other replica's keys under it are
+   * reported next.
    */
   | {
       readonly type: 'missingPrefix';
@@ -117,20 +116,24 @@ export type TreeDifference =
 
 /** Options of `compare`. */
 export interface TreeCompareOptions extends CallOptions {
-  /** Ids of the two members to compare. Both are asked over the network; "local" is only a name. */
+  /**
+   * Ids of the two members to compare. Both are queried over the network: "local" is only a label.
+   */
   readonly local: string;
   readonly remote: string;
 }
 
 /**
- * Locks, reads and compares the hash trees of the replicas. Every replica can keep a tree of hashes
- * of all its data. `lock` is written to the log, so the locked trees of all replicas describe the
- * same log index while writes continue. Where two of these trees differ, the replicas differ.
- * `verify` does the whole comparison in one call; use these methods to do parts of it.
+ * Locks, reads and compares the hash trees of the replicas. Every replica can keep a hash tree of
+ * all its data. `lock` goes through the log, so the locked trees of all replicas describe the same
+ * log index while writes continue. Any difference between two such trees is a difference between
+ * the replicas. `verify` does the whole comparison in one call; these methods are its individual
+ * steps.
  *
- * Each question about a tree goes to one member, which answers it even while quarantined. The call
- * rejects with `connection-lost` when the member cannot be reached, and with `invalid-argument`
- * when no member has the id.
+ * Each tree query goes to one member, which serves it even while quarantined. The call rejects with
+ * `connection-lost` if the member cannot be reached, and with `invalid-argument` if no member has
+ * the id.
+ *
  * @example
  * const locked = await registry.hashTree.lock();
  * const a = await registry.hashTree.prefixHash(['jobs'], { node: 'a' });
@@ -139,15 +142,15 @@ export interface TreeCompareOptions extends CallOptions {
  */
 export interface HashTree {
   /**
-   * Locks the trees of all replicas at the log index of this call, and builds those that do not
-   * exist. When the same session calls it again, it returns the point that is already locked. The
-   * lock is released when the session ends, or when the trees were not updated for
+   * Locks the trees of all replicas at the log index of this call, and builds any that do not
+   * exist. A second call by the same session returns the position that is already locked. The lock
+   * is released when the session ends, or when the trees have not been updated for
    * `limits.maxTreeLockMs`.
    */
   lock(options?: TreeLockOptions): Promise<TreeLocked>;
   /**
-   * Moves the locked trees to the log index of this call. Only data that changed since then is
-   * hashed again.
+   * Advances the locked trees to the log index of this call. Only data that has changed since the
+   * last lock or update is rehashed.
    */
   update(options?: TreeLockOptions): Promise<TreeUpdated>;
   release(options?: TreeLockOptions): Promise<TreeReleased>;
@@ -174,10 +177,11 @@ export interface HashTree {
     options: TreeNodeOptions,
   ): Promise<TreeHashes>;
   /**
-   * Calls `handler` for each difference between two replicas' trees, passing the result of the call
-   * before, and resolves to the last result. The trees must be locked and rehashed. Rejects with
-   * `not-built` when the trees are not both ready for the same log index, and with `not-held` when
-   * one of them is not locked.
+   * Reduces the differences between two replicas' trees: calls `handler` for each difference with
+   * the previous result, and resolves to the last result. The trees must be locked and rehashed.
+   * Rejects with `not-built` unless both trees are ready at the same log index, and with `not-held`
+   * if one of them is not locked.
+   *
    * @example
    * const keys = await registry.hashTree.compare(
    *   { local: 'a', remote: 'b' },
@@ -191,9 +195,9 @@ export interface HashTree {
     initial: Result,
   ): Promise<Result>;
   /**
-   * Deletes the tree of one replica and builds it again from all its stored data. This finds
-   * differences between the data and a tree that was only updated with each write. `postponed` when
-   * the trees are locked: the tree is then rebuilt after their release.
+   * Rebuilds the tree of one replica from all its stored data. This reveals differences between the
+   * data and a tree that was only updated incrementally. Resolves to `postponed` if the trees are
+   * locked: the tree is then rebuilt after their release.
    */
   reset(options: TreeNodeOptions): Promise<{ readonly type: 'ok' | 'postponed' }>;
 }

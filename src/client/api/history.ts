@@ -1,34 +1,34 @@
-/** Earlier moments of the registry: when revisions were made, and what changed in them. */
+/** Types for the registry's history: when revisions were written, and what they changed. */
 import type { ChangeType, ClientInfo, KeyEvent, SessionEnd } from '../../registry/schema/index.ts';
 import type { Key } from './common.ts';
 import type { ReadOptions, RegistryRecord } from './keys.ts';
 
-/** A revision, and when it was made by the clock of the node that answered. */
+/** A revision and the date of its write, by the clock of the responding node. */
 export interface RevisionDate {
   readonly revision: number;
   readonly date: Date;
 }
 
-/** Which revisions can still be read, and when they were made; see `Registry.timeline`. */
+/** The range of revisions that can still be read, with their dates; see `Registry.timeline`. */
 export interface Timeline {
-  /** The present by the clock of the node that answered. */
+  /** The current date by the clock of the responding node. */
   readonly now: Date;
-  /** The oldest revision that can be read. The cluster's limit `historyMs` keeps more of them. */
+  /** The oldest revision that can be read. Raise the cluster limit `historyMs` to keep more. */
   readonly oldest: RevisionDate;
   /** The latest revision. */
   readonly newest: RevisionDate;
   /**
-   * What the node knows beside the replicated state begins after this revision, because it started
-   * then or received a snapshot. Changes up to it have no `session`, and sessions that had ended by
-   * then are missing in `sessions({ revision })`.
+   * The revision at which the node started or received a snapshot. The node has history details
+   * that are not replicated only for later revisions. Changes up to this revision have no
+   * `session`, and sessions that had ended by then are missing from `sessions({ revision })`.
    */
   readonly knownAfter: number;
   /**
-   * Returns the revision that was the latest at a date: pass it as `revision` to `get`, `list`,
-   * `locks`, `lockQueue` and `sessions`. Rejects with `compacted` when history begins later.
+   * Returns the revision that was the latest at a date. Pass it as `revision` to `get`, `list`,
+   * `locks`, `lockQueue` or `sessions`. Rejects with `compacted` if the history begins later.
    */
   revisionAt(date: Date | number): Promise<number>;
-  /** Converts cluster time in ms, as records and sessions have it, to a date. */
+  /** Converts a cluster time in ms, as found in records and sessions, to a date. */
   dateOf(clusterTime: number): Date;
 }
 
@@ -46,33 +46,33 @@ export interface ChangesOptions extends ReadOptions {
 
 /** A page of earlier changes, as `changes` returns it. */
 export interface ChangesPage {
-  /** The newest first. */
+  /** The revisions, newest first. */
   readonly revisions: readonly RevisionChanges[];
-  /** The latest revision when the node answered. */
+  /** The latest revision at the time of the response. */
   readonly revision: number;
-  /** Pass this as `before` to get the next page; undefined when history has no more. */
+  /** Pass this as `before` to get the next page; undefined at the end of the history. */
   readonly next: number | undefined;
   /** See `Timeline.knownAfter`. */
   readonly knownAfter: number;
 }
 
-/** What one command changed, or what expired together. */
+/** The changes of one revision: those of one command, or expirations that happened together. */
 export interface RevisionChanges extends RevisionDate {
   /** Cluster time in ms. */
   readonly time: number;
-  /** Id of the node that received the command; empty for what expired. */
+  /** Id of the node that received the command; empty for expirations. */
   readonly node: string;
   /**
-   * The session that sent the command. Undefined when the client used none, or the node that
-   * answered does not know it; see `Timeline.knownAfter`.
+   * The session that sent the command. Undefined if the client used none, or if the responding node
+   * does not know it; see `Timeline.knownAfter`.
    */
   readonly session: KnownSession | undefined;
   readonly changes: readonly RegistryChange[];
-  /** Number of further changes in this revision, for which the answer had no room. */
+  /** Number of further changes in this revision that did not fit in the response. */
   readonly omitted: number;
 }
 
-/** A session with what the node that answered still knows of it. */
+/** A session, with the details that the responding node still has. */
 export interface KnownSession {
   readonly id: number;
   readonly label?: string;
@@ -86,12 +86,14 @@ export interface KnownSession {
 export interface RegistryChange {
   /**
    * - `put`, `delete`: a key was written or deleted.
-   * - `locked`, `unlocked`: a session got a lock, or lost or released it.
-   * - `waits`, `left`: a session joined the queue of a lock, or left it before its turn came.
-   * - `delayed`: the holder's session expired, and the lock stays taken for its `lockDelay`.
+   * - `locked`, `unlocked`: a session acquired a lock, or lost or released it.
+   * - `waits`, `left`: a session joined a lock's queue, or left it without acquiring the lock.
+   * - `delayed`: the holder's session expired, and the lock stays held for its `lockDelay`.
    */
   readonly type: ChangeType;
-  /** A command, a TTL, the end of a session, or an operator who broke the lock. */
+  /**
+   * What caused the change: a command, a TTL, a session's end, or an operator breaking the lock.
+   */
   readonly cause: KeyEvent['cause'];
   /** The key, or the name of the lock. */
   readonly key: string;
@@ -99,19 +101,21 @@ export interface RegistryChange {
   /** The map or table that `key` is an entry of. */
   readonly map?: string;
   readonly table?: string;
-  /** The state machine that emitted events under the topic `key`. They are a list in JSON. */
+  /**
+   * The state machine that emitted events under the topic `key`. The value is a JSON array of them.
+   */
   readonly eventsOf?: string;
-  /** The state machine that set the timer `key`. It expires when it fires. */
+  /** The state machine that set the timer `key`. A timer that fires is reported as expired. */
   readonly timerOf?: string;
-  /** The state machine that was dropped. It is no key, and `key` is a text about it. */
+  /** The state machine that was dropped. `key` is then a description, not a real key. */
   readonly droppedMachine?: string;
-  /** The token of a command or timer that an operator had skipped. `key` is a text about it. */
+  /** The token of a command or timer that an operator skipped. `key` is then a description. */
   readonly skippedEntry?: string;
   /** The key after a put. */
   readonly record: RegistryRecord | undefined;
-  /** The session that has or had the lock, or that owned the deleted key. */
+  /** The session that holds or held the lock, or that owned the deleted key. */
   readonly session: KnownSession | undefined;
-  /** The fencing token of the lock; otherwise 0. */
+  /** The fencing token for a change of a lock; otherwise 0. */
   readonly token: number;
   /** Why an operator broke the lock; otherwise empty. */
   readonly reason: string;

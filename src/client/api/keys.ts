@@ -10,10 +10,10 @@ export interface ReadOptions extends CallOptions {
    * How current the result must be.
    * - `linearizable`, the default: the read sees every write acknowledged before the call, on any
    *   node.
-   * - `lease`: the same, but the leader does not ask the other nodes while its lease is valid. This
-   *   relies on the nodes' clocks running at about the same rate.
-   * - `local`: the node that is asked reads its own state. This needs no quorum, and the result may
-   *   be stale.
+   * - `lease`: the same, but the leader does not contact the other nodes while its lease is valid.
+   *   This relies on the nodes' clocks running at about the same rate.
+   * - `local`: the serving node reads its own state. This requires no quorum, and the result may be
+   *   stale.
    */
   readonly consistency?: Consistency;
 }
@@ -21,28 +21,27 @@ export interface ReadOptions extends CallOptions {
 export interface PutOptions extends CallOptions {
   /** Time until the key expires, counted from the write in cluster time. */
   readonly ttl?: Duration;
-  /** The key has no TTL, even if the registry has a default one. */
+  /** Store the key without a TTL, even if the registry has a `defaultTtl`. */
   readonly persist?: boolean;
-  /** Delete the key when the acting session ends. */
+  /** Delete the key when the session of this call ends. */
   readonly ephemeral?: boolean;
   /**
    * Also acquire the lock with the key's name, in the same revision. If the lock is not free, the
-   * whole put is refused.
+   * whole put is rejected.
    */
   readonly lock?: boolean;
-  /** Act for this session instead of the registry's own. */
+  /** Make the call in this session instead of the registry's own. */
   readonly session?: SessionRef;
 }
 /** Options of calls that write. */
 export interface WriteOptions extends CallOptions {
-  /** Act for this session instead of the registry's own. */
+  /** Make the call in this session instead of the registry's own. */
   readonly session?: SessionRef;
 }
 /** Options of `get`. */
 export interface GetOptions extends ReadOptions {
   /**
-   * Read the state at this revision. Rejects with `compacted` when the history no longer contains
-   * it.
+   * Read the state at this revision. Rejects with `compacted` if the history no longer contains it.
    */
   readonly revision?: number;
 }
@@ -50,13 +49,13 @@ export interface GetOptions extends ReadOptions {
 export interface CountOptions extends GetOptions {
   /** Only keys that begin with this prefix; all keys by default. */
   readonly prefix?: Key;
-  /** Only keys last changed at this revision or later ... */
+  /** Only keys last changed at this revision or later. */
   readonly minModRevision?: number;
-  /** ... or at this revision or earlier. */
+  /** The inclusive upper bound that goes with the `min` option of the same name. */
   readonly maxModRevision?: number;
-  /** Only keys created at this revision or later ... */
+  /** Only keys created at this revision or later. */
   readonly minCreateRevision?: number;
-  /** ... or at this revision or earlier. */
+  /** The inclusive upper bound that goes with the `min` option of the same name. */
   readonly maxCreateRevision?: number;
 }
 /** Options of `list` and `records`. */
@@ -68,8 +67,8 @@ export interface ListOptions extends CountOptions {
   /** Start after this key: pass the last key of the previous page. Works in key order only. */
   readonly after?: Key;
   /**
-   * Sort order, `key` by default. Records that are equal in it are in key order. `limit` is applied
-   * after sorting.
+   * The field to sort by, `key` by default. Ties are in key order. `limit` is applied after
+   * sorting.
    */
   readonly sortBy?: 'key' | 'version' | 'createRevision' | 'modRevision' | 'value';
   readonly descending?: boolean;
@@ -98,15 +97,14 @@ export interface RegistryRecord {
   /** The session whose end deletes the key; undefined when there is none. */
   readonly session: number | undefined;
   /**
-   * When the key expires, in ms of cluster time, which begins when the cluster is founded.
-   * Undefined when it never expires.
+   * When the key expires, in ms of cluster time, which starts when the cluster is bootstrapped.
+   * Undefined if the key never expires.
    */
   readonly expiresAt: number | undefined;
   /**
-   * Time left until the key expires, in ms, when the cluster answered. The answering node counts
-   * from the last log entry it knows of; on a follower of an idle cluster that entry may be old.
-   * Undefined when the key never expires, in records that a transaction read or removed, and in
-   * watch events.
+   * Time until the key expires, in ms, as of the response. The responding node counts from the last
+   * log entry it knows of, which may be old on a follower of an idle cluster. Undefined if the key
+   * never expires, in records that a transaction read or removed, and in watch events.
    */
   readonly ttlMs: number | undefined;
   /**
@@ -123,7 +121,8 @@ export interface RegistryRecord {
   /** The value parsed as JSON. Throws a `SyntaxError` when it is not valid JSON. */
   json(): unknown;
   /**
-   * The value decoded by a codec. Throws `invalid-value` when the codec refuses it.
+   * The value decoded by a codec. Throws `invalid-value` if the codec rejects it.
+   *
    * @example
    * const user = record.as(codecs.zod(userSchema));
    */

@@ -6,13 +6,14 @@ import type { ReadOptions } from './keys.ts';
 
 /** The limits that the cluster applies to every command; see `RegistryLimits`. */
 export interface ClusterLimits {
-  /** The limits in force. */
+  /** Returns the active limits. */
   get(options?: ReadOptions): Promise<RegistryLimits>;
   /**
-   * Changes the given limits for the whole cluster, effective at once. Resolves to all limits that
-   * are then in force. Existing data above a lowered limit stays. Rejects with `invalid-argument`
-   * for limits that are invalid or contradict each other, and with `invalid-command` while a member
-   * of the cluster runs release 0.1.0.
+   * Changes the given limits for the whole cluster, effective immediately, and resolves to all
+   * active limits. Existing data above a lowered limit is kept. Rejects with `invalid-argument` for
+   * limits that are invalid or contradict each other, and with `invalid-command` while a member of
+   * the cluster runs release 0.1.0.
+   *
    * @example
    * await registry.limits.set({ maxValueBytes: 4 * 1_048_576 });
    */

@@ -5,7 +5,7 @@ import type { SessionRef } from './sessions.ts';
 
 /** Options of `lock`. */
 export interface LockOptions extends CallOptions {
-  /** Reject with `locked` at once when the lock is not free, instead of waiting. */
+  /** Reject with `locked` immediately if the lock is not free, instead of waiting. */
   readonly try?: boolean;
   /**
    * Maximum time to wait for the lock, after which the call rejects with `lock-timeout`. Without it
@@ -32,22 +32,22 @@ export interface LockOptions extends CallOptions {
   /** Number of permits to acquire from a semaphore (with `limit`); 1 by default. */
   readonly permits?: number;
   /**
-   * Time for which the lock stays taken after its holder's session has expired, so that work the
-   * holder had started can end. When the holder unlocks or closes its session, the lock passes on
-   * at once. A session that is already in the queue with a shorter delay is refused with
-   * `lock-conflict`.
+   * How long the lock stays held after the holder's session has expired, so that the holder's work
+   * in progress can finish. If the holder unlocks or closes its session, the lock passes on
+   * immediately. Rejects with `lock-conflict` if the session is already in the queue with a shorter
+   * delay.
    */
   readonly lockDelay?: Duration;
 }
 
-/** A session's place in the queue of a lock: holding or waiting. */
+/** A session's entry in a lock's queue, as holder or as waiter. */
 export interface LockPlace extends LockRef {
   readonly mode: LockMode;
   /** Number of permits, for a semaphore; otherwise 0. */
   readonly permits: number;
   /** Whether this session holds the lock; false while it waits. */
   readonly held: boolean;
-  /** The holder's session has expired, and the lock stays taken for its `lockDelay`. */
+  /** Whether the holder's session has expired, and the lock stays held for its `lockDelay`. */
   readonly delayed: boolean;
   readonly metadata: Uint8Array;
   /**
@@ -55,11 +55,13 @@ export interface LockPlace extends LockRef {
    * ended.
    */
   readonly since: number;
-  /** Time since then. In the answer for an earlier revision it ends when that revision was made. */
+  /**
+   * Time elapsed since `since`. A read at an earlier revision counts up to that revision's time.
+   */
   readonly ageMs: number;
   /**
    * Time until the session expires unless it is renewed; when `delayed`, time until the delay is
-   * over. Undefined when the answer came from a follower, since only the leader knows it, and for
+   * over. Only the leader knows this, so it is undefined in a follower's response, and in a read at
    * an earlier revision.
    */
   readonly remainingMs: number | undefined;
@@ -69,12 +71,15 @@ export interface LockDetails {
   readonly name: string;
   readonly nameBytes: Uint8Array;
   readonly mode: LockMode;
-  /** For a semaphore: the number of permits in total, and of those taken. Otherwise 0. */
+  /**
+   * For a semaphore, `limit` is the total number of permits and `permits` the number held.
+   * Otherwise both are 0.
+   */
   readonly limit: number;
   readonly permits: number;
   /** The first 16 holders. */
   readonly holders: readonly LockPlace[];
-  /** Number of sessions that hold the lock, and of those that wait for it. */
+  /** `held` counts the sessions that hold the lock, and `waiting` those that wait for it. */
   readonly held: number;
   readonly waiting: number;
 }
@@ -96,18 +101,19 @@ export interface Lock extends AsyncDisposable {
   readonly name: string;
   readonly session: number;
   /**
-   * The fencing token. Send it with each write to the resource that the lock protects, and let the
-   * resource refuse a token smaller than the largest it has seen. Each grant has a larger token
-   * than the ones before, in every mode. Where readers hold the lock together, compare the tokens
-   * of writers only.
+   * The fencing token. Send it with each write to the resource that the lock protects, and have the
+   * resource reject any token smaller than the largest it has seen. Each grant has a larger token
+   * than all earlier ones, in every mode. If readers share the lock, compare only the writers'
+   * tokens.
    */
   readonly token: number;
   readonly mode: LockMode;
   /**
-   * Aborts when the lock is lost: its session has ended or may have, an operator broke the lock, or
-   * another caller of the same session released it. Not after `unlock`. `aborted`, `reason` and
-   * `throwIfAborted` read the clock, so they are right at once after a blocked event loop. Those of
-   * a derived signal, such as one of `AbortSignal.any`, wait for the next timer.
+   * Aborts when the lock is lost: its session has or may have ended, an operator broke the lock, or
+   * another caller in the same session released it. It does not abort after `unlock`. `aborted`,
+   * `reason` and `throwIfAborted` check the clock, so they are accurate even right after the event
+   * loop was blocked. A derived signal, such as one from `AbortSignal.any`, is only updated by the
+   * next timer.
    */
   readonly signal: AbortSignal;
   /** Releases the lock. Can be called repeatedly, also after a failure. */

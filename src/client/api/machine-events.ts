@@ -2,7 +2,9 @@ import type { Watch } from './watches.ts';
 
 /** Options of a watch on the events that a state machine emits. */
 export interface MachineWatchOptions {
-  /** Only events under this topic; by default all. Events without a topic are under `''`. */
+  /**
+   * Only events with this topic; all events by default. Events without a topic have the topic `''`.
+   */
   readonly topic?: string;
   /**
    * First revision to include. By default the watch begins with the next one. After a read at
@@ -19,7 +21,7 @@ export interface MachineEvent<Event = unknown> {
   readonly topic: string;
   readonly revision: number;
   /**
-   * This is the last event of its revision: a watch that resumes at `revision + 1` misses nothing.
+   * Whether this is its revision's last event. If so, resuming at `revision + 1` misses nothing.
    */
   readonly last: boolean;
 }

@@ -1,21 +1,21 @@
-/** State machines of users, as clients call them. */
+/** The client's view of user-defined state machines. */
 import type { TimerRecord } from '../../registry/schema/index.ts';
 import type { CallOptions } from './common.ts';
 import type { ReadOptions, WriteOptions } from './keys.ts';
 import type { MachineWatch, MachineWatchOptions } from './machine-events.ts';
 import type { Operation } from './transactions.ts';
 
-/** What a state machine returned: bytes that its definition reads. */
+/** The result of a state machine's command or query, as bytes that its definition decodes. */
 export interface MachineAnswer {
   readonly payload: Uint8Array;
-  /** The registry's revision at that moment. */
+  /** The registry's revision at the time of the result. */
   readonly revision: number;
 }
 
 /** A command for a state machine. */
 export interface RawMachineCommand {
   readonly body: Uint8Array;
-  /** The version of the machine without which its code cannot read the command. */
+  /** The lowest version of the state machine that can apply the command. */
   readonly needs: number;
 }
 
@@ -24,18 +24,18 @@ export interface RawWork extends TimerRecord {
   readonly id: string;
   /** When it fires, in ms since 1970. */
   readonly next: number | undefined;
-  /** The `after` of a list that continues behind this item. */
+  /** Pass this as `after` to continue the list after this item. */
   readonly cursor: string;
 }
 
 export interface RawWorkOptions extends ReadOptions {
-  /** The `cursor` of the item behind which the list begins. */
+  /** Start after the item with this `cursor`. */
   readonly after?: string | undefined;
 }
 
-/** The calls of one state machine, with requests and answers as bytes. */
+/** The untyped calls of one state machine: requests and results are bytes. */
 export interface RawMachine {
-  /** Sent again by itself, and counted once. */
+  /** Proposes a command. It is retried automatically, and applied at most once. */
   propose(command: RawMachineCommand, options?: WriteOptions): Promise<MachineAnswer>;
   query(request: Uint8Array, options?: ReadOptions): Promise<MachineAnswer>;
   /** Returns the command as an operation of a transaction. Its result is the payload. */
@@ -48,6 +48,6 @@ export interface RawMachine {
 /** A state machine that clients call by its name, as `defineStateMachine` returns it. */
 export interface NamedMachine<Calls> {
   readonly name: string | undefined;
-  /** Returns typed calls, made of those that take bytes. */
+  /** Builds the typed calls on top of the untyped ones. */
   readonly callsOver: (machine: RawMachine) => Calls;
 }

@@ -1,4 +1,4 @@
-/** Named maps: typed collections of which each process that opens one keeps a decoded copy. */
+/** Named maps: typed collections that are cached, decoded, in each process that opens them. */
 
 import type { z } from 'zod';
 import type { ValueIssue } from '../../base/index.ts';
@@ -14,28 +14,30 @@ export interface MapOptions extends CallOptions {
    * detaches or ends. True by default, so that no data is lost unintentionally.
    */
   readonly persist?: boolean;
-  /** With `true` an entry is removed when the session that put it last ends; false by default. */
+  /** With `true` an entry is removed when the session that last put it ends; false by default. */
   readonly prune?: boolean;
   /**
    * Open the map for this session instead of the registry's own. When the session ends, the map
    * closes in this process.
    */
   readonly session?: SessionRef;
-  /** Called for each stored value that the schema or codec refuses; see `invalid`. */
+  /** Called for each stored value that the schema or codec rejects; see `invalid`. */
   readonly onInvalid?: (entry: InvalidMapEntry) => void;
 }
 
-/** Options of a map whose values a schema of zod 4 describes and types. */
+/** Options of a map whose values are validated and typed by a zod 4 schema. */
 export interface SchemaMapOptions<Schema extends z.core.$ZodType> extends MapOptions {
-  /** Checks values when they are put and when they are read. It must be synchronous. */
+  /** Validates values when they are put and when they are read. It must be synchronous. */
   readonly schema: Schema;
   /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
   readonly codec?: Codec<z.input<Schema>>;
 }
 
-/** The same with a schema of zod 3, valibot, ArkType or another library with Standard Schema. */
+/**
+ * Options of a map with a Standard Schema, as zod 3, valibot, ArkType and other libraries offer.
+ */
 export interface StandardSchemaMapOptions<In, Out> extends MapOptions {
-  /** Checks values when they are put and when they are read. It must be synchronous. */
+  /** Validates values when they are put and when they are read. It must be synchronous. */
   readonly schema: StandardSchema<In, Out>;
   /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
   readonly codec?: Codec<In>;
@@ -47,8 +49,8 @@ export interface StandardSchemaMapOptions<In, Out> extends MapOptions {
  */
 export interface PlainMapOptions<T> extends MapOptions {
   /**
-   * Checks values when they are put and when they are read. Any result but `true` refuses the
-   * value.
+   * Validates values when they are put and when they are read. Any result other than `true` rejects
+   * the value.
    */
   readonly validate?: ((value: T) => boolean) | ((value: unknown) => value is T);
   /** Converts a value to and from bytes; JSON by default. */
@@ -63,7 +65,7 @@ export interface MapEntry<T> {
   readonly revision: number;
 }
 
-/** A stored value that the schema or codec refuses. Reads of the map leave it out. */
+/** A stored value that the schema or codec rejects. Reads of the map omit it. */
 export interface InvalidMapEntry {
   /** The key as text. Bytes that are not valid UTF-8 appear as U+FFFD. */
   readonly key: string;
@@ -76,8 +78,7 @@ export type MapEvent<T> =
   | { readonly type: 'put'; readonly key: string; readonly value: T; readonly revision: number }
   | { readonly type: 'remove'; readonly key: string; readonly revision: number }
   /**
-   * The schema or codec refuses the new value. The map leaves the key out until it gets a valid
-   * one.
+   * The schema or codec rejects the new value. The map omits the key until it has a valid value.
    */
   | ({ readonly type: 'invalid' } & InvalidMapEntry);
 
@@ -95,13 +96,13 @@ export interface MapSubscribeOptions {
 }
 
 /**
- * The changes of a map, in order, without gaps or repeats, also after reconnects and changes of
- * leader. A change that was yielded is visible in the map. Reads ahead as little as a watch does.
- * Ends without an error when the map is dropped or detached.
+ * The changes of a map, in order, without gaps or repeats, also across reconnects and leader
+ * changes. A change is visible in the map by the time it is yielded. A subscription has the same
+ * backpressure as a watch. It ends without an error when the map is dropped or detached.
  *
- * Throws `compacted` when the history no longer reaches back far enough, and `overrun` when a
- * revision is too large to send. Both errors have the revision at which to continue as
- * `resumeFrom`. Subscribe again with `initial` to miss nothing.
+ * Throws `compacted` if the history no longer reaches back far enough, and `overrun` if a revision
+ * is too large to send. Both errors carry `resumeFrom`, the revision at which to continue.
+ * Subscribe again with `initial` to miss nothing.
  */
 export interface MapSubscription<T> extends AsyncIterable<MapEvent<T>>, AsyncDisposable {
   /** Resolves once the subscription is active: it will yield all changes after this revision. */
@@ -111,18 +112,20 @@ export interface MapSubscription<T> extends AsyncIterable<MapEvent<T>>, AsyncDis
 
 /**
  * A map that is open in this process, which holds a decoded copy of all its values. Plain data is
- * frozen. Methods without a promise read this copy. It follows the cluster as a watch does, so it
- * may be slightly stale, but it contains changes made through this object at once. `fetch` and
+ * frozen. Synchronous methods read this local copy. A watch keeps the copy up to date, so it may be
+ * slightly stale, but changes made through this object are visible immediately. `fetch` and
  * `fetchAll` read from the cluster.
  *
  * The map closes in this process when any client drops it, when it is detached, or when the session
- * it was opened for ends. Then `signal` aborts, and all methods throw or reject with the reason.
- * The registry's own session is replaced when it ends, and the map stays open; but a map with
+ * it was opened for ends. Then `signal` aborts, and all methods throw or reject with the reason. If
+ * the registry's own session ends, it is replaced and the map stays open. However, a map with
  * `persist: false` may have been dropped by then if no other session had it open.
  */
 export interface RegistryMap<Out, In = Out> extends AsyncDisposable {
   readonly name: string;
-  /** The revision that created the map. It tells the map from a later one with the same name. */
+  /**
+   * The revision that created the map. It distinguishes the map from a later one of the same name.
+   */
   readonly createRevision: number;
   /**
    * Aborts when the map closes. The reason is `no-such-map` (dropped), `closed` or
@@ -134,33 +137,35 @@ export interface RegistryMap<Out, In = Out> extends AsyncDisposable {
   readonly size: number;
   get(key: string): Out | undefined;
   has(key: string): boolean;
-  /** All keys in the order of their bytes, as in the methods below. */
+  /** All keys in byte order. `entries` and `toList` use the same order. */
   keys(): readonly string[];
   entries(): readonly MapEntry<Out>[];
   /** All entries as pairs, ready for `new Map`. */
   toList(): readonly (readonly [key: string, value: Out])[];
   /**
-   * Stored values that the schema or codec refuses, for example because another version of the
+   * The stored values that the schema or codec rejects, for example because another version of the
    * program or a plain `put` wrote them.
    */
   invalid(): readonly InvalidMapEntry[];
   /**
-   * Reads a value from the cluster. Rejects with `invalid-value` when the schema or codec refuses
-   * it.
+   * Reads a value from the cluster. Rejects with `invalid-value` if it fails the schema or codec.
    */
   fetch(key: string, options?: ReadOptions): Promise<Out | undefined>;
   /** Reads all valid entries from the cluster, as of one revision. */
   fetchAll(options?: ReadOptions): Promise<readonly MapEntry<Out>[]>;
   /**
-   * Checks a value, then puts it. Rejects before anything is sent with `invalid-value`, which has
-   * the schema's `issues`, and with `too-large` beyond the registry's limits.
+   * Validates a value, then puts it. Rejects with `invalid-value`, which carries the schema's
+   * `issues`, before anything is sent. Rejects with `too-large` if it exceeds the registry's
+   * limits.
    */
   put(key: string, value: In, options?: WriteOptions): Promise<MapEntry<Out>>;
-  /** Resolves to whether there was anything to remove. */
+  /** Removes an entry, and resolves to whether it existed. */
   remove(key: string, options?: WriteOptions): Promise<boolean>;
   /** The same as `remove`. */
   delete(key: string, options?: WriteOptions): Promise<boolean>;
   /**
+   * Yields the changes of the map as they are committed.
+   *
    * @example
    * for await (const event of flags.subscribe({ initial: true })) {
    *   if (event.type === 'put') apply(event.key, event.value);
@@ -187,8 +192,8 @@ export interface MapDetails {
 
 /**
  * A map in its stored form, for tools. Nothing is opened or cached, and there is no schema. Values
- * are what `put` of a registry takes; a map opened without a codec reads them as JSON text. Calls
- * reject with `no-such-map` when the map does not exist.
+ * are encoded as in `Registry.put`; a map opened without a codec parses them as JSON. Calls reject
+ * with `no-such-map` if the map does not exist.
  */
 export interface RawMap {
   readonly name: string;
@@ -201,7 +206,7 @@ export interface RawMap {
    * entry.
    */
   put(key: string, value: Value, options?: WriteOptions): Promise<RegistryRecord>;
-  /** Resolves to whether there was anything to remove. */
+  /** Removes an entry, and resolves to whether it existed. */
   remove(key: string, options?: WriteOptions): Promise<boolean>;
   subscribe(options?: MapSubscribeOptions): MapSubscription<Uint8Array>;
   drop(options?: CallOptions): Promise<void>;
@@ -211,8 +216,9 @@ export interface RawMap {
 export interface RegistryMaps {
   /**
    * Opens a map, creating it if it does not exist, and resolves once the local copy is complete. A
-   * second call with the same options returns the same map. Other options or another schema are
-   * refused with `map-conflict`.
+   * second call with the same options returns the same map. A call with other options or another
+   * schema rejects with `map-conflict`.
+   *
    * @example
    * const flags = await registry.map('flags', {
    *   schema: z.object({ enabled: z.boolean(), share: z.number().min(0).max(1).default(1) }),

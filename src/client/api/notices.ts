@@ -1,4 +1,6 @@
-/** Notices: how a session learns that one of its edges to a table's entry has ended. */
+/**
+ * Notices report to a session that one of its edges (links or monitors) to a table entry has ended.
+ */
 
 import type { SessionEnd } from '../../registry/schema/index.ts';
 import type { SessionRef } from './sessions.ts';
@@ -10,7 +12,7 @@ export type NoticeReason =
   | { readonly type: 'exit'; readonly peer: number; readonly why: SessionEnd }
   /** The entry was erased by the session with this id; 0 when the session is not known. */
   | { readonly type: 'erased'; readonly by: number }
-  /** There was no such entry when the edge was made. */
+  /** The entry did not exist when the edge was created. */
   | { readonly type: 'noentry' }
   /** The table was dropped, or the session it was tied to ended. */
   | { readonly type: 'tableDown'; readonly why: 'dropped' | SessionEnd };
@@ -39,13 +41,13 @@ export interface NoticeOptions {
  * The notices of one session, oldest first. Each is delivered once, whichever node the client is
  * connected to.
  *
- * Asking for the next notice, or ending the iteration, acknowledges the previous one, and the
- * cluster then deletes it. Notices that were not consumed stay for the next consumer, which may be
- * in another process. If a process dies before it acknowledges a notice, that notice is delivered
- * again; `connection.id` identifies the repeat.
+ * Requesting the next notice, or ending the iteration, acknowledges the previous notice, which the
+ * cluster then deletes. Unconsumed notices are kept for the next consumer, which may be in another
+ * process. If a process dies before it acknowledges a notice, that notice is delivered again; use
+ * `connection.id` to detect the duplicate.
  *
- * Throws `session-expired` when the session has ended, `invalid-argument` when the session already
- * has a consumer in this registry, and `closed` when the registry is closed.
+ * Throws `session-expired` if the session has ended, `invalid-argument` if the session already has
+ * a consumer in this registry, and `closed` if the registry is closed.
  */
 export interface Notices extends AsyncIterable<Notice>, AsyncDisposable {
   /**

@@ -43,21 +43,22 @@ import type {
 } from './watches.ts';
 
 /**
- * The locking registry of an embedded node or a network client.
+ * The key-value and lock API of an embedded node or a network client.
  *
- * When the promise of a write resolves, the write is durable on a majority of the nodes. Failed
- * calls reject with a `HoldfastError`: `code` says what went wrong, and `outcome` whether the write
- * may have been applied. Any call can reject with `timeout`, `no-quorum`, `connection-lost`,
+ * When a write resolves, it is durable on a majority of the nodes. Failed calls reject with a
+ * `HoldfastError`: `code` identifies the failure, and `outcome` indicates whether the write may
+ * have been applied. Any call can reject with `timeout`, `no-quorum`, `connection-lost`,
  * `overloaded`, `aborted` or `closed`, and with `invalid-argument` or `invalid-key` for invalid
  * input.
  *
- * Calls without a `session` act for the registry's own session. It is opened with the first write
- * and renewed in the background. It holds the locks taken without a session. It also numbers the
- * writes, so that a write whose answer was lost can be sent again and is still applied once.
+ * Calls without a `session` use the registry's own session, which is opened with the first write
+ * and renewed in the background. It holds the locks acquired without a session. It also gives each
+ * write a sequence number, so that a write whose response was lost can be retried and is still
+ * applied only once.
  *
- * When the registry's own session expires while the client cannot reach the cluster, later writes
- * use a new one. If the old session was ever used for a lock or an ephemeral key, the first write
- * fails with `session-expired` instead, because these are gone.
+ * If the registry's own session expires while the client cannot reach the cluster, later writes use
+ * a new session. If the old session was ever used for a lock or an ephemeral key, the first write
+ * fails with `session-expired` instead, to report that these are gone.
  */
 export interface Registry extends RegistryMaps, AsyncDisposable {
   /**
@@ -90,14 +91,15 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * for await (const record of registry.records({ prefix: 'users/' })) console.log(record.key);
    */
   records(options?: Omit<ListOptions, 'after'>): AsyncIterable<RegistryRecord>;
-  /** Counts the keys under a prefix without sending them. */
+  /** Counts the keys under a prefix without transferring them. */
   count(options?: CountOptions): Promise<number>;
 
   /**
-   * Builds a transaction: conditions, operations to run when all of them hold, and operations to
-   * run otherwise. The operations are applied in one revision, or none of them. Conditions check
-   * the state before the transaction; reads see the operations before them. A transaction may not
-   * put a key twice, nor both put and delete it.
+   * Builds a transaction: conditions, operations to run if all of them hold, and operations to run
+   * otherwise. The operations are applied atomically, in one revision. Conditions check the state
+   * before the transaction; reads see the effects of earlier operations. A transaction may not put
+   * a key twice, nor both put and delete it.
+   *
    * @example
    * const { succeeded } = await registry
    *   .txn()
@@ -128,9 +130,10 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   putIfAbsent(key: Key, value: Value, options?: SwapOptions): Promise<SwapOutcome>;
   /**
-   * Adds to a whole number stored as decimal text and resolves to the sum. An absent key counts as
-   * 0. The key keeps its TTL and session. Rejects with `invalid-argument` when the value is not a
-   * whole number.
+   * Adds to an integer stored as decimal text, and resolves to the sum. An absent key counts as 0.
+   * The key keeps its TTL and session. Rejects with `invalid-argument` if the value is not an
+   * integer.
+   *
    * @example
    * const ticket = await registry.increment('tickets/next');
    */
@@ -142,38 +145,40 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   deletePrefix(prefix: Key, options?: WriteOptions): Promise<number>;
   /**
-   * Removes history before this revision, which can then no longer be read or watched. Rejects with
-   * `compacted` when that was done before. The cluster also compacts by age and number of revisions
-   * on its own.
+   * Discards the history before this revision, which can then no longer be read or watched. Rejects
+   * with `compacted` if that history is already gone. The cluster also compacts automatically, by
+   * age and by number of revisions.
    */
   compact(revision: number, options?: CallOptions): Promise<void>;
 
   /**
-   * Acquires the lock with this name and returns a handle of it. Excludes every other call, also
-   * those of the same process, because it opens a session for the lock. Waits in the lock's queue
-   * unless `try` is set. `withLock` does the same for a function.
+   * Acquires the lock with this name and returns a handle to it. It opens a new session for the
+   * lock, so it excludes every other caller, including those in the same process. Waits in the
+   * lock's queue unless `try` is set. `withLock` does the same around a function.
    *
    * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`.
+   *
    * @example
    * await using lock = await registry.acquire('jobs/nightly', { wait: '5s' });
    * await storage.write(report, { fencingToken: lock.token, signal: lock.signal });
    */
   acquire(name: Key, options?: AcquireOptions): Promise<Lock>;
   /**
-   * Does not exclude other callers of this registry: they share its session, and a session holds
-   * the lock. Use `acquire` or `withLock` to exclude them too, or give each caller a `session`.
+   * Does not exclude other callers of this registry: a lock is held by a session, and they share
+   * the registry's session. To exclude them too, use `acquire` or `withLock`, or give each caller
+   * its own `session`.
    *
-   * Acquires the lock with this name for a session; waits in its queue unless `try` is set. A wait
-   * that ends by `wait` or `signal` leaves no place in the queue. When the same session locks again
-   * it gets the same lock and token, and the first `unlock` releases it.
+   * Acquires the lock with this name for a session, and waits in the lock's queue unless `try` is
+   * set. If `wait` or `signal` ends the wait, the session leaves the queue. A session that locks
+   * again gets the same lock and token, and the first `unlock` releases it.
    *
    * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
-   * with `lock-conflict` when the session is already in the queue in another mode, or when the name
-   * is in use as a semaphore with another limit or as a plain lock.
+   * with `lock-conflict` if the session is already in the queue in another mode, or if the name is
+   * in use as a semaphore with another limit or as a plain lock.
    *
-   * A lock also protects the key with its name. Only the exclusive holder, or the holders of a
-   * semaphore's permits, can write the key while the lock is held. Under a shared lock no session
-   * can.
+   * A lock also protects the key with its name. While the lock is held, only the exclusive holder,
+   * or the holders of a semaphore's permits, can write the key. Under a shared lock no session can.
+   *
    * @example
    * await using session = await registry.openSession({ label: 'worker 7' });
    * const lock = await registry.lock('jobs/nightly', { session, wait: '5s' });
@@ -186,11 +191,12 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void>;
   /**
    * Runs `body` while holding the lock, then releases it. Opens a session for the call unless one
-   * is given. Resolves or rejects as the body does. The release takes a moment; if the cluster does
-   * not answer within half a second, it goes on in the background.
+   * is given. Resolves or rejects as the body does. The call waits up to half a second for the
+   * cluster to confirm the release, which then continues in the background.
    *
    * The body's `signal` aborts before the session can have expired, and when an operator breaks the
    * lock. The call then rejects with `session-expired` or `not-held` after the body has ended.
+   *
    * @example
    * await registry.withLock('jobs/nightly', { wait: '5s' }, async ({ token, signal }) => {
    *   await runNightlyJob({ fencingToken: token, signal });
@@ -201,7 +207,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
     options: WithLockOptions,
     body: (lock: HeldLock) => Promise<T>,
   ): Promise<T>;
-  /** Returns the queue of a lock, holders first, also as it was at an earlier revision. */
+  /**
+   * Returns the queue of a lock, holders first. With `revision` it returns the queue at that time.
+   */
   lockQueue(name: Key, options?: GetOptions): Promise<readonly LockPlace[]>;
   /**
    * Returns one page of the held locks in the order of their names. The server may end a page
@@ -218,32 +226,35 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * await leadership.resign();
    */
   election(name: Key): Election;
-  /** Hash trees to compare replicas. `verify` of a client or a node does the whole comparison. */
+  /** Hash trees for comparing replicas. `verify` on a client or node does the whole comparison. */
   readonly hashTree: HashTree;
   /**
-   * For operators: takes the lock from the holder with this token. The reason is recorded in the
-   * history.
+   * For operators: forcibly releases the lock of the holder with this token. The reason is recorded
+   * in the history.
    */
   breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void>;
   /**
-   * For operators: removes a state machine beside the registry for ever, with its state, its timers
-   * and the effects that wait. Keys that it has written stay. Its name cannot be used again.
-   * Resolves once each node that responds has saved its state, so that it can be started without
-   * the machine, or at the timeout. Rejects with `no-such-machine` if it is not in force.
+   * For operators: permanently removes a user-defined state machine with its state, timers and
+   * pending effects. Keys that it has written are kept. Its name cannot be reused.
+   *
+   * Resolves once every reachable node has saved its state, so that it can be started without the
+   * machine, or else at the timeout. Rejects with `no-such-machine` if the machine is not active.
    */
   dropMachine(name: string, options?: CallOptions): Promise<void>;
   /**
-   * For operators, after a leader whose clock was far ahead: takes the `date` of all state machines
-   * back to the leader's clock. Schedules go on from there, so runs that took place early come
-   * again at their dates. Postponed timers are tried at once. Rejects with `invalid-argument`
-   * unless the clocks of the leader and of this process agree within a minute.
+   * For operators, to recover from a leader whose clock was far ahead: resets the `date` of all
+   * state machines to the current leader's clock. Schedules continue from there, so runs that fired
+   * early fire again at their proper dates. Postponed timers are retried immediately. Rejects with
+   * `invalid-argument` unless the clocks of the leader and of this process agree within a minute.
    */
   resetMachineDate(options?: CallOptions): Promise<void>;
 
   /**
-   * Opens a table, creating it if it does not exist. A table never overwrites an entry, and edges
-   * tie entries to sessions: see `EdgeType` for what happens when one of the two ends, and
-   * `notices` for how a session learns of it.
+   * Opens a table, creating it if it does not exist. A table never overwrites an entry. Its entries
+   * can be tied to sessions by edges, which work like Erlang's links and monitors. See `EdgeType`
+   * for what happens when the entry or the session ends, and `notices` for how a session is
+   * notified.
+   *
    * @example
    * const workers = await registry.table('workers');
    * await workers.storeConnect('link', session, 'worker/7', '10.0.0.7:80');
@@ -253,9 +264,10 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   /** Returns all open tables in the order of their names. */
   tables(options?: ReadOptions): Promise<readonly TableDetails[]>;
   /**
-   * Yields a notice for each edge of a session that has ended, once. Without `session` it reads the
+   * Yields one notice for each of a session's edges that ends. Without `session` it reads the
    * notices of the registry's own session, which traps exits. A session can have one consumer at a
    * time.
+   *
    * @example
    * for await (const { connection, reason } of registry.notices()) {
    *   console.log(`${connection.key} is gone: ${reason.type}`);
@@ -272,18 +284,19 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   openSession(options?: SessionOptions): Promise<Session>;
   /**
-   * Ends a session, also one of another process, with everything it owns. Rejects with
-   * `session-expired` when it has already ended.
+   * Ends a session, even one of another process, and removes everything it owns. Rejects with
+   * `session-expired` if it has already ended.
    */
   closeSession(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Returns the open sessions by id, or with `revision` those that were open then. A node knows
-   * sessions that have ended since `Timeline.knownAfter` only; earlier ones are missing.
+   * Returns the open sessions in id order, or with `revision` those that were open then. A node
+   * only remembers ended sessions back to `Timeline.knownAfter`; earlier ones are missing.
    */
   sessions(options?: SessionsOptions): Promise<readonly SessionDetails[]>;
   /**
-   * Returns an open session with the time that it has left and the names of its keys, and undefined
-   * for one that is not open. The session is not renewed.
+   * Returns an open session with its remaining TTL and the names of its keys, or undefined if the
+   * session is not open. This does not renew the session.
+   *
    * @example
    * const session = await registry.session(record.session);
    * console.log(session?.remainingMs, session?.keyNames);
@@ -291,7 +304,8 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   session(id: number, options?: SessionKeysOptions): Promise<SessionWithKeys | undefined>;
 
   /**
-   * Tells how far history reaches back, and converts between dates, cluster time and revisions.
+   * Returns the range of the history, with conversions between dates, cluster time and revisions.
+   *
    * @example
    * const timeline = await registry.timeline();
    * const revision = await timeline.revisionAt(new Date('2026-12-20T03:12:00'));
@@ -299,16 +313,18 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   timeline(options?: ReadOptions): Promise<Timeline>;
   /**
-   * Returns one page of earlier changes of keys and locks, the newest first. Without a prefix it
-   * includes the entries of maps and tables.
+   * Returns one page of past changes to keys and locks, newest first. Without a prefix it includes
+   * the entries of maps and tables.
+   *
    * @example
    * const { revisions } = await registry.changes({ prefix: 'jobs/', limit: 20 });
    */
   changes(options?: ChangesOptions): Promise<ChangesPage>;
   /**
-   * Returns the session that made each of these revisions, such as the `modRevision` of records. It
-   * is undefined when there was none, when history no longer has the revision, and when the node
-   * that answers does not know it.
+   * Returns the session that wrote each of these revisions, such as the `modRevision` of records.
+   * An item is undefined if the write had no session, if the revision was compacted, or if the
+   * responding node does not know the session.
+   *
    * @example
    * const [author] = await registry.authors([record.modRevision]);
    * console.log(author?.client?.host);
@@ -345,7 +361,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   as<T>(codec: Codec<T>): TypedRegistry<T>;
   /** The limits of the cluster, which can be changed while it runs. */
   readonly limits: ClusterLimits;
-  /** Manages who may do what: users, roles and their rights. */
+  /** Access control: users, roles and their rights. */
   readonly access: ClusterAccess;
   /** Returns the latest revision. */
   revision(options?: ReadOptions): Promise<number>;

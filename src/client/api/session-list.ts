@@ -26,8 +26,8 @@ export interface SessionWithKeys extends SessionDetails {
    */
   readonly remainingMs: number | undefined;
   /**
-   * The keys that are deleted when the session ends, in key order. Places in lock queues, and
-   * entries of tables and maps, are not among them.
+   * The keys that are deleted when the session ends, in key order. Entries of lock queues, tables
+   * and maps are not included.
    */
   readonly keyNames: readonly string[];
 }

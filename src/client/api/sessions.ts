@@ -10,7 +10,7 @@ export interface SessionOptions extends CallOptions {
   readonly ttl?: Duration;
   /** A description for operators, shown when sessions are listed. */
   readonly label?: string;
-  /** Anything else to store with the session: see `SessionDetails.metadata`. */
+  /** Arbitrary data to store with the session: see `SessionDetails.metadata`. */
   readonly metadata?: Value;
   /** Renew the session in the background until it is closed; true by default. */
   readonly keepAlive?: boolean;
@@ -30,7 +30,7 @@ export interface Session extends AsyncDisposable {
   readonly id: number;
   readonly ttlMs: number;
   /**
-   * Aborts once the session may have expired. This process judges that by its monotonic clock,
+   * Aborts once the session may have expired. This process determines that by its monotonic clock,
    * counting the TTL from when it sent the last successful renewal.
    */
   readonly signal: AbortSignal;
@@ -45,8 +45,8 @@ export interface SessionDetails {
   readonly ttlMs: number;
   readonly label: string;
   /**
-   * The client that opened the session. Absent for clients of release 0.1.0, and when there was no
-   * room for it beside the session's metadata.
+   * The client that opened the session. Absent for clients of release 0.1.0, and if the session's
+   * metadata left no space for it.
    */
   readonly client?: ClientInfo;
   /** The option `metadata` with which the session was opened; empty without it. */
@@ -54,11 +54,11 @@ export interface SessionDetails {
   /** When the session was opened, in ms of cluster time. */
   readonly openedAt: number;
   readonly trapExits: boolean;
-  /** Number of keys that the session owns now, including its places in lock queues. */
+  /** Number of keys that the session owns now, including its entries in lock queues. */
   readonly keys: number;
   /**
-   * Only in the answer for an earlier revision, when the session has ended since: when, in ms of
-   * cluster time, and how.
+   * When the session ended, in ms of cluster time; `end` gives the reason. Both are set only in a
+   * read at an earlier revision, for a session that has ended since.
    */
   readonly endedAt?: number;
   readonly end?: SessionEnd;

@@ -1,14 +1,14 @@
-/** Tables: separate sets of keys whose entries are tied to sessions by edges. */
+/** Tables: separate key spaces whose entries are tied to sessions by edges (links and monitors). */
 
 import type { EdgeType } from '../../registry/schema/index.ts';
 import type { CallOptions, Key, Value } from './common.ts';
 import type { ReadOptions, RegistryRecord, WriteOptions } from './keys.ts';
 import type { SessionRef } from './sessions.ts';
 
-/** The session of an edge; `self` is the session that the call acts for. */
+/** The session at one end of an edge. `self` is the session in which the call is made. */
 export type Peer = SessionRef | 'self';
 
-/** The edge that `store` makes. */
+/** The edge that `store` creates. */
 export interface EdgeOptions {
   readonly type: EdgeType;
   readonly peer: Peer;
@@ -33,13 +33,15 @@ export interface ConnectionRef {
   readonly id: number;
   readonly peer: number;
   readonly key: Key;
-  /** Takes the place of `key` when the key is not valid UTF-8. */
+  /** Used instead of `key` when the key is not valid UTF-8. */
   readonly keyBytes?: Uint8Array;
 }
 
 /** Options of `table`. */
 export interface TableOptions extends WriteOptions {
-  /** Drop the table when the acting session ends. Applies only if this call creates the table. */
+  /**
+   * Drop the table when the session of this call ends. Applies only if this call creates the table.
+   */
   readonly link?: boolean;
   /**
    * With `false`, reject with `no-such-table` when the table does not exist, instead of creating
@@ -60,7 +62,7 @@ export interface TableDetails {
 /** Options of `store`. */
 export interface StoreOptions extends WriteOptions {
   /**
-   * Also make an edge to the entry, in the same revision. None is made when the entry is not
+   * Also create an edge to the entry, in the same revision. No edge is created if the entry is not
    * stored.
    */
   readonly connect?: EdgeOptions;
@@ -84,16 +86,16 @@ export interface EntriesOptions extends ReadOptions {
 }
 
 /**
- * An open table. A table goes down when it is dropped, or when the session it was tied to ends. All
- * calls then reject with `no-such-table`. Records have the entry's key without the table's name.
- * Their `session` is undefined, because only edges tie an entry to sessions.
+ * An open table. A table ends when it is dropped, or when the session it is tied to ends. All calls
+ * then reject with `no-such-table`. Records have the entry's key without the table's name. Their
+ * `session` is undefined, because only edges tie an entry to sessions.
  *
- * Each call acts for the session in its options, else for the session the table was opened with,
- * else for the registry's own.
+ * Each call uses the session in its options, else the session that the table was opened with, else
+ * the registry's own.
  */
 export interface Table {
   readonly name: string;
-  /** The table existed before this call, which left its settings unchanged. */
+  /** Whether the table existed before it was opened. If so, its settings were left unchanged. */
   readonly existed: boolean;
   /**
    * Stores a new entry. An existing entry is never replaced.
@@ -103,7 +105,7 @@ export interface Table {
    * });
    */
   store(key: Key, value: Value, options?: StoreOptions): Promise<StoreOutcome>;
-  /** Stores an entry and makes an edge to it; the same as `store` with `connect`. */
+  /** Stores an entry and creates an edge to it; the same as `store` with `connect`. */
   storeConnect(
     type: EdgeType,
     peer: Peer,
@@ -127,17 +129,18 @@ export interface Table {
    */
   erase(key: Key, options?: WriteOptions): Promise<void>;
   /**
-   * Makes an edge between a session and an entry. Resolves to a connection even when there is no
-   * such entry; the session then gets a notice with the reason `noentry`, unless the edge is a
+   * Creates an edge between a session and an entry. Resolves to a connection even if the entry does
+   * not exist; the session then gets a notice with the reason `noentry`, unless the edge is a
    * `backward_link`. A session and an entry can have several edges, and each has its own notice. If
-   * the session has already ended, a `link` or `backward_link` erases the entry at once. Rejects
-   * with `overloaded` when the session has reached its limit of edges and pending notices.
+   * the session has already ended, a `link` or `backward_link` erases the entry immediately.
+   * Rejects with `overloaded` if the session has reached its limit of edges and pending notices.
+   *
    * @example
    * const connection = await table.connect('monitor', 'self', 'worker/7');
    */
   connect(type: EdgeType, peer: Peer, key: Key, options?: WriteOptions): Promise<Connection>;
   /**
-   * Ends an edge. After it has resolved, `notices` of this registry yields no notice of this
+   * Ends an edge. Once the call has resolved, this registry's `notices` yields no notice for the
    * connection. Can be called repeatedly.
    */
   disconnect(connection: ConnectionRef, options?: CallOptions): Promise<void>;

@@ -26,7 +26,7 @@ export interface Comparable<Operand> {
  * An operation of a transaction, made with `op`. `Result` is the type of its result in the outcome.
  */
 export interface Operation<Result> {
-  /** Whether the operation ties a key to the acting session. */
+  /** Whether the operation ties a key to the session of the transaction. */
   readonly needsSession: boolean;
   encode(defaultTtlMs: number): TxnOp;
   read(result: TxnOpResult): Result;
@@ -36,13 +36,13 @@ export interface Operation<Result> {
 export interface OperationPutOptions {
   /** Time until the key expires, counted from the write in cluster time. */
   readonly ttl?: Duration;
-  /** The key has no TTL, even if the registry has a default one. */
+  /** Store the key without a TTL, even if the registry has a `defaultTtl`. */
   readonly persist?: boolean;
-  /** Delete the key when the acting session ends. */
+  /** Delete the key when the session of this call ends. */
   readonly ephemeral?: boolean;
   /**
-   * Delete the key when this session ends, whichever session acts. So one transaction can put keys
-   * for several sessions. Needs a cluster of level 3.
+   * Delete the key when this session ends, whichever session makes the call. This lets one
+   * transaction put keys for several sessions. Requires cluster level 3.
    */
   readonly owner?: SessionRef;
 }
@@ -58,7 +58,7 @@ export type Operations = readonly Operation<unknown>[];
 export type ResultsOf<Ops extends Operations> = {
   readonly [Position in keyof Ops]: Ops[Position] extends Operation<infer Result> ? Result : never;
 };
-/** Tells which branch ran, with the results of its operations in their order. */
+/** Which branch ran, and the results of its operations in order. */
 export type BranchOutcome<Then extends Operations, Else extends Operations> =
   | { readonly succeeded: true; readonly results: ResultsOf<Then> }
   | { readonly succeeded: false; readonly results: ResultsOf<Else> };
@@ -91,9 +91,9 @@ export interface Transaction<Then extends Operations, Else extends Operations> {
   then<More extends Operations>(...operations: More): Transaction<[...Then, ...More], Else>;
   else<More extends Operations>(...operations: More): Transaction<Then, [...Else, ...More]>;
   /**
-   * Runs one branch in one revision, or changes nothing. Rejects with `locked` when it would change
-   * a key whose lock another session holds, with `too-large` when it exceeds a limit, and with
-   * `invalid-argument` when it changes a key twice.
+   * Runs one branch atomically, in one revision. Rejects with `locked` if it would change a key
+   * whose lock another session holds, with `too-large` if it exceeds a limit, and with
+   * `invalid-argument` if it changes a key twice.
    */
   commit(options?: WriteOptions): Promise<TransactionOutcome<Then, Else>>;
 }

@@ -13,9 +13,8 @@ import type {
 } from './watches.ts';
 
 /**
- * A record whose value is decoded when `data` is first read. Only reading `data` throws
- * `invalid-value` when the codec refuses the value, so one invalid value does not break a list or a
- * watch.
+ * A record whose value is decoded when `data` is first read. If the codec rejects the value, only
+ * reading `data` throws `invalid-value`, so one invalid value does not break a list or a watch.
  */
 export interface TypedRecord<T> {
   readonly key: string;
@@ -66,7 +65,7 @@ export type TypedWatchEvent<T> =
  */
 export interface TypedRegistry<T> {
   get(key: Key, options?: GetOptions): Promise<TypedRecord<T> | undefined>;
-  /** Rejects with `invalid-value`, and sends nothing, when the codec refuses the value. */
+  /** Rejects with `invalid-value`, and sends nothing, if the codec cannot encode the value. */
   put(key: Key, value: T, options?: PutOptions): Promise<TypedRecord<T>>;
   delete(key: Key, options?: WriteOptions): Promise<TypedRecord<T> | undefined>;
   list(options?: TypedListOptions): Promise<TypedPage<T>>;

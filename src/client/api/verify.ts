@@ -1,16 +1,13 @@
-/** Comparing the data of all replicas, and repairing a replica that differs. */
+/** Types for comparing the data of all replicas, and for repairing a replica that differs. */
 
 import type { StateDifference } from '../../base/index.ts';
 import type { CallOptions, Duration } from './common.ts';
 
 /** The progress of a verification. */
 export interface VerifyProgress {
-  /**
-   * The current step: waiting for the lock of the hash trees, hashing, or comparing trees that
-   * differ.
-   */
+  /** The current step: waiting for the hash tree lock, hashing, or comparing trees that differ. */
   readonly step: 'locking' | 'hashing' | 'comparing';
-  /** Number of members whose tree is ready, and of all members. */
+  /** `ready` counts the members whose tree is ready, and `members` counts all members. */
   readonly ready: number;
   readonly members: number;
 }
@@ -18,27 +15,27 @@ export interface VerifyProgress {
 /** Options of `verify`. */
 export interface VerifyOptions {
   /**
-   * Compare the trees that members keep up to date with each write, where they exist. By default
-   * each member reads all its data again, which also finds data that changed without a write.
+   * Compare the incrementally updated trees, where members have them. By default each member
+   * rehashes all its data, which also detects data that changed without a write.
    */
   readonly quick?: boolean;
   /**
-   * Maximum time for the members; one minute by default. Members that take longer are reported as
+   * Maximum time to wait for the members; one minute by default. Slower members are reported as
    * `behind`.
    */
   readonly timeout?: Duration;
   /** Maximum number of differences to list for each member; 100 by default. */
   readonly maxDifferences?: number;
   /**
-   * Read the values of differing keys, and of entries of state machines, too. By default only
-   * revisions are read.
+   * Also read the values of differing keys and state machine entries. By default only revisions are
+   * read.
    */
   readonly values?: boolean;
   readonly onProgress?: (progress: VerifyProgress) => void;
   readonly signal?: AbortSignal;
 }
 
-/** A key as one replica has it. */
+/** A key's record on one replica. */
 export interface ReplicaRecord {
   /** The revision of its last write. */
   readonly modRevision: number;
@@ -53,7 +50,7 @@ export interface ReplicaDifference {
    */
   readonly key: string;
   readonly keyBytes: Uint8Array;
-  /** Text to show to users: the key, or what a reserved key stands for. */
+  /** Text to show to users: the key, or a description of a reserved key. */
   readonly name: string;
   /**
    * The difference as seen from this member: it lacks the key, has a key that it should not have,
@@ -61,11 +58,11 @@ export interface ReplicaDifference {
    */
   readonly kind: 'missing' | 'extra' | 'different';
   /**
-   * The key at the `reference`. Absent if that lacks the key or cannot answer, for keys that the
-   * registry keeps for itself, and after the first 100 differences.
+   * The record on the `reference` member. Absent if that member lacks the key or cannot respond,
+   * for the registry's reserved keys, and after the first 100 differences.
    */
   readonly expected?: ReplicaRecord;
-  /** The key at this member; absent as above. */
+  /** The record on this member; absent in the same cases as `expected`. */
   readonly found?: ReplicaRecord;
 }
 
@@ -73,12 +70,11 @@ export interface ReplicaDifference {
 export interface VerifiedMember {
   readonly id: string;
   /**
-   * - `equal`: its data are the same as the majority's, or as those of all members that could be
-   *   compared;
-   * - `diverged`: its data differ. Without a majority no replica can be called correct, and all
-   *   compared members are `diverged`;
-   * - `behind`: it did not reach the log index in time, or cannot tell its state at that index;
-   * - `unreachable`.
+   * - `equal`: its data matches the majority's, or that of all members that could be compared.
+   * - `diverged`: its data differs. Without a majority no replica counts as correct, and all
+   *   compared members are `diverged`.
+   * - `behind`: it did not reach the log index in time, or cannot report its state at that index.
+   * - `unreachable`: it could not be contacted.
    */
   readonly state: 'equal' | 'diverged' | 'unreachable' | 'behind';
   /** The hash of all its data; undefined when it could not be compared. */
@@ -88,19 +84,19 @@ export interface VerifiedMember {
   readonly differences: readonly ReplicaDifference[];
   /** Number of keys that differ, counted up to 10,000. */
   readonly differing: number;
-  /** There are more differences than `differences` contains. */
+  /** Whether there are more differences than `differences` contains. */
   readonly more: boolean;
   /** Further explanation, as text to show to users. */
   readonly note: string;
 }
 
-/** The entries in which state machines of users differ. */
+/** The entries in which user-defined state machines differ between replicas. */
 export interface MachineDifferences {
-  /** At most 100; the property is `orders.asks` for `asks` in the state of the machine `orders`. */
+  /** At most 100. Properties include the machine's name: `orders.asks` is `asks` in `orders`. */
   readonly differences: readonly StateDifference[];
-  /** There are more differences. */
+  /** Whether there are more differences. */
   readonly hasMore: boolean;
-  /** Why `differences` may lack some, as text to show to users; '' if there is no reason. */
+  /** Why `differences` may be incomplete, as text to show to users; otherwise ''. */
   readonly note: string;
 }
 
@@ -115,38 +111,40 @@ export interface Verification {
   /** Whether any two replicas differ. */
   readonly diverged: boolean;
   /**
-   * Whether more than half of all voters have the same data. Without such a majority no replica can
-   * be called wrong.
+   * Whether more than half of all voters have the same data. Without such a majority it is unknown
+   * which replica is wrong.
    */
   readonly majority: boolean;
   /** Id of the member with which the other members are compared. */
   readonly reference: string;
-  /** Absent unless state machines of users differ. */
+  /** Absent unless user-defined state machines differ. */
   readonly machines?: MachineDifferences;
 }
 
 /** Calls for operators that check and repair replicas. */
 export interface ReplicaCare {
   /**
-   * Compares all replicas at one log index, while writes continue. The result tells which members
-   * differ from the majority, and in which keys. The call holds the lock of the hash trees
-   * meanwhile. Rejects with `locked` when another comparison holds that lock for the whole time.
+   * Compares all replicas at one log index, while writes continue. The result lists which members
+   * differ from the majority, and in which keys. The call holds the hash tree lock while it runs.
+   * Rejects with `locked` if another comparison holds that lock until the timeout.
+   *
    * @example
    * const { diverged, members } = await client.verify();
    */
   verify(options?: VerifyOptions): Promise<Verification>;
   /**
-   * Takes a member out of use without stopping it. It refuses clients with `quarantined`, hands
-   * leadership over and does not campaign, but still receives the log and votes. The quarantine
-   * ends with `endQuarantine`, with `reinstall`, or when the member's process ends.
+   * Takes a member out of service without stopping it. The member rejects clients with
+   * `quarantined`, transfers its leadership and does not campaign, but still receives the log and
+   * votes. The quarantine ends with `endQuarantine`, with `reinstall`, or when the member's process
+   * exits.
    */
   quarantine(id: string, options?: CallOptions): Promise<void>;
   endQuarantine(id: string, options?: CallOptions): Promise<void>;
   /**
-   * Deletes the data of a member and copies them again from the leader. Resolves when the member
-   * takes part as before. `timeout` is one minute by default. A voter first becomes a non-voting
-   * member, so that no acknowledged write depends on it. Rejects with `membership-refused` while
-   * another voter is unreachable or another member is being reinstalled.
+   * Wipes a member's data and resyncs it from the leader. Resolves when the member participates as
+   * before. `timeout` is one minute by default. A voter is first demoted to a learner, so that no
+   * acknowledged write depends on it. Rejects with `membership-refused` while another voter is
+   * unreachable or another member is being reinstalled.
    */
   reinstall(id: string, options?: CallOptions): Promise<void>;
 }

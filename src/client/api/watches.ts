@@ -36,10 +36,11 @@ export interface WatchOptions {
 /** Options of a watch that also yields progress marks. */
 export interface WatchProgressOptions extends Omit<WatchOptions, 'progress'> {
   /**
-   * Also yields progress marks, `{ type: 'progress', revision }`. A mark means that all events up
-   * to its revision were delivered, so that a watch resumed after it needs no older history. A mark
-   * comes after 10,000 revisions without an event, earlier when the history is about to be
-   * compacted, and in answer to `Watch.progress` when no event answers it.
+   * Also yield progress marks, `{ type: 'progress', revision }`, like etcd's progress
+   * notifications. A mark means that all events up to its revision were delivered, so a watch
+   * resumed after it needs no older history. A mark is sent after 10,000 revisions without an
+   * event, earlier if the history is about to be compacted, and for a call of `Watch.progress` that
+   * no event satisfies.
    */
   readonly progress: true;
 }
@@ -60,7 +61,7 @@ export interface WatchEvent {
   readonly previous: RegistryRecord | undefined;
   readonly cause: WatchCause;
   /**
-   * This is the last event of its revision: a watch that resumes at `revision + 1` misses nothing.
+   * Whether this is its revision's last event. If so, resuming at `revision + 1` misses nothing.
    */
   readonly last: boolean;
 }
@@ -73,10 +74,10 @@ export interface WatchProgress {
   readonly revision: number;
 }
 /**
- * The events of a watch, in order, without gaps or repeats, also after reconnects and changes of
- * leader. Throws `compacted` when the history no longer reaches back to the next revision, and
- * `overrun` when a revision is too large to send. Both errors have the revision at which to start
- * again as `resumeFrom`. Throws `closed` when the registry is closed.
+ * The events of a watch, in order, without gaps or repeats, also across reconnects and leader
+ * changes. Throws `compacted` if the history no longer reaches back to the next revision, and
+ * `overrun` if a revision is too large to send. Both errors carry `resumeFrom`, the revision at
+ * which to restart. Throws `closed` when the registry is closed.
  */
 export interface Watch<Item = WatchEvent> extends AsyncIterable<Item>, AsyncDisposable {
   /**
@@ -85,11 +86,12 @@ export interface Watch<Item = WatchEvent> extends AsyncIterable<Item>, AsyncDisp
    */
   readonly started: Promise<{ readonly revision: number }>;
   /**
-   * Asks the cluster for its latest revision. Resolves to that revision or a later one, once the
-   * iteration has received all changes up to it and has asked for the next item. So it only
-   * resolves while the watch is being consumed. It covers every write acknowledged before the call,
-   * unless `consistency` says otherwise. Rejects with `timeout`, and with the error that ended the
-   * watch.
+   * Waits until the watch has caught up with the cluster's latest revision, and resolves to that
+   * revision or a later one. The watch has caught up once the consumer has received all changes up
+   * to it and has requested the next item, so the call only resolves while the watch is being
+   * consumed. It covers every write acknowledged before the call, unless `consistency` says
+   * otherwise. Rejects with `timeout`, or with the error that ended the watch.
+   *
    * @example
    * const revision = await watch.progress();
    */
