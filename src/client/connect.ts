@@ -63,26 +63,26 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
    * now.
    */
   addMember(member: NewMember, options?: CallOptions): Promise<void>;
-  /** Makes a voter of a learner (a non-voting member) that has caught up. */
+  /** Promotes a learner (a non-voting member) that has caught up to a voter. */
   promote(id: string, options?: CallOptions): Promise<void>;
   demote(id: string, options?: CallOptions): Promise<void>;
   removeMember(id: string, options?: CallOptions): Promise<void>;
   /**
-   * Raises the cluster at once to the highest level that all its members support, regardless of
-   * `holdLevel`. From then on no older release can take part. Rejects with `membership-refused`
-   * when a member supports no higher level.
+   * Immediately raises the cluster's level (its version) to the highest that all members support,
+   * regardless of `holdLevel`. From then on no older release can participate. Rejects with
+   * `membership-refused` if a member supports no higher level.
    */
   raiseLevel(options?: CallOptions): Promise<void>;
-  /** Hands leadership to the given node; by default to the most suitable follower. */
+  /** Transfers leadership to the given node; by default to the most suitable follower. */
   transfer(to?: string, options?: CallOptions): Promise<void>;
   /**
-   * Returns a backup of the whole registry as bytes. `saveBackup` writes them into a file, and
-   * `restoreBackup` reads them; any other storage will do as well. The bytes come from the first
-   * endpoint that serves, over a separate connection. The backup is complete only if the iteration
-   * reaches its end; otherwise the iteration throws.
+   * Streams a backup of the whole registry. `saveBackup` writes the bytes to a file, and
+   * `restoreBackup` reads them; any other storage works too. The bytes come from the first endpoint
+   * that accepts the request, over a separate connection. The backup is complete only if the
+   * iteration reaches its end; otherwise the iteration throws.
    *
-   * @throws HoldfastError `overloaded` when the node already sends its maximum number of backups,
-   * `overrun` when the backup was read too slowly, `aborted`, and any error of a read.
+   * @throws HoldfastError `overloaded` if the node is already sending its maximum number of
+   * backups, `overrun` if the backup was read too slowly, `aborted`, and any error of a read.
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /** Ends the registry's own session and closes all connections. Can be called repeatedly. */
@@ -100,13 +100,14 @@ const STATUS_TIMEOUT_MS = 2_000;
  * over its endpoints, calls fail with `wrong-cluster`. It does follow a cluster that was restored
  * from this one: its sessions are lost then, and its watches end with `compacted`.
  *
- * @throws HoldfastError `invalid-argument` for invalid options; `connection-lost` when no endpoint
- * could be reached within `requestTimeout`, with the reason of each. When all endpoints refuse for
- * good it throws without waiting: `wrong-cluster` when they belong to another cluster than
- * `clusterName` or `clusterId` names, `wrong-certificate` when the client or the nodes do not trust
- * the other side's certificate, `not-logged-in` when the password or token is wrong or has ended,
- * `wrong-version`, or `invalid-argument` when the nodes run a custom state machine, which has no
- * clients.
+ * @throws HoldfastError `invalid-argument` for invalid options; `connection-lost` if no endpoint
+ * could be reached within `requestTimeout`, with the reason for each. If all endpoints reject the
+ * client permanently, it throws without waiting: `wrong-cluster` if their cluster does not match
+ * `clusterName` or `clusterId`, `wrong-certificate` if either side does not trust the other's
+ * certificate, `not-logged-in` if the password or token is wrong or has ended, `wrong-version`, or
+ * `invalid-argument` if the nodes run a custom state machine instead of the registry, and so serve
+ * no clients.
+ *
  * @example
  * await using client = await connect({ endpoints: ['127.0.0.1:7400'], clusterName: 'orders' });
  * await using lock = await client.registry.acquire('jobs/nightly', { wait: '5s' });
@@ -124,14 +125,13 @@ export async function connect(options: ConnectOptions | DiscoverOptions): Promis
   return client;
 }
 
-/** A client that connects with its first call. */
+/** Returns a client that connects lazily, on its first call. */
 export function connectWith(settings: ConnectSettings): HoldfastClient {
   return new ClusterClient(settings);
 }
 
 /**
- * The settings with the addresses that discovery lists now among the endpoints.
- *
+ * Returns the settings with the currently discovered addresses added to the endpoints.
  * @throws HoldfastError `connection-lost` if there is no address at all
  */
 async function withDiscovered(settings: ConnectSettings): Promise<ConnectSettings> {
@@ -146,7 +146,10 @@ async function withDiscovered(settings: ConnectSettings): Promise<ConnectSetting
   throw new HoldfastError('connection-lost', `discover: ${found.discoveryFault}`);
 }
 
-/** The addresses that `discover` lists now. Rejects with `connection-lost` if there is none. */
+/**
+ * Returns the addresses that `discover` lists now. Rejects with `connection-lost` if there are
+ * none.
+ */
 export async function discoverEndpoints(options: DiscoverOptions): Promise<readonly string[]> {
   return (await withDiscovered(connectSettings(options))).endpoints;
 }
@@ -167,9 +170,9 @@ export async function statusOf(
 }
 
 /**
- * Asks endpoints of any cluster: the status tells to which cluster each belongs. A status needs no
- * login, so a node that cannot check one still counts as reachable. A login adds what its user may
- * see, such as full quotas.
+ * Probes the endpoints, whichever cluster they belong to: each status names its cluster. A status
+ * requires no login, so a node that cannot check one still counts as reachable. With a login, the
+ * status also has what that user may see, such as exhausted quotas.
  */
 function probeAll(
   settings: ConnectSettings,
@@ -195,9 +198,8 @@ function probeAll(
 }
 
 /**
- * Asks the node at the first endpoint for what helps to find out what is wrong with it.
- *
- * @throws HoldfastError `wrong-version` from a node that is too old
+ * Requests diagnostic data from the node at the first endpoint.
+ * @throws HoldfastError `wrong-version` if the node is too old
  */
 export async function diagnoseNode(
   options: ConnectOptions | DiscoverOptions,

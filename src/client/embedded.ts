@@ -18,7 +18,7 @@ import type { ClientTls } from './api/connect.ts';
 import type { LoginKeys } from '../wire/index.ts';
 import type { Registry } from './api/registry.ts';
 
-/** Stands for the node's address in messages, since a channel within the process has none. */
+/** Shown in messages instead of an address, since an in-process channel has none. */
 const THIS_NODE = 'this node';
 const CONNECT_TIMEOUT_MS = 1_000;
 
@@ -28,16 +28,20 @@ export interface EmbeddedOptions {
   readonly clusterName: string;
   readonly environment: ClientEnvironment;
   readonly settings: RegistrySettings;
-  /** For connections to the other members. Each reads them anew, since they may be renewed. */
+  /**
+   * For connections to the other members. Read for each connection, since certificates get renewed.
+   */
   readonly tls: ClientTls | undefined;
-  /** Proves to other members that this is one; undefined where that is not needed. */
+  /**
+   * Returns the keys that authenticate this node to other members; undefined if none are required.
+   */
   readonly nodeKeys?: () => LoginKeys | undefined;
 }
 
-/** For whom a node asks another one. */
+/** The user on whose behalf a node queries another node. */
 export interface ActingUser {
   readonly login: number;
-  /** The token of the login, if it is one. Without it the leader has to know this node. */
+  /** The login's token, if it is a token login. Otherwise the leader must recognize this node. */
   readonly token?: string | undefined;
 }
 
@@ -49,8 +53,8 @@ export interface EmbeddedParts {
   /** Asks one member for its status. */
   readonly statusOf: (id: string, timeoutMs: number) => Promise<StatusReport>;
   /**
-   * Another client of the same cluster, which asks the leader for somebody else. Only the leader
-   * knows how long sessions have left.
+   * Returns another client of the same cluster, which queries the leader on behalf of a user. Only
+   * the leader knows the remaining TTLs of sessions.
    */
   readonly throughLeader: (addresses: readonly string[], user: ActingUser) => Registry;
   /** Returns a backup of the registry, taken from this node. */
@@ -62,9 +66,7 @@ export interface EmbeddedParts {
   readonly nodeFailed: (why: string) => void;
 }
 
-/**
- * Makes the registry of an embedded node, which reaches the node by a channel within the process.
- */
+/** Creates the registry of an embedded node, which reaches the node over an in-process channel. */
 export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
   const options = { ...given, settings: named(given) };
   const { openChannel, nodeId, environment, settings } = options;
@@ -128,7 +130,7 @@ function throughLeader(
   return new RegistryClient(link, environment, settings, members);
 }
 
-/** Without a name of its own, the registry is known by its program and node. */
+/** Sets the default name of the registry: its program and node id. */
 function named({ settings, environment, nodeId }: EmbeddedOptions): RegistrySettings {
   const { program } = environment;
   if (settings.name !== '' || program === undefined) return settings;
@@ -156,8 +158,8 @@ function backupFromNode(
 }
 
 /**
- * Opens a channel to this node within the process, and connects to other members by TCP at the
- * address that the cluster has for them.
+ * Opens an in-process channel to this node, and TCP connections to other members at their addresses
+ * in the membership.
  */
 function openMembers(options: EmbeddedOptions, openHere: OpenEndpoint): OpenMember {
   const openThere = openOthers(options);
@@ -174,7 +176,7 @@ function openOthers(options: EmbeddedOptions): OpenEndpoint {
   const { clusterName, environment, settings, tls } = options;
   const shared = {
     clusterName,
-    // No pinned cluster id: the node's own list of members has their addresses, and the node's
+    // No pinned cluster id: the addresses come from the node's own member list, and the node's
     // cluster may change when it is reinstalled.
     pin: undefined,
     connectTimeoutMs: CONNECT_TIMEOUT_MS,

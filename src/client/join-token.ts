@@ -1,4 +1,4 @@
-/** Makes join tokens with the certificate of a member. */
+/** Creates join tokens with a member's certificate. */
 import { createPrivateKey } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 import { nodeIdSchema, type MemberStatus, type StatusReport } from '../protocol/index.ts';
@@ -8,16 +8,16 @@ import { statusOf } from './connect.ts';
 import type { ConnectOptions } from './api/connect.ts';
 
 /**
- * Makes a token that lets one node join the cluster within one hour although its certificate does
- * not name it. Pass the token to the node as `tls.joinToken` of `Holdfast.start`. `options.tls`
- * must contain the certificate and key of a member. The key signs the token in this process; the
- * cluster is only asked for its id and members.
+ * Creates a token that lets one node join the cluster within one hour, although its certificate
+ * does not name it. Pass the token to the node as `tls.joinToken` of `Holdfast.start`.
+ * `options.tls` must contain the certificate and key of a member. The key signs the token in this
+ * process; the cluster is only asked for its id and members.
  *
  * The node also needs the token when it reconnects. The token is valid only while the member that
- * made it belongs to the cluster, so give the node a certificate that names it soon.
+ * signed it belongs to the cluster, so soon give the node a certificate that names it.
  *
- * @throws HoldfastError `invalid-argument` for invalid options, `wrong-certificate` when the
- * certificate belongs to no member, `connection-lost` when no endpoint answers.
+ * @throws HoldfastError `invalid-argument` for invalid options, `wrong-certificate` if the
+ * certificate belongs to no member, `connection-lost` if no endpoint responds.
  */
 export async function joinToken(id: string, options: ConnectOptions): Promise<string> {
   const named = nodeIdSchema.safeParse(id);

@@ -76,8 +76,8 @@ import { watch } from './watches/open-watch.ts';
 const sessionsOf = (calls: RegistryCalls): SessionChoice => new SessionChoice(calls);
 
 /**
- * Implements `Registry` over a link, for embedded nodes and network clients. It only passes each
- * call on: the code of a feature is in the folder with its name.
+ * Implements `Registry` over a link, for embedded nodes and network clients. It only delegates:
+ * each feature is implemented in the folder of that name.
  */
 export class RegistryClient implements Registry {
   readonly hashTree: ClientHashTree;

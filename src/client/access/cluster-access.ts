@@ -43,11 +43,11 @@ import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 import { KnownRights } from './known-rights.ts';
 import { type RoleRights, withoutRight, withRight } from './right-values.ts';
 
-/** A change that was made for the rights as they were read. */
+/** A rights command without `at`, the revision of the rights that it is based on. */
 type Change = WithoutAt<RightsCommand>;
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
 
-/** The first release whose nodes know users. */
+/** The first release that supports users. */
 const FIRST_RELEASE = '0.3.0';
 const SECRET_BYTES = 32;
 const NO_SECRET = new Uint8Array(0);
@@ -56,8 +56,8 @@ const userLimits = optionNames<UserLimits>({ maxSessions: true, writesPerSecond:
 const quotaLimits = optionNames<QuotaLimits>({ keys: true, bytes: true });
 
 /**
- * Reads and changes rights. Each change replaces a record as it was read, and is made anew if
- * somebody else was faster.
+ * Reads and changes rights. Each change is a read-modify-write of one record, and is retried if
+ * another client changed the rights in between.
  */
 export class ClientAccess implements ClusterAccess {
   readonly #calls: RegistryCalls;
@@ -163,7 +163,7 @@ export class ClientAccess implements ClusterAccess {
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'denied') throw error;
       const { quotas } = await this.#read(false, options, deadline);
-      // A client that has forgotten to log in must not conclude that there are none.
+      // A client that forgot to log in must not conclude that there are no quotas.
       if (quotas.length === 0 && error.fields?.reason === 'anonymous') throw error;
       return quotas;
     }
@@ -183,7 +183,7 @@ export class ClientAccess implements ClusterAccess {
     await this.#putQuota({ prefix: encodePrefix(prefix), maxKeys: 0, maxBytes: 0 }, options);
   }
 
-  /** Concerns no other record, so it does not matter what else has changed. */
+  /** A quota depends on no other record, so concurrent changes cannot conflict with it. */
   async #putQuota(quota: Quota, options: CallOptions | undefined): Promise<void> {
     const at = 0 as RightsCommand['at'];
     await this.#send({ type: 'putQuota', quota, at }, this.#calls.deadline(options, 'call'));
@@ -297,7 +297,7 @@ export class ClientAccess implements ClusterAccess {
     });
   }
 
-  /** A new login replaces nothing, so it does not matter what else has changed. */
+  /** A new login replaces no record, so concurrent changes cannot conflict with it. */
   async #addLogin(
     deadline: CallDeadline,
     user: number,
@@ -332,12 +332,12 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async #send(command: RightsCommand, deadline: CallDeadline): Promise<number> {
-    // Sent as a numbered write, so that a change which is sent again does not meet itself.
+    // Sent with a sequence number, so that a retry does not conflict with its own first attempt.
     const { result } = await this.#calls.propose(command, undefined, deadline, false);
     return resultOf(result, 'rights').id;
   }
 
-  /** Whether the client has logged in as this user, and so needs no right to read the others. */
+  /** Whether the client is logged in as this user. It then needs no right to read other users. */
   async #isOwn(user: string, deadline: CallDeadline): Promise<boolean> {
     return (await this.#read(false, {}, deadline)).isOwn(user);
   }
@@ -366,7 +366,7 @@ export class ClientAccess implements ClusterAccess {
   }
 }
 
-/** Leaves out what is not given. */
+/** Validates the given limits, and omits the undefined ones. */
 function limitsOf({ maxSessions: sessions, writesPerSecond: writes }: UserLimits): UserLimits {
   return {
     ...(sessions === undefined ? {} : { maxSessions: wholeNumber(sessions, 'maxSessions') }),

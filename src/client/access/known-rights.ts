@@ -25,7 +25,7 @@ import { roleDetails } from './right-values.ts';
 
 type Result = Extract<RightsResponse, { type: 'rights' }>;
 
-/** The rights in one answer of the cluster: all of them, or those of the client's own user. */
+/** The result of one rights query: all rights, or only those of the client's own user. */
 export class KnownRights {
   readonly #result: Result;
 
@@ -96,7 +96,7 @@ export class KnownRights {
     throw new HoldfastError('not-found', `there is no user ${JSON.stringify(name)}`);
   }
 
-  /** Whether this name means the client's own user. */
+  /** Whether this is the name of the client's own user. */
   isOwn(name: string): boolean {
     return isOwnName(this.#result.rights, this.#result.user, name);
   }
@@ -122,7 +122,7 @@ export class KnownRights {
     throw new HoldfastError('not-found', `there is no role ${JSON.stringify(name)}`);
   }
 
-  /** The id of the user's password; 0 without one. */
+  /** Returns the id of the user's password login; 0 if there is none. */
   passwordOf({ id }: User): number {
     for (const login of this.#result.rights.logins.values()) {
       if (login.user === id && login.way.type === 'password') return login.id;
@@ -130,7 +130,7 @@ export class KnownRights {
     return 0;
   }
 
-  /** The date of the cluster's clock after so many ms. */
+  /** Returns the time on the cluster's clock `ms` after the query. */
   timeIn(ms: number): number {
     return this.#result.time + ms;
   }

@@ -1,4 +1,4 @@
-/** Converts rights between users' names and the registry's ranges of bytes. */
+/** Converts rights between the API's keys and prefixes and the registry's byte ranges. */
 import { HoldfastError, prefixEnd } from '../../base/index.ts';
 import type {
   ByteString,
@@ -15,10 +15,10 @@ const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 
-/** What a role has, apart from its name. */
+/** The permissions of a role. */
 export type RoleRights = Pick<Role, 'powers' | 'grants'>;
 
-/** @throws HoldfastError `invalid-argument` for a right that there is not */
+/** @throws HoldfastError `invalid-argument` for an unknown right */
 export function withRight({ powers, grants }: RoleRights, right: Right): RoleRights {
   if (typeof right === 'string') {
     return { grants, powers: POWERS.filter((one) => one === power(right) || powers.includes(one)) };
@@ -30,7 +30,7 @@ export function withRight({ powers, grants }: RoleRights, right: Right): RoleRig
   return { powers, grants: grants.map((grant) => (grant === same ? { ...same, verbs } : grant)) };
 }
 
-/** Returns undefined if there is nothing to take away. */
+/** Returns undefined if the role does not have the right. */
 export function withoutRight({ powers, grants }: RoleRights, right: Right): RoleRights | undefined {
   if (typeof right === 'string') {
     const left = powers.filter((one) => one !== power(right));

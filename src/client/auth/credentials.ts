@@ -12,13 +12,13 @@ import type { LoginOptions } from '../api/connect.ts';
 
 type Password = NonNullable<LoginOptions['password']>;
 
-/** Keys of a login, made once for each salt. */
+/** The keys derived from a password, cached for one salt. */
 interface Kept {
   readonly hash: string;
   readonly keys: Promise<LoginKeys>;
 }
 
-/** How a client proves who it is. All its connections share one, so the password is hashed once. */
+/** A client's credentials. All its connections share them, so the password is hashed only once. */
 export interface Credentials {
   readonly way: SecretType;
   /** The name of the user, or the id of the token. */
@@ -26,20 +26,19 @@ export interface Credentials {
   /** @param hash undefined for a token */
   keysFor(hash: PasswordHash | undefined): Promise<LoginKeys>;
   accepted(): void;
-  /** The proof was wrong. Returns whether another attempt may use another password. */
+  /** Called when the node rejects the proof. Returns whether a retry may use a new password. */
   rejected(): boolean;
 }
 
-/** A node asks another one for somebody with this login, and gets what that user may see. */
+/** Impersonation: a node queries another node with the permissions of this login's user. */
 export interface ActsFor {
   readonly way: 'actFor';
   readonly login: number;
 }
 
 /**
- * Undefined to log in with a certificate or not at all.
- *
- * @throws HoldfastError `invalid-argument` for a damaged token
+ * Returns undefined if the client logs in with a certificate, or not at all.
+ * @throws HoldfastError `invalid-argument` for a malformed token
  */
 export function credentialsOf(login: LoginOptions): Credentials | undefined {
   const { user, password, token } = login;
@@ -48,7 +47,7 @@ export function credentialsOf(login: LoginOptions): Credentials | undefined {
   return new PasswordCredentials(user, password);
 }
 
-/** Those of a node towards the others: see `nodeKeys` of the server's `Logins`. */
+/** The credentials that a node presents to other nodes: see `nodeKeys` in the server's `Logins`. */
 export function nodeCredentials(keys: LoginKeys): Credentials {
   return {
     way: 'token',

@@ -22,12 +22,12 @@ import type { EndpointEvents, OpenEndpoint, RejectionCode } from '../link/link.t
 import type { ActsFor, Credentials } from './credentials.ts';
 
 const NONCE_BYTES = 16;
-/** Requests of logins have the ids from here on. Those of calls begin at 1. */
+/** Login requests use ids from here on. The ids of ordinary calls begin at 1. */
 const FIRST_ID = 2 ** 52;
-/** Rights may change while the client logs in. */
+/** Maximum number of challenges per login. It restarts if rights change while it is in progress. */
 const MAX_ROUNDS = 5;
 
-/** Logs in on each connection before anything else is sent there. */
+/** Wraps `open` so that each connection logs in before it sends anything else. */
 export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor): OpenEndpoint {
   return (address, events) => new LoginChannel(address, events, open, credentials);
 }
@@ -35,16 +35,16 @@ export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor
 /** A request without a final response. */
 interface Sent {
   readonly request: Request;
-  /** It was refused with `not-logged-in`, and sent again after a new login. */
+  /** Whether the request failed with `not-logged-in` before, and was resent after a new login. */
   readonly isAgain: boolean;
 }
 
 /**
- * Logs in on one connection: once it is open, and again when the node says `not-logged-in`.
- * Requests wait meanwhile, and the one that was refused is sent again.
+ * Authenticates one connection: when it opens, and again when the node returns `not-logged-in`.
+ * Requests are queued during the login, and a rejected request is resent afterwards.
  *
  *     opening ──> loggingIn ──> ready ──not-logged-in──> loggingIn
- *                     └──> guest: the node knows no users yet
+ *                     └──> guest: the node does not support users yet
  */
 class LoginChannel implements Channel, EndpointEvents {
   readonly #events: EndpointEvents;
@@ -55,14 +55,14 @@ class LoginChannel implements Channel, EndpointEvents {
   #id = FIRST_ID;
   #rounds = 0;
   #nonce: Uint8Array = new Uint8Array(0);
-  /** What the last proof was made with. */
+  /** The inputs of the last proof. */
   #proven: { readonly keys: LoginKeys; readonly terms: ProofTerms } | undefined = undefined;
-  /** Tells the client that the connection is open; undefined once it has. */
+  /** Reports the connection as open to the client; undefined once it has been called. */
   #announce: (() => void) | undefined = undefined;
   readonly #sent = new IdTable<Sent>();
-  /** What has to wait for the login, in both directions. */
+  /** Requests and responses that are deferred until the login completes. */
   #held: (() => void)[] = [];
-  /** Requests that the node refused because the login had ended. */
+  /** Requests that the node rejected because the login had ended. */
   #rejected: Request[] = [];
 
   constructor(
@@ -89,7 +89,7 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#clusterId = clusterId;
     this.#announce = () => this.#events.opened(nodeId, localAddress, clusterId);
     this.#state = 'loggingIn';
-    // The constructor begins if the channel is open at once.
+    // If the channel opens synchronously, the constructor starts the login.
     if (this.#channel !== undefined) this.#begin();
   }
 
@@ -160,7 +160,7 @@ class LoginChannel implements Channel, EndpointEvents {
     if (response.id !== this.#id || this.#state !== 'loggingIn') return;
     if (response.type === 'error') {
       const { code, message, leader } = response;
-      // A replica that holds no data cannot check a login, and names the leader.
+      // A replica that holds no data cannot check a login, and redirects to the leader.
       if (leader !== '') this.#events.response({ type: 'leader', id: 0, address: leader });
       if (code === 'wrong-version') this.#ready('guest');
       else if (code !== 'not-logged-in') this.#fail(message);

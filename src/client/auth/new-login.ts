@@ -1,4 +1,6 @@
-/** Makes what the cluster keeps of a password or token. The secret itself stays with the client. */
+/**
+ * Derives the verifier that the cluster stores for a password or token. The secret is never sent.
+ */
 import { decodingFault } from '../../base/index.ts';
 import type { LoginWay } from '../../registry/schema/index.ts';
 import { warnOnce } from '../../system/index.ts';
@@ -14,7 +16,7 @@ import {
 export async function passwordLogin(password: string): Promise<LoginWay> {
   const verifier = await newVerifier(password);
   const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
-  // No error, since a program that always reads the password in the same way can log in.
+  // Only a warning, since a program that always reads the password the same way can log in.
   if (fault !== false) {
     const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
     warnOnce(
@@ -27,7 +29,7 @@ export async function passwordLogin(password: string): Promise<LoginWay> {
 
 export interface TokenLogin {
   readonly way: LoginWay;
-  /** The token itself, once its login has an id. It cannot be shown again. */
+  /** Returns the token's text, given the id of its login. It cannot be recovered later. */
   readonly textFor: (login: number) => string;
 }
 

@@ -1,4 +1,4 @@
-/** Writes backups into files and reads them. A file that has its final name is complete. */
+/** Writes and reads backup files. A file gets its final name only once it is complete. */
 import { randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { open, rename, unlink, type FileHandle } from 'node:fs/promises';
@@ -24,13 +24,15 @@ export interface BackupReport extends BackupMetadata, SnapshotSummary {
 }
 
 /**
- * Writes a backup into a file and resolves to its size. The bytes go into `FILE.part`, or with
- * `force` into a file of their own that ends in `.part`. It is synced and then renamed, so an
- * interrupted save leaves no incomplete backup under the final name. A link stays, and the file
- * behind it is written. A pipe or device gets the bytes as they come.
- * @throws HoldfastError `invalid-argument` when the file or its part exists and `force` is not set,
- * or when it cannot be created. Also throws the errors of the backup itself, and those of the file
- * system.
+ * Writes a backup to a file and resolves to its size. The bytes first go to `FILE.part`, or with
+ * `force` to a uniquely named file that ends in `.part`. That file is synced and then renamed, so
+ * an interrupted save leaves no incomplete backup under the final name. A symbolic link is kept,
+ * and its target is written. A pipe or device is written directly.
+ *
+ * @throws HoldfastError `invalid-argument` if the file or its `.part` file exists and `force` is
+ * not set, or if it cannot be created. Also throws the errors of the backup itself, and those of
+ * the file system.
+ *
  * @example
  * await saveBackup(client.backup(), 'backups/monday.hfb');
  */
@@ -45,7 +47,7 @@ export async function saveBackup(
   const { path, kind, exists } = await backupTarget(file);
   if (kind === 'stream') return await writeTo(await openNew(path, 'w'), backup, onProgress);
   if (!force && exists) throw existing(file);
-  // Saves that may replace the file do not exclude each other, so each has a part of its own.
+  // Saves with `force` may run concurrently, so each gets its own temporary file.
   const part = force ? `${path}.${randomUUID()}.part` : `${path}.part`;
   const bytes = await writePart(backup, part, onProgress);
   if (!force && (await backupTarget(file)).exists) throw existing(file);
@@ -85,7 +87,7 @@ async function openNew(path: string, flags: 'w' | 'wx'): Promise<FileHandle> {
   }
 }
 
-/** Writes everything, makes it durable where that is possible, and closes the file. */
+/** Writes the whole backup, syncs it if the target is a regular file, and closes the handle. */
 async function writeTo(
   handle: FileHandle,
   backup: AsyncIterable<Uint8Array>,

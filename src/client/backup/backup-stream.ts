@@ -15,7 +15,7 @@ import { Connection } from '../link/connection.ts';
 import type { BackupOptions } from '../api/backup.ts';
 
 export interface BackupSource {
-  /** Tried in this order. The first one that serves sends the whole backup. */
+  /** Tried in this order. The first one that accepts the request sends the whole backup. */
   readonly endpoints: readonly string[];
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;

@@ -1,24 +1,24 @@
-/** What a backup is written to: a file, through a link if there is one, or a pipe or device. */
+/** The destination of a backup: a file, possibly through a symbolic link, or a pipe or device. */
 import type { Stats } from 'node:fs';
 import { lstat, readlink, realpath, stat } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 
 export interface BackupTarget {
-  /** The path to write to, behind all links. */
+  /** The path to write to, with symbolic links resolved. */
   readonly path: string;
   /**
-   * - `file`: it is made beside `path`, and gets the name once it is whole.
-   * - `stream`: a pipe or device, which takes the bytes as they come and is never replaced.
+   * - `file`: written next to `path`, and renamed once it is complete.
+   * - `stream`: a pipe or device, which is written directly and never replaced.
    */
   readonly kind: 'file' | 'stream';
   readonly exists: boolean;
 }
 
-/** Links that follow each other, beyond which systems give up as well. */
+/** Maximum length of a chain of symbolic links. Operating systems follow no more either. */
 const MOST_LINKS = 40;
 
-/** @throws HoldfastError `invalid-argument` for a place that cannot hold a backup */
+/** @throws HoldfastError `invalid-argument` for a path that cannot hold a backup */
 export async function backupTarget(file: string): Promise<BackupTarget> {
   const found = await stat(file).catch(() => undefined);
   if (found === undefined) return { path: await behindLinks(file), kind: 'file', exists: false };
@@ -34,7 +34,7 @@ export async function backupTarget(file: string): Promise<BackupTarget> {
 const isStream = (found: Stats): boolean =>
   found.isFIFO() || found.isCharacterDevice() || found.isSocket();
 
-/** The name that a link to a missing file stands for. */
+/** Resolves a dangling symbolic link to the path of its missing target. */
 async function behindLinks(file: string): Promise<string> {
   let path = file;
   for (let left = MOST_LINKS; left > 0; left--) {

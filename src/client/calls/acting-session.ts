@@ -1,18 +1,18 @@
-/** The sessions for which a registry client sends commands. */
+/** The sessions in which a registry client sends commands. */
 import type { SessionId } from '../../registry/schema/index.ts';
 import type { Sequencer } from './write-sequencer.ts';
 import type { Session, SessionOptions, SessionRef } from '../api/sessions.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /**
- * The session that a command acts for. If it has a sequencer, its writes are numbered, so each is
- * applied exactly once.
+ * The session in which a command is sent. If it has a sequencer, its writes get sequence numbers,
+ * so each is applied exactly once.
  */
 export interface ActingSession {
-  /** The session's id; 0 when the command acts for no session. */
+  /** The session's id; 0 for a command without a session. */
   readonly session: SessionId;
   readonly sequencer: Sequencer | undefined;
-  /** Called when the cluster answers that the session has ended. */
+  /** Called when the cluster reports that the session has ended. */
   gone(): void;
   /**
    * Asks the leader whether the session is open, and calls `gone` if it is not. Never rejects.
@@ -31,14 +31,13 @@ export const NO_SESSION: ActingSession = {
 export interface ClientSessions {
   /** The id of the registry's own session; undefined while it has none. */
   readonly own: SessionId | undefined;
-  /** Whether this client has opened the session, and it is live. */
+  /** Whether this client opened the session, and it is still live. */
   isOpenHere(id: number): boolean;
   /** Whether the cluster has to end the session: see `SessionClock.leaveToCluster`. */
   isLeftToCluster(id: number): boolean;
   /**
-   * Returns the session that the caller named. Without a name it returns the registry's own, which
-   * is opened first when writes are numbered or the command is `needed` to have a session, as a
-   * lock is.
+   * Returns the session that `ref` names, or without `ref` the registry's own. That session is
+   * opened on demand if writes get sequence numbers, or if `needed` is set, as for a lock.
    */
   sessionFor(
     ref: SessionRef | undefined,
@@ -46,8 +45,8 @@ export interface ClientSessions {
     needed: boolean,
   ): ActingSession | Promise<ActingSession>;
   /**
-   * Returns the session with which a write may be sent once more after `error`; undefined when the
-   * write has failed for good.
+   * Returns the session in which a write may be retried after `error`; undefined if the failure is
+   * final.
    */
   sessionAfter(
     error: unknown,
@@ -55,6 +54,6 @@ export interface ClientSessions {
     deadline: CallDeadline,
   ): Promise<ActingSession> | undefined;
   open(options: SessionOptions): Promise<Session & ActingSession>;
-  /** Closes the registry's own session; the others end with their TTL. */
+  /** Closes the registry's own session. The other sessions expire after their TTL. */
   close(): Promise<void>;
 }

@@ -1,9 +1,9 @@
 /**
- * Errors that name the line of the caller. The network creates an error long after the call, so its
- * own stack trace knows only the event loop.
+ * Adds the caller's stack frames to errors. A network error is created long after the call, so its
+ * own stack trace only shows the event loop.
  */
 
-/** The same call, whose error also says who awaits it. It costs about 50 ns. */
+/** Wraps a call so that its error's stack includes the awaiting functions. Costs about 50 ns. */
 export function withCaller<T>(call: Promise<T>): Promise<T> {
   return call.catch(addCaller);
 }
@@ -12,7 +12,7 @@ function addCaller(error: unknown): never {
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, addCaller);
   const { stack } = here;
-  // With `Error.prepareStackTrace` programs make of a stack whatever they like.
+  // With `Error.prepareStackTrace`, a program can make `stack` a value of any type.
   if (error instanceof Error && typeof error.stack === 'string' && typeof stack === 'string') {
     const callers = stack.split('\n').filter((line) => /^\s+at async /.test(line));
     const [head = '', ...frames] = error.stack.split(/\n(?= +at )/);

@@ -26,7 +26,7 @@ export class ClientLimits implements ClusterLimits {
   async set(changes: Partial<RegistryLimits>, options: CallOptions = {}): Promise<RegistryLimits> {
     checkChanges(changes);
     const calls = this.#calls;
-    // Sent as a numbered write. Repeated without a number, it could undo a later change by another
+    // Sent with a sequence number. Without one, a retry could undo a later change by another
     // client.
     const command = { type: 'changeLimits', limits: changes } as const;
     await calls.propose(command, undefined, calls.deadline(options), false);

@@ -1,7 +1,4 @@
-/**
- * Reads ranges of keys: turns a call's options into queries, and puts results together that arrive
- * in several pages.
- */
+/** Reads key ranges: converts a call's options to queries, and merges paginated results. */
 import { HoldfastError, prefixEnd } from '../../base/index.ts';
 import type {
   ByteString,
@@ -83,14 +80,14 @@ type Ask = (query: RangeQuery) => Promise<QueryResult>;
 interface Page {
   readonly views: readonly KeyView[];
   readonly revision: Revision;
-  /** Cluster time of the first answer, in ms. */
+  /** Cluster time of the first response, in ms. */
   readonly time: number;
   readonly more: boolean;
 }
 
 /**
- * Reads until the page has `query.limit` entries or the range ends; without a limit, one answer.
- * All entries are from one revision.
+ * Reads until the page has `query.limit` entries or the range ends. Without a limit it stops at the
+ * first response that has entries. All entries are from one revision.
  */
 export async function readPage(query: RangeQuery, ask: Ask): Promise<Page> {
   let result = resultOf(await ask(query), 'range');
@@ -105,7 +102,7 @@ export async function readPage(query: RangeQuery, ask: Ask): Promise<Page> {
   return { views, revision, time, more: result.more };
 }
 
-/** Counts all keys of a range as of one revision, in several answers if necessary. */
+/** Counts all keys of a range as of one revision, with several queries if necessary. */
 export async function countAll(query: RangeQuery, ask: Ask): Promise<number> {
   let result = resultOf(await ask(query), 'count');
   const { revision } = result;
@@ -117,9 +114,7 @@ export async function countAll(query: RangeQuery, ask: Ask): Promise<number> {
   return count;
 }
 
-/**
- * Returns the query for the rest of a range from `next` on, at the revision of the first answer.
- */
+/** Returns the query for the rest of a range from `next`, at the first response's revision. */
 function restOf(query: RangeQuery, next: string, first: Revision): RangeQuery {
   return { ...query, start: next, revision: query.revision === 0 ? first : query.revision };
 }
@@ -144,8 +139,8 @@ export async function* recordPages(
     const page = await readPage({ ...fixed, start: from, revision }, (query) =>
       calls.query(query, consistency, calls.deadline(options)),
     );
-    // The revision of the first page. Later answers name newer revisions, at which their page was
-    // not read.
+    // Keep the first page's revision. Later responses report the latest revision, not the one that
+    // was read.
     if (revision === 0) ({ revision } = page);
     const records = page.views.map(({ record }) => record).filter((one) => one !== undefined);
     yield { records, revision };

@@ -36,7 +36,7 @@ import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 
 /**
- * Refusals that the registry does not store as the answer to a numbered write. After such a refusal
+ * Errors that the registry does not store as the result of a sequenced write. After such an error,
  * an earlier attempt may still have been applied, or may be applied later.
  */
 const NOT_KEPT: ReadonlySet<string> = new Set([
@@ -45,28 +45,28 @@ const NOT_KEPT: ReadonlySet<string> = new Set([
   'overloaded',
 ]);
 /**
- * The limits that close a session's window. It has room again once answers are acknowledged, so the
- * write is repeated. Other limits do not clear by themselves.
+ * The limits that fill a session's deduplication window. Acknowledging results frees the window, so
+ * the write is retried. Other limits do not clear by themselves.
  */
 const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
   'maxWindow',
   'maxWindowBytes',
   'maxStateBytes',
 ]);
-/** Pause before a write is sent with another number because its session's window was full. */
+/** Delay before a write is retried with a new sequence number because the window was full. */
 const WINDOW_PAUSE_MS = 5;
 
-/** The registry stores no more answers for the session at present. The write was not applied. */
+/** The session's deduplication window is full. The write was not applied. */
 class WindowFull extends HoldfastError {}
 
-/** An encoded and numbered command, which can be sent repeatedly. */
+/** An encoded command with its sequence number, which can be sent repeatedly. */
 export interface Prepared extends SentCommand {
   readonly bytes: Uint8Array;
   readonly session: ActingSession;
   readonly sequence: number;
 }
 
-/** A command's result, and when the attempt that it answers was sent. */
+/** A command's result, and the send time of the attempt that returned it. */
 export interface Applied {
   readonly result: CommandResult;
   readonly sentAtMs: number;
@@ -76,7 +76,7 @@ interface Proposal<T> {
   command: RegistryCommand;
   readonly session: ActingSession;
   readonly deadline: CallDeadline;
-  /** Applying the command twice does no harm, even without a number. */
+  /** Whether the command is idempotent, even without a sequence number. */
   readonly repeatable: boolean;
   readonly read: (applied: Applied) => T;
   /** Whether the write may move to a new session when its own has ended. */
@@ -85,21 +85,21 @@ interface Proposal<T> {
 }
 
 /**
- * Takes over an attempt that may have been applied, or may still be. Its number stays in use until
- * the new owner calls `settle`.
+ * Takes over an attempt whose outcome is unknown. Its sequence number stays in use until the new
+ * owner calls `settle`.
  */
 type Doubted = (prepared: Prepared) => void;
 
 /**
  * Sends the commands and queries of a registry client. Locks, maps, tables, watches and sessions
- * share one such object. `docs/internals/decisions/exactly-once.md` lists what is sent again where.
+ * share one instance. `docs/internals/decisions/exactly-once.md` lists which layer retries what.
  */
 export class RegistryCalls {
   readonly link: Link;
   readonly environment: ClientEnvironment;
   readonly settings: RegistrySettings;
   readonly sessions: ClientSessions;
-  /** The newest revision in any answer so far. */
+  /** The highest revision seen in any response. */
   seenRevision = 0;
 
   constructor(
@@ -124,10 +124,10 @@ export class RegistryCalls {
   }
 
   /**
-   * Sends a command for the given session, else for the registry's own. If the write was refused
-   * because the registry's own session has ended, it was not applied, and is sent once more with a
-   * new session. It fails instead when the old session was used for locks or ephemeral keys, since
-   * those are gone.
+   * Sends a command in the given session, else in the registry's own. A write that is rejected
+   * because the registry's own session has ended was not applied, and is retried once in a new
+   * session. It fails instead if the old session was used for locks or ephemeral keys, since those
+   * are gone.
    */
   propose(
     command: RegistryCommand,
@@ -184,7 +184,9 @@ export class RegistryCalls {
     return withCaller(call);
   }
 
-  /** Returns undefined while the session has too many unanswered writes. */
+  /**
+   * Numbers and encodes a command. Returns undefined while the session has too many pending writes.
+   */
   tryPrepare(command: RegistryCommand, session: ActingSession): Prepared | undefined {
     const { sequencer } = session;
     const sequence = sequencer === undefined ? 0 : sequencer.next();
@@ -227,9 +229,7 @@ export class RegistryCalls {
     };
   }
 
-  /**
-   * Returns the result in the answer to a command. Throws the error when the command was refused.
-   */
+  /** Decodes the result from the response to a command. Throws if the command was rejected. */
   appliedBy(prepared: Prepared, { response, sentAtMs, doubted }: LinkResult): Applied {
     if (response.type !== 'ok') throw unexpectedResult(response.type, 'unknown');
     const result = readResponse(decodeResult, response.payload, 'unknown', prepared);
@@ -238,7 +238,7 @@ export class RegistryCalls {
       return { result, sentAtMs };
     }
     const { code, message } = result;
-    // Only a stored answer is also that of all earlier attempts.
+    // Only a stored result also applies to all earlier attempts.
     const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
     const outcome = doubted && !isKept ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
@@ -251,8 +251,8 @@ export class RegistryCalls {
   }
 
   /**
-   * Says how to write under a lock that this client holds itself: in another session than the one
-   * that the write was made with.
+   * Adds a hint to the error if this client holds the lock itself, but in a different session than
+   * the one that made the write.
    */
   #withHint(message: string, { holder }: ErrorFields): string {
     if (holder === undefined || !this.sessions.isOpenHere(holder)) return message;
@@ -260,7 +260,7 @@ export class RegistryCalls {
     return `${message}, which this client opened: ${remedy}`;
   }
 
-  /** Marks a command's number as finished: no further attempt will use it. */
+  /** Releases a command's sequence number: no further attempt will use it. */
   settle(prepared: Prepared): void {
     if (prepared.sequence > 0) prepared.session.sequencer?.settle(prepared.sequence);
   }
@@ -302,7 +302,7 @@ export class RegistryCalls {
     return withCaller(responded);
   }
 
-  /** Decodes a node's answer to a query. Throws the error when the query was refused. */
+  /** Decodes a node's response to a query. Throws if the query was rejected. */
   read(payload: Uint8Array): QueryResult {
     const result = readResponse(decodeQueryResponse, payload);
     if (result.type === 'error') {
@@ -334,15 +334,15 @@ function identity<T>(value: T): T {
 }
 
 /**
- * The same command. The result of a put has its value, which is kept until then: a long one as a
- * view of the encoded bytes, so that there is no other copy.
+ * Returns an equal command. A put's value is retained until its result is built, so a long value is
+ * replaced by a view into the encoded bytes, which avoids a second copy.
  */
 function withinBytes(command: RegistryCommand, bytes: Uint8Array): RegistryCommand {
   const isLong = command.type === 'put' && command.value.length >= KIB;
   return isLong ? decodeCommand(bytes).command : command;
 }
 
-/** A command in progress, from its numbering to its result. */
+/** A command in progress, from the assignment of its sequence number to its result. */
 class ProposalCall<T> implements CallOutcome {
   readonly #calls: RegistryCalls;
   readonly #proposal: Proposal<T>;
@@ -376,7 +376,7 @@ class ProposalCall<T> implements CallOutcome {
     this.#beginWithCapacity().catch(this.#reject);
   }
 
-  /** Begins once the session has fewer unanswered writes than the registry keeps answers for. */
+  /** Begins once the session has fewer pending writes than the registry stores results for. */
   async #beginWithCapacity(): Promise<void> {
     const { deadlineMs, signal } = this.#proposal.deadline;
     await this.#session.sequencer?.untilCapacity();
@@ -388,8 +388,8 @@ class ProposalCall<T> implements CallOutcome {
   }
 
   /**
-   * Begins with another number. It is sent with the numbers acknowledged until then, which makes
-   * room in the window.
+   * Retries with a new sequence number. The retry acknowledges the results received meanwhile,
+   * which frees space in the window.
    */
   async #beginAfterPause(): Promise<void> {
     const { signal } = this.#proposal.deadline;
@@ -404,7 +404,7 @@ class ProposalCall<T> implements CallOutcome {
     try {
       this.#calls.beginSending(prepared, deadline, repeatable, this);
     } catch (error) {
-      // A number that is never settled would occupy a place in the session's window forever.
+      // A sequence number that is never settled would occupy the session's window forever.
       this.#calls.settle(prepared);
       this.#reject(error);
     }
@@ -451,7 +451,7 @@ class ProposalCall<T> implements CallOutcome {
     else next.then((session) => this.#moveTo(session)).catch(this.#reject);
   }
 
-  /** Sends the command with another session. This is the last attempt. */
+  /** Retries the command in another session. A command moves at most once. */
   #moveTo(session: ActingSession): void {
     this.#session = session;
     this.#mayMove = false;

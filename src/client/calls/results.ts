@@ -1,16 +1,16 @@
-/** Types of successful results and answers, and checks that an answer fits its request. */
+/** Types of successful results, and checks that a result's type matches its request. */
 import { HoldfastError, type Outcome } from '../../base/index.ts';
 import type { QueryResponse, RegistryResult } from '../../registry/schema/index.ts';
 
 export type CommandResult = Exclude<RegistryResult, { type: 'error' }>;
 export type QueryResult = Exclude<QueryResponse, { type: 'error' }>;
 
-/** The error for an answer of a type that the request cannot have. */
+/** Returns the error for a response whose type does not match the request. */
 export function unexpectedResult(type: string, outcome: Outcome = 'not-applied'): HoldfastError {
   return new HoldfastError('internal', `a registry call was answered with ${type}`, { outcome });
 }
 
-/** Narrows a result or an answer to the one type that its request has. */
+/** Narrows a command or query result to the expected type. Throws for any other type. */
 export function resultOf<Result extends CommandResult | QueryResult, Type extends Result['type']>(
   result: Result,
   type: Type,

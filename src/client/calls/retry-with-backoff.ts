@@ -6,8 +6,8 @@ import { pause, type StopSignal } from '../time/waiting.ts';
 const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
- * Repeats `work` after growing pauses while `mayPass` accepts its error, until `signal` aborts.
- * Rejects with the last error. For work in the background, which goes on after calls have failed.
+ * Retries `work` with exponential backoff while `mayPass` accepts its error, until `signal` aborts.
+ * Rejects with the last error. For background work, which must outlast failed calls.
  */
 export async function retryWithBackoff<T>(
   work: () => Promise<T>,

@@ -1,8 +1,8 @@
 /**
- * Numbers the writes of one session, so that the registry can tell a repeated write from a new one.
- * `acknowledged` grows as answers arrive, and the registry deletes its stored answers up to that
- * number. At most `window` numbers beyond it are in use, because the registry stores only a limited
- * number of answers.
+ * Assigns sequence numbers to one session's writes, so that the registry can deduplicate retries.
+ * `acknowledged` advances as responses arrive, and the registry deletes its stored results up to
+ * that number. At most `window` numbers beyond it are in use, because the registry stores only a
+ * limited number of results.
  */
 export class Sequencer {
   readonly #window: number;
@@ -15,7 +15,7 @@ export class Sequencer {
     this.#window = window;
   }
 
-  /** All writes up to this number have an answer or were given up. */
+  /** All writes up to this number have a result or were abandoned. */
   get acknowledged(): number {
     return this.#acknowledged;
   }
@@ -31,7 +31,7 @@ export class Sequencer {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }
 
-  /** Marks a write as finished: its answer will not be requested again. */
+  /** Marks a write as finished: its result will not be requested again. */
   settle(sequence: number): void {
     if (sequence !== this.#acknowledged + 1) {
       this.#settledBeyond.add(sequence);

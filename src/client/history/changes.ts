@@ -46,12 +46,12 @@ export async function changes(calls: RegistryCalls, options: ChangesOptions): Pr
     const page = new ChangeReader(result.clock, result.sessions);
     for (const one of result.revisions) revisions.push(page.revision(one));
     ({ next: before, revision, knownAfter } = result);
-    // A node may have looked at many revisions without finding a change that is wanted.
+    // A node may scan many revisions without finding a matching change.
   } while (before !== 0 && revisions.length < Math.max(limit, 1));
   return { revisions, revision, next: before === 0 ? undefined : before, knownAfter };
 }
 
-/** The session that made each revision, where the node that answers knows it. */
+/** Returns the session that wrote each revision, if the responding node knows it. */
 export async function authors(
   calls: RegistryCalls,
   revisions: readonly number[],
@@ -89,7 +89,7 @@ function knownSession(id: SessionId, sessions: Sessions): KnownSession | undefin
   };
 }
 
-/** Converts the changes in one answer for users. */
+/** Converts the changes in one response to their public types. */
 class ChangeReader {
   readonly #clock: readonly ClockStep[];
   readonly #sessions: Sessions;
@@ -150,7 +150,7 @@ const OWNERS: ReadonlyMap<ReservedKind | undefined, keyof Owners> = new Map([
   ['timer', 'timerOf'],
 ]);
 
-/** The key as clients know it, and what it belongs to. */
+/** Returns the key's name as clients see it, and the map, table or machine that it belongs to. */
 function ownersOf(key: string): Owners & { readonly name: string } {
   const kind = reservedKind(key);
   if (kind === 'dropped') {

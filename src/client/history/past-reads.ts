@@ -1,4 +1,4 @@
-/** What all reads as of an earlier revision have in common. */
+/** Helpers shared by all reads at an earlier revision. */
 import { HoldfastError } from '../../base/index.ts';
 import type { PastQuery, Revision } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
@@ -7,18 +7,21 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 
-/** The first release whose nodes answer these queries. */
+/** The first release that supports these queries. */
 const FIRST_RELEASE = '0.2.0';
 
 export type Read = (query: PastQuery) => Promise<QueryResult>;
 
-/** Returns a function that asks with the options of one call. */
+/** Returns a function that sends queries with the options of one call. */
 export function reader(calls: RegistryCalls, options: ReadOptions, deadline: CallDeadline): Read {
   const consistency = consistencyOf(options);
   return (query) => calls.query(query, consistency, deadline).catch(explainUnknown(FIRST_RELEASE));
 }
 
-/** For queries that older nodes cannot read. `first` is the first release that reads them. */
+/**
+ * Converts an `unknown-query` error to `wrong-version`. `first` is the first release with the
+ * query.
+ */
 export function explainUnknown(first: string): (error: unknown) => never {
   return (error) => {
     const isUnknown = error instanceof HoldfastError && error.fields?.reason === 'unknown-query';
@@ -28,7 +31,7 @@ export function explainUnknown(first: string): (error: unknown) => never {
   };
 }
 
-/** The revision in a call's options; 0 when the call is about the present. */
+/** Returns the revision in a call's options; 0 means the latest. */
 export function revisionIn({ revision = 0 }: { readonly revision?: number }): Revision {
   return wholeNumber(revision, 'revision') as Revision;
 }

@@ -41,7 +41,7 @@ function getQuery(key: ByteString, revision: number): RegistryQuery {
   return { type: 'range', ...one, revision: revision as Revision };
 }
 
-/** Returns the record in an answer to `getQuery`, or undefined when there is none. */
+/** Returns the record in the result of `getQuery`, or undefined if there is none. */
 function foundRecord(result: QueryResult): RegistryRecord | undefined {
   if (result.type === 'range') {
     const [first] = result.views;
@@ -84,8 +84,8 @@ export async function* allRecords(
   }
   let left = options.limit ?? Infinity;
   let page = await list(options);
-  // The revision of the first page. Later answers name newer revisions, at which their page was not
-  // read.
+  // Keep the first page's revision. Later responses report the latest revision, not the one that
+  // was read.
   const asked = options.revision ?? 0;
   const revision = asked === 0 ? page.revision : asked;
   while (left > 0) {

@@ -1,4 +1,4 @@
-/** Tells subscribers of `node:diagnostics_channel` when a client's call begins and ends. */
+/** Publishes the start and end of each client call on `node:diagnostics_channel`. */
 import { channel } from 'node:diagnostics_channel';
 import type { HoldfastError } from '../../base/index.ts';
 import { publishGuarded } from '../../system/index.ts';
@@ -10,9 +10,9 @@ import type { CallOutcome, LinkResult, LinkRequest } from './link.ts';
  * events of a call. The start is published in the asynchronous context of the caller.
  */
 export interface CallEvent {
-  /** What is asked for, such as `put`, `range` or `status`. */
+  /** The type of the command, query or request, such as `put`, `range` or `status`. */
   readonly operation: string;
-  /** The bytes of a write, by which `CommandEvent` names it; absent for other calls. */
+  /** The encoded write, which also identifies it in `CommandEvent`; absent for other calls. */
   readonly command?: Uint8Array;
   /** Why the call failed; set at its end. */
   error?: HoldfastError;
@@ -21,7 +21,7 @@ export interface CallEvent {
 const start = channel('holdfast:call:start');
 const end = channel('holdfast:call:end');
 
-/** Returns the outcome itself while there is no subscriber, and otherwise one that publishes it. */
+/** Wraps `outcome` to publish the call's events. Returns it unchanged if there is no subscriber. */
 export function observed(request: LinkRequest, outcome: CallOutcome): CallOutcome {
   const isHeard = start.hasSubscribers || end.hasSubscribers;
   return isHeard ? new ObservedCall(request, outcome) : outcome;

@@ -10,18 +10,19 @@ export interface PinRejection {
 }
 
 /**
- * Keeps a client with one cluster: the configured one, else the first it reaches. While the client
- * is disconnected, another cluster, even one of the same name, may take over a port. The client's
- * sessions, tokens and revisions would be wrong there.
+ * Pins a client to one cluster: the configured one, else the first it reaches. While the client is
+ * disconnected, another cluster, even one of the same name, may take over a port. The client's
+ * sessions, tokens and revisions would be invalid there.
  *
  * Without a configured id the pin moves to a *successor*: a cluster of the same name that was
- * restored from one that this client has used, and was founded after the present one. So the client
- * never goes back, and the revisions and fencing tokens that it sees keep growing.
+ * restored from one that this client has used, and was bootstrapped after the current one. So the
+ * client never returns to an older cluster, and the revisions and fencing tokens that it sees keep
+ * growing.
  */
 export class ClusterPin {
   /**
-   * Whether the pinned cluster seems to be gone. A successor is accepted only then, so that a copy
-   * on one endpoint does not take clients from a cluster that still works.
+   * Whether the pinned cluster seems to be gone. A successor is accepted only then, so that a
+   * restored copy on one endpoint does not draw clients away from a working cluster.
    */
   isClusterLost = false;
   readonly #isConfigured: boolean;
@@ -56,8 +57,8 @@ export class ClusterPin {
   }
 
   /**
-   * Moves the pin if this is the id of a successor, and returns whether it did. To be called after
-   * the login, in which the node proves that it has the cluster's data.
+   * Moves the pin if this is a successor's id, and returns whether it did. Call it after the login,
+   * in which the node proves that it has the cluster's data.
    */
   follow(clusterId: string): boolean {
     if (!this.#isSuccessor(clusterId)) return false;

@@ -4,7 +4,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { OpenEndpoint, RejectionCode } from './link.ts';
 import { IdleTimer } from './idle-timer.ts';
 
-/** A request that waits for responses under its id. */
+/** A request in flight, which receives the responses that carry its id. */
 export interface Exchange {
   /** Returns the request to send. A response may arrive before `send` returns. */
   request(connection: Connection, id: number): Request;
@@ -16,25 +16,25 @@ export interface Exchange {
 
 export interface ConnectionEvents {
   opened(connection: Connection): void;
-  /** Called once, before `lost` of the exchanges. */
+  /** Called once, before `lost` is called on the pending exchanges. */
   closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
   /** The node has reported the addresses of the members. */
   members?(addresses: readonly string[], connection: Connection): void;
   arrival(): void;
   /**
-   * A large value is on its way, in either direction: calls have waited for `silenceMs` with signs
-   * of life, but without a response.
+   * A large value is being transferred, in either direction: for `silenceMs`, bytes have arrived
+   * but no complete response.
    */
   slow?(connection: Connection): void;
   /** Called repeatedly while the node does not respond to a ping. It may be frozen. */
   silent?(connection: Connection): void;
 }
 
-/** A timer that is late by this factor shows that this process itself was stalled. */
+/** A timer that takes this many times its delay indicates that this process itself was stalled. */
 const STALLED = 1.5;
 
-/** The usual `silenceMs` of connections over the network. */
+/** The default `silenceMs` of network connections. */
 export const SILENCE_MS = 1_000;
 
 export interface ConnectionOptions {
@@ -42,27 +42,27 @@ export interface ConnectionOptions {
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
   readonly events: ConnectionEvents;
-  /** Maximum time to reach the node's machine, and by default for all of opening. */
+  /** Maximum time to reach the node's host. By default it also covers the handshake. */
   readonly connectTimeoutMs: number;
-  /** Maximum time to open the connection once the machine was reached. */
+  /** Maximum total time to open the connection, provided that the host was reached. */
   readonly responseTimeoutMs?: number;
-  /** See `IdleTimer`; 0 for no checks. */
+  /** See `IdleTimer`; 0 disables the checks. */
   readonly silenceMs: number;
 }
 
 /**
- * A connection to one node. It passes each response to its exchange, detects a node that no longer
- * answers, and reports once when it has ended.
+ * A connection to one node. It routes each response to its exchange, detects an unresponsive node,
+ * and reports its own end exactly once.
  */
 export class Connection {
   readonly address: string;
   /** The id of the node; '' until the connection is open. */
   nodeId = '';
-  /** The id of the node's cluster; '' until the connection is open, and within the process. */
+  /** The id of the node's cluster; '' until the connection is open, and for in-process channels. */
   clusterId = '';
-  /** The address of this end; undefined until the connection is open, and within the process. */
+  /** The local address; undefined until the connection is open, and for in-process channels. */
   localAddress: string | undefined = undefined;
-  /** The cluster's level, as the node last told it; 0 before. */
+  /** The cluster level that the node last reported; 0 before the first report. */
   level = 0;
   #state: 'opening' | 'open' | 'closed' = 'opening';
   readonly #options: ConnectionOptions;
@@ -107,7 +107,7 @@ export class Connection {
     if (this.#state === 'open') this.#options.events.opened(this);
   }
 
-  /** Gives up after `leftMs`, when the connection took `totalMs` in all. */
+  /** Times out after `leftMs`, by which time the attempt will have taken `totalMs`. */
   #awaitOpening(leftMs: number, totalMs: number): void {
     const { environment, connectTimeoutMs, responseTimeoutMs = connectTimeoutMs } = this.#options;
     const begunAt = environment.now();
@@ -133,7 +133,7 @@ export class Connection {
     return this.#exchanges.size === 0;
   }
 
-  /** The exchanges that wait, in the order in which they were sent. */
+  /** The pending exchanges, in the order in which they were sent. */
   exchanges(): Exchange[] {
     return this.#exchanges.entries().map(([, exchange]) => exchange);
   }
@@ -151,25 +151,25 @@ export class Connection {
     if (this.#state === 'open') this.#channel?.send(request);
   }
 
-  /** Gives an exchange up, and tells the node to stop working on it. */
+  /** Abandons an exchange, and sends the node a cancellation. */
   forget(id: number): void {
     if (!this.#exchanges.delete(id)) return;
     this.post({ type: 'cancel', id });
     this.#closeIfDone();
   }
 
-  /** Closes the connection once no exchange is waiting. */
+  /** Closes the connection once no exchange is pending. */
   retire(): void {
     this.#retired = true;
     this.#closeIfDone();
   }
 
-  /** Counts a refusal. Returns the number of refusals in a row. */
+  /** Counts a rejected request. Returns the number of consecutive rejections. */
   countRejection(): number {
     return ++this.#rejections;
   }
 
-  /** Takes a retired connection back into use. */
+  /** Undoes `retire`. */
   revive(): void {
     this.#retired = false;
   }
@@ -189,7 +189,7 @@ export class Connection {
     this.localAddress = localAddress;
     this.#state = 'open';
     this.#cancelConnectTimer();
-    // While `open` has not returned there is no channel to send on. `connect` then calls the event.
+    // Until `open` returns there is no channel to send on. In that case `connect` emits the event.
     if (this.#channel !== undefined) this.#options.events.opened(this);
   }
 
@@ -204,7 +204,7 @@ export class Connection {
       return;
     }
     this.#silence.responded();
-    // The answer may arrive after its caller gave up.
+    // The response may arrive after its caller gave up.
     const exchange = this.#exchanges.get(response.id);
     if (exchange === undefined) return;
     if (!finishes(response)) {
@@ -230,7 +230,7 @@ export class Connection {
     this.#options.events.arrival();
     const exchanges = this.#exchanges.entries();
     this.#exchanges.clear();
-    // Called first, so that calls that are sent again do not get this connection.
+    // Called first, so that retried calls do not get this connection.
     this.#options.events.closed(this, reason, code);
     for (const [, exchange] of exchanges) exchange.lost(reason);
   }

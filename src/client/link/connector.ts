@@ -27,44 +27,41 @@ export interface ConnectorOptions {
 export interface ConnectorEvents {
   /** There is a new main connection. */
   ready(connection: Connection): void;
-  /** All endpoints were tried without success. The connector goes on trying. */
+  /** All endpoints were tried without success. The connector keeps trying. */
   unreachable(): void;
   arrival(): void;
   /** See `ConnectionEvents`. */
   slow(connection: Connection): void;
-  /** A former main connection is silent, so its calls are better sent over the present one. */
+  /** A former main connection is unresponsive, so its calls should move to the current one. */
   superseded(connection: Connection): void;
   /** The next main connection leads to a cluster that was restored from the former one. */
   restored(clusterId: string): void;
 }
 
-/** Why an endpoint refused the client or could not be reached. */
+/** Why an endpoint rejected the client or could not be reached. */
 interface Rejection {
   readonly reason: string;
   readonly code: RejectionCode | undefined;
 }
 
 /**
- * A busy node gets twice as long to answer after each round in which no endpoint did, up to this
- * many times the usual. New attempts before that would only add to its work.
+ * The response timeout doubles after each round in which no endpoint responded, up to this
+ * multiple. Reconnecting sooner would only add to a busy node's load.
  */
 export const MOST_PATIENCE = 8;
 const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
-/** A node that closes a connection sooner than this counts as having refused the client. */
+/** A connection that the node closes sooner than this counts as rejected. */
 const SHORT_LIFE_MS = 100;
 /** A leader that could not be reached is not tried again for this long. */
 const LEADER_RETRY_MS = 2_000;
-/**
- * Maximum number of leaders, as named by nodes, to which the client connects within
- * `LEADER_RETRY_MS`.
- */
+/** Maximum number of leader redirects that the client follows within `LEADER_RETRY_MS`. */
 const MAX_LEADERS_TRIED = 8;
-/** A node that has known no leader for this long may be cut off from the cluster. */
+/** A node that has known no leader for this long may be partitioned from the cluster. */
 const LEADERLESS_MS = 3_000;
 
 /**
  * Keeps one main connection: to the leader if it can be reached, otherwise to any endpoint. It
- * tries the endpoints one after another. After each round without success it waits longer.
+ * tries the endpoints one after another, and backs off after each unsuccessful round.
  */
 export class Connector {
   readonly #options: ConnectorOptions;
@@ -84,7 +81,7 @@ export class Connector {
   #failedRounds = 0;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
-  /** Since when the main connections have named no leader; Infinity while one is named. */
+  /** Since when no main connection has reported a leader; Infinity while a leader is known. */
   #leaderlessSince = Infinity;
   #leadersTriedAt: number[] = [];
   #cancelLeaderRetry: (() => void) | undefined = undefined;
@@ -112,10 +109,7 @@ export class Connector {
     return this.#main;
   }
 
-  /**
-   * Called with the address that a node names as the leader's. The address may be wrong or
-   * unreachable.
-   */
+  /** Called with the leader address that a node reports. It may be wrong or unreachable. */
   leaderAt(address: string): void {
     this.#leader = address;
     if (!this.#options.followLeader || address === '' || this.#closed) return;
@@ -132,7 +126,7 @@ export class Connector {
   }
 
   /**
-   * Limits the number of leaders tried, so that a node that names one after another cannot make the
+   * Rate-limits redirects, so that a node that reports one leader after another cannot make the
    * client connect to all of them.
    */
   #mayTryLeader(): boolean {
@@ -156,9 +150,9 @@ export class Connector {
   }
 
   /**
-   * Looks for another node when this one knows no leader for a long time, even if it refuses
-   * nothing. A watch would receive nothing from a node that is cut off or was removed. Repeats that
-   * until there is a leader, since the other node may refuse the client.
+   * Tries another node if this one knows no leader for a long time, even if it rejects no request.
+   * A watch would receive nothing from a node that is partitioned or was removed. Repeats until
+   * there is a leader, since the other node may reject the client.
    */
   #watchForLeader(connection: Connection, isLeaderless: boolean): void {
     this.#cancelLeaderWatch?.();
@@ -173,13 +167,13 @@ export class Connector {
     });
   }
 
-  /** Tries another endpoint, because the node of this connection does not serve. */
+  /** Tries another endpoint, because this connection's node is not serving requests. */
   passOver(connection: Connection): void {
     if (this.#main !== connection || this.#candidate !== undefined || this.#closed) return;
     const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
     if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
     const { endpoints, environment } = this.#options;
-    // The node may have been removed long ago, and know none of today's members.
+    // The node may have been removed long ago, and know none of the current members.
     if (leaderlessMs >= LEADERLESS_MS) void endpoints.rediscover();
     const isNarrow = leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
     const known = isNarrow ? endpoints.preferred : endpoints.all;
@@ -204,16 +198,20 @@ export class Connector {
     return reasons.join('; ');
   }
 
-  /** The fields of each endpoint's rejection. A hello has only a text for them. */
+  /**
+   * Returns the error fields of each endpoint's rejection. The handshake only carries them as text.
+   */
   rejections(): ErrorFields[] {
     return [...this.#rejections.values()].map(({ code, reason }) =>
       fieldsOf({ code: code ?? 'overloaded', message: reason }),
     );
   }
 
-  /** Returns the code with which all endpoints refused the client; undefined when they differ. */
+  /**
+   * Returns the code with which all endpoints rejected the client; undefined if the codes differ.
+   */
   commonRejection(): RejectionCode | undefined {
-    // Spares cannot check a login, so the leader's rejection stands for all.
+    // Spare replicas cannot check a login, so the leader's rejection counts for all endpoints.
     if (this.#rejections.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
     const { named } = this.#options.endpoints;
     const codes = named.map((address) => this.#rejections.get(address)?.code);
@@ -282,7 +280,7 @@ export class Connector {
 
   #connectTo(address: string): void {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
-    // While there is a main connection, this attempt must not hold up others for long.
+    // While there is a main connection, this attempt must not block later attempts for long.
     const rounds = this.#main === undefined ? this.#failedRounds : 0;
     const timeouts = { firstMs: connectTimeoutMs, maxMs: MOST_PATIENCE * connectTimeoutMs };
     const connection = new Connection({
@@ -319,7 +317,9 @@ export class Connector {
     silent: (connection) => this.#silent(connection),
   };
 
-  /** Leaves the former cluster, some of whose nodes may still run, before anything is sent. */
+  /**
+   * Disconnects from the former cluster before anything is sent. Some of its nodes may still run.
+   */
   #moveTo(restored: Connection): void {
     this.#main = undefined;
     this.#candidate = restored;
@@ -332,7 +332,9 @@ export class Connector {
     }
   }
 
-  /** Silence alone moves no call, since the node may be a leader that is only slow. */
+  /**
+   * Silence alone does not move calls to another node, since this one may just be a slow leader.
+   */
   #silent(connection: Connection): void {
     if (this.#main !== connection) this.#options.events.superseded(connection);
     else if (this.#options.followLeader) this.#lookup.ask(connection.address);

@@ -32,14 +32,14 @@ export function discoveryOf(discover: Discover): Discovery {
   }
   const { host, port } = parseAddress(name);
   return async () => {
-    // A replica listens at one address, so a name with both kinds gives only those of IPv4.
+    // A replica listens on one address, so use only IPv4 if the name has both address families.
     const first = await addressesOf(host, 4, resolver);
     const hosts = first.length > 0 ? first : await addressesOf(host, 6, resolver);
     return checked(hosts.map((one) => formatAddress({ host: one, port })));
   };
 }
 
-/** Without a server, the system resolves the name: it knows search domains and `/etc/hosts`. */
+/** Without a DNS server, uses the system resolver, which knows search domains and `/etc/hosts`. */
 async function addressesOf(
   host: string,
   family: 4 | 6,
@@ -62,7 +62,7 @@ function resolverAt(server: string): Resolver {
   return resolver;
 }
 
-/** A name without records has no replicas yet. */
+/** Treats a name without records as an empty list: it has no replicas yet. */
 async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
   try {
     return await records;

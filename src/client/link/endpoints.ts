@@ -3,10 +3,12 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { Discovery } from './discovery.ts';
 
 const DISCOVER_AGAIN_MS = 1_000;
-/** Calls of a discovery that hangs must not pile up. */
+/** How long an unfinished discovery blocks the next one, so that hanging calls do not pile up. */
 const DISCOVERY_TIMEOUT_MS = 10_000;
 
-/** Where a client may find its cluster: the given or discovered addresses, and the members. */
+/**
+ * The addresses at which a client may find its cluster: configured, discovered, and the members'.
+ */
 export class Endpoints {
   readonly #given: readonly string[];
   readonly #environment: ClientEnvironment;
@@ -15,7 +17,7 @@ export class Endpoints {
   #discoverFromMs = -Infinity;
   #members: readonly string[] = [];
   #reachesMembers = false;
-  /** Why discovery gave no address; undefined if it gave some, or if there is none. */
+  /** Why discovery returned no address; undefined if it returned some, or is not configured. */
   discoveryFault: string | undefined;
 
   constructor(given: readonly string[], environment: ClientEnvironment, discovery?: Discovery) {
@@ -25,18 +27,20 @@ export class Endpoints {
     this.discoveryFault = discovery && 'no result yet';
   }
 
-  /** The addresses that the program named, itself or by discovery. */
+  /** The addresses that the program supplied, directly or through discovery. */
   get named(): readonly string[] {
     if (this.#discovered.length === 0) return this.#given;
     return [...new Set([...this.#given, ...this.#discovered])];
   }
 
-  /** The members, unless they may be out of reach: a client behind a proxy has other addresses. */
+  /**
+   * The members' addresses once one was reached, else `named`: the client may be behind a proxy.
+   */
   get preferred(): readonly string[] {
     return this.#reachesMembers ? this.#members : this.named;
   }
 
-  /** The other addresses, for when none of the preferred ones serves. */
+  /** The remaining addresses, used when none of the preferred ones works. */
   get #others(): readonly string[] {
     const { preferred } = this;
     const others = this.#reachesMembers ? this.named : this.#members;
@@ -48,8 +52,8 @@ export class Endpoints {
   }
 
   /**
-   * The addresses that end the round with this number. Members that were never reached take turns:
-   * behind a firewall each costs a timeout, while the proxy may serve again at once.
+   * The addresses to try last in this round. If no member was ever reached, each round tries only
+   * one: behind a firewall each costs a timeout, while the proxy may recover at any moment.
    */
   fallbacks(round: number): readonly string[] {
     const others = this.#others;
@@ -57,7 +61,7 @@ export class Endpoints {
     return [others[round % others.length]!];
   }
 
-  /** A backup comes from the first that serves, so those that the program gave come first. */
+  /** A backup comes from the first endpoint that works, so the configured addresses come first. */
   get forBackup(): readonly string[] {
     return [...new Set([...this.#given, ...this.all])];
   }
@@ -71,13 +75,13 @@ export class Endpoints {
     return this.#given.length + this.#discovered.length > 1 || this.#members.length > 1;
   }
 
-  /** The node that the client has reached at `address` has reported the members. */
+  /** Records the member addresses that the node at `address` has reported. */
   learn(members: readonly string[], address: string): void {
     this.#members = members;
     this.#reachesMembers ||= members.includes(address);
   }
 
-  /** Asks discovery again, at a bounded rate. A failure keeps the former addresses. */
+  /** Runs discovery again, rate-limited. A failure keeps the previous addresses. */
   async rediscover(): Promise<void> {
     const nowMs = this.#environment.now();
     if (this.#discovery === undefined || nowMs < this.#discoverFromMs) return;

@@ -29,13 +29,13 @@ export function errorFromWire(response: Extract<Response, { type: 'error' }>): H
   );
 }
 
-/** The error of a call whose signal was aborted while it was under way. */
+/** Returns the error for a call whose signal aborted while it was in progress. */
 export function abortedBy(signal: StopSignal, outcome: Outcome = 'not-applied'): HoldfastError {
   const cause: unknown = signal.reason;
   return new HoldfastError('aborted', 'the wait was aborted by its signal', { cause, outcome });
 }
 
-/** The same error for another caller, or with another outcome. */
+/** Copies an error, for another caller or with another outcome. */
 export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): HoldfastError {
   const { code, message, leader, fields, cause } = error;
   const known = { outcome, fields, cause, ...(leader === undefined ? {} : { leader }) };
@@ -43,8 +43,8 @@ export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): 
 }
 
 /**
- * Rethrows the error of a step that follows an applied write of the same call. The step itself may
- * have had no effect, but the call has.
+ * Rethrows the error of a step that follows an applied write in the same call. The outcome becomes
+ * `unknown`: the step may have had no effect, but the call has.
  */
 export function throwAsUnknown(error: unknown): never {
   const isUntrue = error instanceof HoldfastError && error.outcome === 'not-applied';
@@ -52,8 +52,8 @@ export function throwAsUnknown(error: unknown): never {
 }
 
 /**
- * Decodes an answer of a node. An unreadable answer throws `wrong-version`.
- * @param outcome the outcome of the call if its answer is unreadable
+ * Decodes a node's response. Throws `wrong-version` if it is malformed.
+ * @param outcome the outcome of the call if its response is malformed
  */
 export function readResponse<T, Sent>(
   decode: (bytes: Uint8Array, sent?: Sent) => T,
@@ -71,8 +71,8 @@ export function readResponse<T, Sent>(
 }
 
 /**
- * Refusals because the node knows no leader that can reach a majority, or no longer belongs to the
- * cluster. Another node may serve.
+ * Errors of a node that knows no leader with a quorum, or no longer belongs to the cluster. Another
+ * node may be able to serve the request.
  */
 export const NO_LEADER_CODES: ReadonlySet<string> = new Set([
   'no-leader',
@@ -82,7 +82,7 @@ export const NO_LEADER_CODES: ReadonlySet<string> = new Set([
   'wiped-node',
 ]);
 
-/** Refusals for a temporary reason: the same request may succeed later. */
+/** Transient errors: the same request may succeed later. */
 export const PASSING: ReadonlySet<string> = new Set([
   ...NO_LEADER_CODES,
   'quarantined',

@@ -1,17 +1,17 @@
-/** Notices that a node no longer sends anything on a connection. */
+/** Detects that a node has stopped sending on a connection. */
 import type { ClientEnvironment } from '../time/environment.ts';
 
 /** The connection is checked this many times in `silenceMs`. */
 const CHECKS = 4;
 
 export interface SilenceEvents {
-  /** Whether requests wait for responses. The timer stops when none does. */
+  /** Whether any request is pending. The timer stops when none is. */
   isWaiting(): boolean;
   /** Sends a request that a live node responds to at once. */
   ping(): void;
   /** Called at each check while the ping has no response. */
   silent(): void;
-  /** Bytes have arrived during `silenceMs`, but no whole response. */
+  /** Bytes have arrived during `silenceMs`, but no complete response. */
   slow(): void;
   /** Nothing has arrived for twice `silenceMs`. */
   dead(): void;
@@ -38,7 +38,7 @@ export class IdleTimer {
     this.#events = events;
   }
 
-  /** Whether the node has left a ping without a response for a whole check. */
+  /** Whether a ping has had no response for a whole check interval. */
   get isSilent(): boolean {
     return this.#silentChecks > 1;
   }
@@ -49,7 +49,7 @@ export class IdleTimer {
     this.#silentChecks = 0;
   }
 
-  /** Called when a whole response has arrived. */
+  /** Called when a complete response has arrived. */
   responded(): void {
     this.#checksWithoutResponse = 0;
   }
@@ -85,7 +85,7 @@ export class IdleTimer {
       this.#events.slow();
       return;
     }
-    // This process was stalled itself. A response may have arrived, and is read after the timers.
+    // This process itself was stalled. A response may be waiting, since I/O runs after the timers.
     if (lateMs > this.#silenceMs / 2) return;
     this.#silentChecks++;
     if (this.#silentChecks === 1) this.#events.ping();

@@ -1,4 +1,4 @@
-/** Learns from another node who leads, while the node of the main connection is silent. */
+/** Learns the leader from another node while the main connection's node is unresponsive. */
 import type { ClientEnvironment } from '../time/environment.ts';
 import { Connection, type ConnectionEvents } from './connection.ts';
 import type { Endpoints } from './endpoints.ts';
@@ -9,13 +9,13 @@ export interface LeaderLookupOptions {
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
   readonly connectTimeoutMs: number;
-  /** Called with the leader's address each time that the other node names one. */
+  /** Called with the leader's address each time the other node reports one. */
   readonly named: (address: string) => void;
 }
 
-/** One of the endpoints may be down, or be another name of the silent node. */
+/** One of the endpoints may be down, or be an alias of the unresponsive node. */
 const ENDPOINTS_AT_ONCE = 2;
-/** Over a slow link the main connection is often silent. All those times share one connection. */
+/** How long the lookup connection is kept for reuse. On a slow network, lookups are frequent. */
 const KEEP_MS = 5_000;
 /** Minimum time between attempts to connect. */
 const RETRY_MS = 1_000;
@@ -35,7 +35,7 @@ export class LeaderLookup {
     this.#options = options;
   }
 
-  /** Connects to a node other than the silent one, or reports what such a node named last. */
+  /** Connects to a node other than `silent`, or reports the leader that such a node last named. */
   ask(silent: string): void {
     const { environment, named } = this.#options;
     this.#cancelClosing?.();

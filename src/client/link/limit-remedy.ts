@@ -1,8 +1,8 @@
-/** Adds to a rejection how the limits that caused it can be changed. */
+/** Appends to an error message how to change the limits that caused it. */
 import type { ErrorFields } from '../../base/index.ts';
 import { defaultLimits } from '../../registry/schema/index.ts';
 
-/** The messages about these limits have a remedy of their own. */
+/** The messages about these limits already include a remedy. */
 const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
   'maxStateBytes',
   'writesPerSecond',
@@ -12,8 +12,8 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Nodes do not send the remedy: refusals of the registry are kept as answers, which have to be the
- * same on all replicas and in all releases.
+ * The client adds the remedy because the registry stores its errors as results, which must be
+ * identical on all replicas and in all releases.
  * @param errors the fields of each error that the message describes
  */
 export function withRemedy(message: string, ...errors: readonly ErrorFields[]): string {

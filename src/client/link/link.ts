@@ -25,14 +25,16 @@ export type LinkRequest =
 
 export interface LinkCall {
   readonly request: LinkRequest;
-  /** Returns what the next attempt sends. Absent: each attempt sends `request`. */
+  /** Returns the request for the next attempt. If absent, each attempt sends `request`. */
   readonly renewed?: () => LinkRequest;
   /**
-   * Whether applying the request twice does no harm, so that it may be sent again when its outcome
-   * is unknown. That is true for reads, and for writes with a session and a sequence number.
+   * Whether the request is idempotent, so that it may be retried when its outcome is unknown. That
+   * is true for reads, and for writes with a session and a sequence number.
    */
   readonly repeatable: boolean;
-  /** A write that may share a request with others, each with its own result. */
+  /**
+   * Whether the write may be batched with other writes into one request. Each keeps its own result.
+   */
   readonly joins?: boolean;
   readonly timeoutMs: number;
   readonly signal?: StopSignal | undefined;
@@ -40,13 +42,13 @@ export interface LinkCall {
 
 export interface LinkResult {
   readonly response: Extract<Response, { type: 'ok' | 'status' }>;
-  /** Monotonic time at which the answered attempt was sent. */
+  /** Monotonic time at which the successful attempt was sent. */
   readonly sentAtMs: number;
   /** Whether an earlier attempt may have been applied as well. */
   readonly doubted: boolean;
 }
 
-/** Returns the status in the answer to the request `status`. */
+/** Extracts the status from the response to a `status` request. */
 export function statusIn({ response }: LinkResult): StatusReport {
   if (response.type === 'status') return response.status;
   throw new HoldfastError('internal', `a status was answered with ${response.type}`);
@@ -64,20 +66,20 @@ export interface CallOutcome {
 export type WatchResponse = Exclude<Response, { type: 'error' }>;
 
 /**
- * A watch, or a wait for the grant of a lock. The link places it on a connection, and on another
- * one when the connection is lost.
+ * A watch, or a wait for a lock grant. The link attaches it to a connection, and reattaches it to
+ * another one when that connection is lost.
  */
 export interface WatchSubscriber {
   request(id: number): Request;
   response(response: WatchResponse): void;
   /**
    * The connection was lost, or its node cannot serve now. Nothing arrives until the subscriber is
-   * placed again.
+   * reattached.
    */
   detached?(): void;
-  /** Whether the link should place it again. If not, `WatchAttachment.resume` does. */
+  /** Whether the link should reattach it automatically. Otherwise `WatchAttachment.resume` does. */
   readonly wanted: boolean;
-  /** The link is closed, or refused the request for good: nothing will arrive any more. */
+  /** The link is closed, or the request was permanently rejected: nothing more will arrive. */
   ended(error: HoldfastError): void;
 }
 /** Controls a subscriber that was passed to `Link.watch`. */
@@ -86,19 +88,19 @@ export interface WatchAttachment {
   credit(bytes: number): void;
   /**
    * Asks the current connection for a progress mark at a revision. Must be repeated when the
-   * subscriber is placed on another connection.
+   * subscriber is reattached.
    */
   progress(revision: number): void;
-  /** Places the subscriber on a connection, unless it already is on one. */
+  /** Attaches the subscriber to a connection, unless it is already attached. */
   resume(): void;
-  /** Removes the subscriber from its connection, if it has one, and places it again. */
+  /** Detaches the subscriber from its connection, if it has one, and attaches it again. */
   renew(): void;
   close(): void;
 }
 
 /**
- * Sends calls to the cluster. It finds a node that serves, repeats calls that may be repeated until
- * their time is over, and reports their outcome.
+ * Sends calls to the cluster. It finds a working node, retries calls until their deadline where
+ * that is safe, and reports their outcome.
  */
 export interface Link {
   call(call: LinkCall): Promise<LinkResult>;
@@ -107,9 +109,9 @@ export interface Link {
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;
-  /** This client's own address of that connection; undefined for a channel within the process. */
+  /** The client's local address on that connection; undefined for an in-process channel. */
   readonly localAddress?: string | undefined;
-  /** Sets a function to call before each message that arrives is processed. */
+  /** Sets a function to call before each incoming message is processed. */
   onArrival(check: () => void): void;
   /**
    * Adds a function to call when the link moves to a cluster that was restored from its own, before
@@ -127,17 +129,17 @@ const REJECTION_CODES = [
   'wrong-certificate',
   'invalid-argument',
 ] as const;
-/** Why an endpoint refuses the client, when another attempt cannot succeed. */
+/** The permanent reasons for which an endpoint rejects a client. A retry cannot succeed. */
 export type RejectionCode = (typeof REJECTION_CODES)[number];
 
-/** Returns the code of a refusal if it is permanent. */
+/** Returns the code if it is a permanent rejection, and otherwise undefined. */
 export function rejectionCode(code: string): RejectionCode | undefined {
   return REJECTION_CODES.find((known) => known === code);
 }
 
 /** Events of a channel that must first connect. Requests are sent only once it is open. */
 export interface EndpointEvents extends ChannelEvents {
-  /** The machine of the node has accepted the connection. The node itself may be busy. */
+  /** The node's host has accepted the connection. The node itself may be busy. */
   reached?(): void;
   /** Part of a long response has arrived. */
   arriving?(): void;

@@ -1,4 +1,4 @@
-/** Calls to a given member of the cluster, which answers itself whether or not it leads. */
+/** Calls to a specific member, which serves them itself whether or not it is the leader. */
 import { HoldfastError } from '../../base/index.ts';
 import type { Channel, MemberStatus, StatusReport } from '../../protocol/index.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -49,8 +49,8 @@ export class MemberCalls {
   }
 
   /**
-   * Sends a request to a member, without repeating it. Rejects with `connection-lost` when the
-   * member cannot be reached, and with `invalid-argument` when no member has this id.
+   * Sends a request to a member, without retries. Rejects with `connection-lost` if the member
+   * cannot be reached, and with `invalid-argument` if no member has this id.
    */
   async call(id: string, request: LinkRequest, deadline: CallDeadline): Promise<LinkResult> {
     const known = this.#links.get(id);
@@ -58,8 +58,8 @@ export class MemberCalls {
       try {
         return await this.#send(id, known, request, deadline);
       } catch (error) {
-        // The connection may have led to the node before its restart, or be older than the login
-        // that it takes now. Connects again.
+        // The connection may predate a restart of the node, or the login that the node now
+        // requires. Reconnect.
         if (isDenied(error)) this.#leave(id, known);
         else if (!isLostUnsent(error)) throw error;
       }
@@ -68,7 +68,7 @@ export class MemberCalls {
     return await this.#send(id, link, request, deadline);
   }
 
-  /** Other calls may still wait on it. */
+  /** Stops using the link, but lets its pending calls finish. */
   #leave(id: string, link: NodeLink): void {
     if (this.#links.get(id) === link) this.#links.delete(id);
     link.retire();

@@ -13,14 +13,14 @@ export interface NodeLinkOptions {
   readonly silenceMs: number;
   /** The id that the node must have; any id by default. */
   readonly nodeId?: string;
-  /** Whether to close the connection as soon as nothing waits on it. */
+  /** Whether to close the connection as soon as no request is pending. */
   readonly isTemporary?: boolean;
   readonly arrival?: () => void;
   /** The connection has ended. Later calls need another link. */
   readonly closed?: () => void;
 }
 
-/** Makes one call over a connection of its own. */
+/** Makes one call over a dedicated connection. */
 export async function callOnce(
   node: Pick<NodeLinkOptions, 'address' | 'open' | 'environment'>,
   request: LinkRequest,
@@ -34,12 +34,12 @@ export async function callOnce(
   }
 }
 
-/** A connection to one node, which the first call opens. Its calls are not repeated. */
+/** A connection to one node, opened by the first call. Its calls are not retried. */
 export class NodeLink {
   readonly #connection: Connection;
   readonly #environment: ClientEnvironment;
   readonly #deadlines: Deadlines<PendingCall>;
-  /** Sent once the connection is open; undefined before the first call. */
+  /** The exchanges to send once the connection is open; undefined before the first call. */
   #waiting: Set<Exchange> | undefined = undefined;
   #closedReason: string | undefined = undefined;
 
@@ -86,12 +86,12 @@ export class NodeLink {
     }
   }
 
-  /** The exchange has ended, perhaps before it was sent. */
+  /** Forgets an exchange that has ended, possibly before it was sent. */
   drop(exchange: Exchange): void {
     this.#waiting?.delete(exchange);
   }
 
-  /** Closes the connection as soon as nothing waits on it. */
+  /** Closes the connection as soon as no request is pending. */
   retire(): void {
     this.#connection.retire();
   }

@@ -13,13 +13,13 @@ export interface CallHost {
   /** Returns how long the node may work on one attempt. */
   attemptTimeoutMs(call: PendingCall): number;
   /**
-   * Sends the call again, over the connection there is then; with `pause`, after a pause,
-   * which takes `pauseMs` if the node has told a time.
+   * Retries the call over the connection that is current then. With `pause` it waits first, for
+   * `pauseMs` if the node sent a retry-after time.
    */
   again(call: PendingCall, pause: boolean, pauseMs?: number): void;
-  /** The node of the connection refused a call. The error may name the leader. */
+  /** The connection's node rejected a call. The error may name the leader. */
   rejected(connection: Connection, error: HoldfastError): void;
-  /** The node of the connection has not answered the call for this long. */
+  /** The connection's node has not responded to the call for `forMs`. */
   onNoResponse(connection: Connection, forMs: number): void;
   expired(call: PendingCall): void;
   settled(call: PendingCall): void;
@@ -47,14 +47,14 @@ export class PendingCall implements Exchange, Expiring {
   #connection: Connection | undefined = undefined;
   #id = 0;
   #sentAtMs = 0;
-  /** Number of attempts that were refused or lost. */
+  /** Number of attempts that were rejected or lost. */
   failures = 0;
   /**
-   * Attempts that may have been applied. An attempt counts from when it is sent, and only an error
-   * with the outcome `not-applied` takes it back. So the count is right whenever the call ends.
+   * Number of attempts that may have been applied. It is incremented on send, and decremented only
+   * by an error with the outcome `not-applied`. So it is correct whenever the call ends.
    */
   #possibleAttempts = 0;
-  /** The last refusal, which becomes the cause of the call's error. */
+  /** The last rejection, which becomes the cause of the call's error. */
   lastRejection: HoldfastError | undefined = undefined;
   #cancelPause: (() => void) | undefined = undefined;
   #done = false;
@@ -67,7 +67,7 @@ export class PendingCall implements Exchange, Expiring {
     this.#abort = call.signal === undefined ? undefined : this.#abortBy(call.signal);
   }
 
-  /** Whether the call may have been applied, or may be applied later, if it is given up now. */
+  /** Whether the call may have been applied, or may be applied later, if it is abandoned now. */
   get inDoubt(): boolean {
     return HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 0;
   }
@@ -81,7 +81,7 @@ export class PendingCall implements Exchange, Expiring {
     return attemptOf(request, id, this.#host.attemptTimeoutMs(this));
   }
 
-  /** Takes the call back from this connection. Returns false if it was not there. */
+  /** Withdraws the call from this connection. Returns false if it was not pending there. */
   leave(connection: Connection): boolean {
     if (this.#connection !== connection) return false;
     this.#connection = undefined;

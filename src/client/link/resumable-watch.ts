@@ -7,9 +7,9 @@ import type { WatchAttachment, WatchSubscriber } from './link.ts';
 
 /** The part of the link that a watch uses. */
 export interface ResumableWatchHost {
-  /** Places the watch on the main connection, unless it is on one or is not wanted. */
+  /** Attaches the watch to the main connection, unless it is already attached or not `isWanted`. */
   attach(watch: ResumableWatch): void;
-  /** The node refused the watch. The link may then choose another node. */
+  /** The node rejected the watch. The link may then choose another node. */
   rejected(connection: Connection, error: HoldfastError): void;
   closed(watch: ResumableWatch): void;
 }
@@ -17,8 +17,8 @@ export interface ResumableWatchHost {
 const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
- * A watch and its current connection. After a lost connection the watch is placed on the next one,
- * and after a refusal for a passing reason once more after a pause.
+ * A watch and its current connection. It reattaches to the next connection after a disconnect, and
+ * retries with backoff after a transient error.
  */
 export class ResumableWatch implements Exchange, WatchAttachment {
   readonly #subscriber: WatchSubscriber;
@@ -26,7 +26,7 @@ export class ResumableWatch implements Exchange, WatchAttachment {
   readonly #host: ResumableWatchHost;
   #connection: Connection | undefined = undefined;
   #id = 0;
-  /** Number of refusals and lost connections since the last message. */
+  /** Number of rejections and lost connections since the last message. */
   #failures = 0;
   #cancelPause: (() => void) | undefined = undefined;
 
@@ -98,7 +98,7 @@ export class ResumableWatch implements Exchange, WatchAttachment {
     this.#remove();
   }
 
-  /** Removes the watch from its connection, unless it is this one. */
+  /** Detaches the watch, unless it is attached to `connection`. */
   leave(connection: Connection): void {
     if (this.#connection !== connection) this.#remove();
   }

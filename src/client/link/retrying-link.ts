@@ -39,24 +39,24 @@ export interface ClusterLinkOptions {
    * node does.
    */
   readonly followLeader: boolean;
-  /** Maximum number of calls in progress. Further calls are refused with `overloaded`. */
+  /** Maximum number of calls in progress. Further calls are rejected with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
-  /** See `IdleTimer`; 0 for no checks. */
+  /** See `IdleTimer`; 0 disables the checks. */
   readonly silenceMs: number;
 }
 
 const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
 /**
- * Part of the remaining time that the node may use, so that its error, which says more than a
- * timeout, arrives in time.
+ * The fraction of the remaining time that the node may use. The rest lets its error, which is more
+ * informative than a local timeout, arrive in time.
  */
 const ATTEMPT_SHARE = 0.9;
 /** Minimum time for one attempt when there are other endpoints to try. */
 const MIN_ATTEMPT_MS = 1_000;
 const LONG_COMMAND_BYTES = 64 * 1024;
 const REJECTIONS_BEFORE_MOVING = 2;
-/** A call that ended sooner without an answer does not count against the node. */
+/** A call that times out sooner than this does not count against the node. */
 const MIN_NO_RESPONSE_MS = 500;
 
 /**
@@ -68,7 +68,7 @@ export class RetryingLink implements Link {
   readonly #endpoints: Endpoints;
   readonly #connector: Connector;
   /**
-   * A second connection to a node, for renewals of sessions that would wait behind a large value on
+   * A second connection to a node, for session renewals that would queue behind a large value on
    * the first one.
    */
   #aside: NodeLink | undefined = undefined;
@@ -213,7 +213,9 @@ export class RetryingLink implements Link {
     else main.send(call);
   }
 
-  /** Calls that must not be applied twice stay, since their node may still respond. */
+  /**
+   * Moves the retryable calls to the main connection. The rest stay: their node may still respond.
+   */
   #moveCallsFrom(connection: Connection): void {
     for (const exchange of connection.exchanges()) {
       const mayMove = exchange instanceof PendingCall && exchange.call.repeatable;
@@ -221,10 +223,10 @@ export class RetryingLink implements Link {
     }
   }
 
-  /** Sessions would end if their renewals waited behind a large value. */
+  /** Moves renewals to a second connection: behind a large value, their sessions could expire. */
   #letRenewalsPass(connection: Connection): void {
     const { address } = connection;
-    // The renewals of a link to another node return to the main connection, and pass there.
+    // Closing a second connection to another node returns its renewals to the main connection.
     if (this.#aside?.address !== address) this.#aside?.close();
     for (const call of this.#deadlines.all()) {
       if (call.call.request.type !== 'leaderQuery' || !call.leave(connection)) continue;
@@ -258,7 +260,7 @@ export class RetryingLink implements Link {
       else this.#waiting.add(call);
     }
     for (const watch of this.#watches) {
-      // Watches on other connections move too: their node may be cut off, and would never say so.
+      // Watches on other connections move too: their node may be partitioned, and would go silent.
       if (watch.isWanted && connection.isOpen) watch.leave(connection);
       this.#attachWatch(watch);
     }
@@ -266,8 +268,8 @@ export class RetryingLink implements Link {
 
   /**
    * Fails the writes that the former cluster may have applied. The backup may contain them, but the
-   * restored cluster has no session by which to recognize a retry. Watches need nothing here: their
-   * revisions are below its history, so it ends them with `compacted`.
+   * restored cluster has no session with which to deduplicate a retry. Watches need no handling
+   * here: their revisions precede its history, so it ends them with `compacted`.
    */
   #restored(clusterId: string): void {
     const news = `the cluster was restored from a backup, as ${clusterId}`;
@@ -320,8 +322,8 @@ export class RetryingLink implements Link {
   };
 
   /**
-   * Counts a refusal or a missing answer, and tries another node after several in a row. The node
-   * may be cut off, or its clock so slow that its answers come late.
+   * Counts a rejection or a missing response, and tries another node after several in a row. The
+   * node may be partitioned, or its clock may be so slow that its responses come late.
    */
   #countFailure(connection: Connection): void {
     if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
@@ -379,12 +381,12 @@ export class RetryingLink implements Link {
   }
 }
 
-/** Whether a repetition would cost much on a slow link, where the first attempt takes long. */
+/** Whether a request is so large that retrying it early would be costly on a slow network. */
 function isLong(request: LinkCall['request']): boolean {
   return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
 }
 
-/** Returns the code with which a call fails whose attempts were all refused. */
+/** Returns the error code for a call whose attempts were all rejected. */
 function finalCode({ code }: HoldfastError): ErrorCode {
   const isOfNode = code === 'quarantined' || code === 'removed-node' || code === 'wiped-node';
   if (isOfNode) return code;

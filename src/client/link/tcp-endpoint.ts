@@ -50,10 +50,10 @@ export interface TcpEndpointOptions {
   readonly clusterName: string;
   /** Shared by the endpoints of one cluster. Undefined to accept any cluster. */
   readonly pin: ClusterPin | undefined;
-  /** Maximum time for the answer to the hello. */
+  /** Maximum time to wait for the response to the hello. */
   readonly connectTimeoutMs: number;
   readonly environment: ClientEnvironment;
-  /** Tells nodes which program connects; undefined to tell nothing. */
+  /** Identifies the connecting program to nodes; undefined to send no such information. */
   readonly program?: ClientProgram | undefined;
   /** TLS settings; undefined for plain TCP. */
   readonly tls: TlsOptions | undefined;
@@ -61,7 +61,7 @@ export interface TcpEndpointOptions {
 
 type Accepted = Extract<OfferResult, { type: 'accepted' }>;
 
-/** Part of Node's message when the other side closed the connection during the TLS handshake. */
+/** Part of Node.js's error message when the peer closes the connection during the TLS handshake. */
 const ENDED_EARLY = 'disconnected before secure TLS connection';
 
 /** Opens endpoints given as `host:port`. */
@@ -249,7 +249,7 @@ function localAddressOf({ localAddress, localPort }: Socket): string | undefined
   return formatAddress({ host: localAddress, port: localPort });
 }
 
-/** Converts a client's TLS settings to those of Node. */
+/** Converts a client's TLS settings to Node.js TLS options. */
 export function nodeTls({ serverName, ca, cert, key }: ClientTls): TlsOptions {
   return {
     ...(ca === undefined ? {} : { ca: asPem(ca) }),

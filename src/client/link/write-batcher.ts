@@ -1,4 +1,4 @@
-/** Sends the writes that a program makes in one tick as one request. */
+/** Batches the writes that a program makes in one tick into one request. */
 import type { HoldfastError } from '../../base/index.ts';
 import {
   encodeBatch,
@@ -10,12 +10,14 @@ import { addAbortListener, queueMicrotask, removeAbortListener } from '../../sys
 import { abortedBy, copyOf, PASSING, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
-/** A request up to this size is sent like any other; see `LONG_COMMAND_BYTES` of the link. */
+/**
+ * Maximum size of a batch. It is below the link's `LONG_COMMAND_BYTES`, so it is retried normally.
+ */
 const MAX_REQUEST_BYTES = 60 * 1024;
-/** Calls that end together may differ by this much, since they end when the last of them does. */
+/** Maximum difference between the timeouts of batched calls. The batch uses the longest one. */
 const SAME_TIMEOUT_MS = 10;
 
-/** A write that may share a request with others. */
+/** A write that may be batched. */
 export interface BatchableCall extends LinkCall {
   readonly request: Extract<LinkCall['request'], { type: 'propose' }>;
 }
@@ -27,12 +29,12 @@ interface SentCall {
 
 type Send = (call: LinkCall, outcome: CallOutcome) => SentCall | undefined;
 
-/** One write among others. Its signal ends its own waiting only. */
+/** One write in a batch. Its signal aborts only this write's wait, not the batch. */
 class Part {
   readonly call: BatchableCall;
   readonly #outcome: CallOutcome;
   readonly #abort: (() => void) | undefined;
-  /** The call that it shares with others, once that was sent. */
+  /** The batched call that contains this write, once it was sent. */
   sentWith: SentCall | undefined;
   isOver = false;
 
@@ -48,7 +50,9 @@ class Part {
     addAbortListener(signal, this.#abort);
   }
 
-  /** Ignores the signal from now on. Returns undefined if the write has ended already. */
+  /**
+   * Marks the write as over, and returns where to report its outcome; undefined if it already was.
+   */
   leave(): CallOutcome | undefined {
     if (this.isOver) return undefined;
     this.isOver = true;
@@ -58,14 +62,14 @@ class Part {
 }
 
 /**
- * Lets all parts leave before the first gets its result. That result may abort the signal of a
- * later part, whose own result is known already.
+ * Detaches all writes from their signals before the first gets its result. Handling that result may
+ * abort the signal of a later write, whose result is already known.
  */
 function leaveAll(batch: readonly Part[]): (CallOutcome | undefined)[] {
   return batch.map((one) => one.leave());
 }
 
-/** Whether a call may be sent with others, to a cluster of this level. */
+/** Whether a call may be batched when the cluster is at this level. */
 export function mayBeBatched(call: LinkCall, level: number): call is BatchableCall {
   const { request, joins } = call;
   return (
@@ -77,8 +81,8 @@ export function mayBeBatched(call: LinkCall, level: number): call is BatchableCa
 }
 
 /**
- * Holds writes back until the present tick ends, and then sends them together. The cluster then has
- * one request, one log entry and one answer to work on, and each write still has its own result.
+ * Buffers writes until the current tick ends, then sends them as one batch. The cluster then
+ * handles one request, one log entry and one response, and each write still has its own result.
  */
 export class WriteBatcher {
   readonly #now: () => number;
@@ -86,7 +90,7 @@ export class WriteBatcher {
   #waiting: Part[] = [];
   #waitingBytes = 0;
   #isDue = false;
-  /** Calls that wait here, and those in flight beyond one for each request. */
+  /** Number of buffered calls, plus the calls in flight beyond the first of each batch. */
   #beyond = 0;
 
   /** `send` sends a call at once; it returns undefined if the call has failed already. */
@@ -95,7 +99,7 @@ export class WriteBatcher {
     this.#send = send;
   }
 
-  /** Calls in progress that the link does not know of. */
+  /** Number of calls in progress that the link does not count itself. */
   get size(): number {
     return this.#beyond;
   }
@@ -120,7 +124,9 @@ export class WriteBatcher {
     this.flush();
   };
 
-  /** Sends what waits. To be called before another write is sent, so that the order stays. */
+  /**
+   * Sends the buffered writes. Call this before sending any other write, to preserve their order.
+   */
   flush(): void {
     const batch = this.#waiting.filter(({ isOver }) => !isOver);
     this.#beyond -= this.#waiting.length;
@@ -133,7 +139,8 @@ export class WriteBatcher {
   #sendTogether(batch: readonly Part[]): void {
     let sent = batch;
     const request = requestFor(batch);
-    // A write that was given up must not come after later ones, which may have replaced it.
+    // A retry omits aborted writes, which could otherwise overwrite later writes that replaced
+    // them.
     const renewed = (): LinkRequest => {
       const left = sent.filter(({ isOver }) => !isOver);
       if (left.length === batch.length) return request;
@@ -161,13 +168,15 @@ export class WriteBatcher {
     for (const one of batch) one.sentWith = call;
   }
 
-  /** A refusal may be meant for one of them: each of them asks by itself then. */
+  /**
+   * Fails a batch. If the error may concern only one of its writes, each is retried individually.
+   */
   #failEach(batch: readonly Part[], error: HoldfastError, tookMs: number): void {
     const mayDiffer = error.outcome === 'not-applied' && !PASSING.has(error.code);
     leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
       if (mayDiffer) this.#send(shortened(batch[i]!.call, tookMs), outcome);
-      // Each caller adds its own lines to the stack of its error.
+      // Copied, because each caller adds its own frames to the error's stack.
       else outcome.failed(copyOf(error));
     });
   }
@@ -178,7 +187,7 @@ export class WriteBatcher {
     try {
       const split = (payload: Uint8Array): readonly Uint8Array[] =>
         splitResults(payload, batch.length);
-      // Any other response counts as one without results.
+      // Any other response is treated as having no results.
       const payload = response.type === 'ok' ? response.payload : new Uint8Array(0);
       results = readResponse(split, payload, 'unknown');
     } catch (error) {
@@ -192,7 +201,7 @@ export class WriteBatcher {
         outcome.onResponse({ ...result, response: { type: 'ok', id: response.id, payload } });
         return;
       }
-      // The result was left out. The registry has kept it for a repetition.
+      // The result was omitted from the response. The registry has stored it, so a retry gets it.
       this.#send(shortened(batch[i]!.call, tookMs), afterAttempt(outcome));
     });
   }
@@ -207,7 +216,7 @@ function shortened(call: LinkCall, byMs: number): LinkCall {
   return { ...call, timeoutMs: Math.max(1, call.timeoutMs - byMs) };
 }
 
-/** The outcome of a write that was sent before, and may have been applied then. */
+/** Wraps the outcome of a write that was sent before, and so may already have been applied. */
 function afterAttempt(outcome: CallOutcome): CallOutcome {
   return {
     onResponse: (result) => outcome.onResponse({ ...result, doubted: true }),

@@ -4,7 +4,7 @@ import type { Lock } from '../api/locks.ts';
 import type { Session } from '../api/sessions.ts';
 import type { HeldLockHandle } from './locks.ts';
 
-/** A lock in a session of its own, whose end releases it. */
+/** A lock held in a dedicated session. Closing the session releases the lock. */
 export class AcquiredLock implements Lock {
   readonly name: string;
   readonly session: number;
@@ -22,7 +22,7 @@ export class AcquiredLock implements Lock {
     this.signal = lock.signal;
     this.#lock = lock;
     this.#owner = owner;
-    // The end of the session releases the lock, so nothing has to be released for it.
+    // Closing the session releases the lock, so no separate unlock is needed.
     lock.forget();
   }
 
@@ -31,8 +31,8 @@ export class AcquiredLock implements Lock {
   }
 
   /**
-   * Ignores errors: the session is over here, so it ends on the cluster after its TTL. Does not
-   * wait for the cluster if the lock is already lost.
+   * Ignores errors: the session is no longer renewed, so it expires on the cluster after its TTL.
+   * Does not wait for the cluster if the lock is already lost.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isLost = this.signal.aborted;

@@ -40,13 +40,13 @@ export class RegistryElection implements Election {
     this.#registry = registry;
     this.#calls = calls;
     this.#locks = locks;
-    // The caller may change its buffer.
+    // Copied, because the caller may modify its buffer.
     this.#name = typeof name === 'string' ? name : new Uint8Array(name);
   }
 
   async campaign(value: Value, options: CampaignOptions = {}): Promise<Leadership> {
     knownOptions('campaign', options);
-    // A wrong value is refused before it waits, and the caller may change its buffers meanwhile.
+    // Encode first: an invalid value fails before the wait, and the caller may reuse its buffers.
     const proclaimed = encodeValue(value);
     const request = lockRequest(options);
     const own = options.session === undefined ? await this.#openSession(options) : undefined;
@@ -63,7 +63,7 @@ export class RegistryElection implements Election {
         throw error;
       }
     } catch (error) {
-      // The end of the session, now or after its TTL, also removes its place in the queue.
+      // When the session ends, now or after its TTL, its entry in the lock queue is removed too.
       await own?.[Symbol.asyncDispose]();
       throw error;
     }
@@ -75,7 +75,7 @@ export class RegistryElection implements Election {
     const deadline = this.#calls.deadline(options, 'campaign');
     const acting = await this.#calls.sessions.sessionFor(own ?? options.session, deadline, true);
     const name = encodeKey(this.#name, 'name');
-    // Candidates of one process may wait for each other as long as they like.
+    // Candidates in one process may wait for each other indefinitely: no deadlock warning.
     const patient = { ...request, mayBlockItself: false };
     return await this.#locks.lock(name, acting, patient);
   }
@@ -225,7 +225,7 @@ class LeadershipHandle implements Leadership {
     return this.#resigned;
   }
 
-  /** Ends the leadership in this process, whatever the state on the cluster. */
+  /** Ends the leadership in this process, regardless of its state on the cluster. */
   end(): void {
     this.#lock.endWatch();
     this.#controller.abort(
@@ -234,8 +234,8 @@ class LeadershipHandle implements Leadership {
   }
 
   /**
-   * Resigns. If the cluster cannot be reached, does so in the background: a session of the user's
-   * would otherwise hold the lock for as long as it lives.
+   * Resigns. If the cluster cannot be reached, retries in the background: a session that the user
+   * passed would otherwise hold the lock for as long as it lives.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const resigning = this.resign().catch(() => void this.#locks.persistently(() => this.resign()));

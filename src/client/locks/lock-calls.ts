@@ -110,8 +110,8 @@ export class LockCalls {
   }
 
   /**
-   * Waits for the release of a lock, which takes a moment. If the cluster does not answer, the
-   * release goes on in the background, and the lock ends with its session at the latest.
+   * Waits briefly for the release of a lock. If the cluster does not respond in time, the release
+   * continues in the background, and the lock ends with its session at the latest.
    */
   #soon(release: PromiseLike<void>): Promise<void> {
     return settledWithin(release, RELEASE_MS, this.#calls.environment);

@@ -1,27 +1,29 @@
 import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 
-/** A caller's claim to the place that its session has in a lock's queue. */
+/** One caller's reference to its session's entry in a lock queue (its `Place`). */
 export interface Claim {
-  /** The registry has answered that this is the place's token. */
+  /** Records the token that the registry assigned to the queue entry. */
   queued(token: FencingToken): void;
-  /** The place holds the lock now. */
+  /** Records that the queue entry now holds the lock. */
   holds(): void;
-  /** Drops the claim. The place on the cluster needs no change for it. */
+  /** Drops the claim without changing the queue entry on the cluster. */
   leave(): void;
   /**
-   * Drops the claim. `undo` removes the place on the cluster, once nobody else has a claim to it.
-   * New claims wait until that has finished.
+   * Drops the claim. Once no other caller has a claim to the queue entry, `undo` removes it from
+   * the cluster. New claims wait until that has finished.
    */
   leaveAfter(undo: () => Promise<void>): void;
-  /** The place is gone on the cluster. This drops all claims to it. */
+  /** Records that the queue entry no longer exists on the cluster. This drops all claims to it. */
   gone(): void;
-  /** Makes new claims to the place wait until `release` has settled. */
+  /** Makes new claims to the queue entry wait until `release` has settled. */
   releasing(release: Promise<void>): void;
 }
 
-/** A session that has lost its place may have another one by now, so tokens can differ. */
+/**
+ * A session that lost its queue entry may have a new one by now, so claimants' tokens can differ.
+ */
 interface Claimant {
-  /** Undefined until the registry has answered. */
+  /** Undefined until the registry has responded. */
   token: FencingToken | undefined;
 }
 
@@ -29,27 +31,27 @@ interface Removal extends Claimant {
   readonly undo: () => Promise<void>;
 }
 
-/** The claims to one place, and the removal that new claims must wait for. */
+/** The claims to one session's queue entry, and the removal that new claims must wait for. */
 interface Spot {
   readonly claims: Set<Claimant>;
   isHeld: boolean;
   leaving: Promise<void> | undefined;
-  /** For callers that gave up while others had claims to the same place. */
+  /** Removals that are deferred because other callers still had claims to the same entry. */
   owed: readonly Removal[];
 }
 
 const NONE: readonly Removal[] = [];
 
 /**
- * Counts the callers of this process that share a place in a lock's queue. A session has only one
- * place in a queue, even if several callers wait for the lock. So the place is removed only when
- * the last caller gives up, and a new caller waits until a removal has finished.
+ * Reference-counts the callers in this process that share an entry in a lock queue. A session has
+ * only one entry in a queue, even if several callers wait for the lock. So the entry is removed
+ * only when the last caller gives up, and a new caller waits until a removal has finished.
  */
 export class LockClaims {
-  /** By the name of the lock, and then by session. */
+  /** Keyed by lock name, then by session. */
   readonly #spots = new Map<ByteString, Map<SessionId, Spot>>();
 
-  /** Makes a claim. Waits while the place is being removed. */
+  /** Adds a claim. Waits while the queue entry is being removed. */
   async enter(name: ByteString, session: SessionId): Promise<Claim> {
     for (;;) {
       const claim = this.enterNow(name, session);
@@ -58,7 +60,7 @@ export class LockClaims {
     }
   }
 
-  /** Makes a claim, or returns undefined while the place is being removed. */
+  /** Adds a claim, or returns undefined while the queue entry is being removed. */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
     let places = this.#spots.get(name);
     let spot = places?.get(session);
@@ -74,7 +76,7 @@ export class LockClaims {
     return this.#claim(name, session, spot);
   }
 
-  /** Whether callers have claims to this lock with another session, or hold it with one. */
+  /** Whether another session of this client has a claim to the lock, or with `isHeld`, holds it. */
   hasOther(name: ByteString, session: SessionId, isHeld = false): boolean {
     for (const [other, spot] of this.#spots.get(name) ?? []) {
       if (other !== session && (spot.isHeld || !isHeld)) return true;
@@ -141,7 +143,7 @@ function isSamePlace(one: Claimant, other: Claimant): boolean {
   return one.token !== undefined && one.token === other.token;
 }
 
-/** Whether anybody has a claim to the place that is to be removed, as far as this is known. */
+/** Whether any claim may refer to the queue entry that is to be removed. Unknown tokens match. */
 function isShared({ token }: Removal, claims: ReadonlySet<Claimant>): boolean {
   for (const other of claims) {
     if (token === undefined || other.token === undefined || token === other.token) return true;

@@ -71,7 +71,7 @@ export async function wholeQueue(
   );
 }
 
-/** Reads pages of a lock's queue until it ends. `read` asks for the places after a token. */
+/** Reads all pages of a lock's queue. `read` fetches the entries after a token. */
 async function allPlaces(read: (after: number) => Promise<QueryResult>): Promise<WholeQueue> {
   let page = resultOf(await read(0), 'lockQueue');
   const { time, revision } = page;
@@ -95,7 +95,7 @@ async function locksAt(
   for (;;) {
     const result = resultOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
     const { locks, revision, time, next } = result;
-    // A node may have looked at many names without finding a lock that was held.
+    // A node may scan many names without finding a lock that was held.
     if (locks.length > 0 || next === undefined) {
       return { locks, revision, time, more: next !== undefined };
     }
@@ -103,7 +103,7 @@ async function locksAt(
   }
 }
 
-/** All places in a lock's queue at a revision. `time` is that at which the revision was made. */
+/** Reads all entries of a lock's queue at a revision. `time` is the time of that revision. */
 function queueAt(
   calls: RegistryCalls,
   name: string,

@@ -1,4 +1,4 @@
-/** Converts options and descriptions of locks between users' and the registry's forms. */
+/** Converts lock options and details between the public types and the registry's. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
 import { parseDuration, wholeNumber } from '../values/arguments.ts';
@@ -25,7 +25,7 @@ function invalid(message: string): HoldfastError {
   return new HoldfastError('invalid-argument', message);
 }
 
-/** Converts a place in a queue. `time` is the cluster time of the answer. */
+/** Converts a lock queue entry. `time` is the cluster time of the response. */
 export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
   const { terms, held, delayed, metadata, since, remainingMs } = entry;
   return {
@@ -34,7 +34,7 @@ export function lockPlace(entry: LockQueueEntry, time: number): LockPlace {
     permits: terms.permits,
     held,
     delayed,
-    // Copies the bytes: the decoded ones are a view of the whole message that arrived.
+    // Copied, because the decoded bytes are a view into the whole received message.
     metadata: new Uint8Array(metadata),
     since,
     ageMs: Math.max(0, time - since),
@@ -57,14 +57,14 @@ export function lockDetails(info: LockInfo, time: number): LockDetails {
   };
 }
 
-/** A wish for a lock, checked and encoded before anything is awaited. */
+/** A request for a lock, validated and encoded before anything is awaited. */
 export interface LockRequest {
   readonly options: LockOptions;
   readonly terms: LockTerms;
   readonly metadata: Uint8Array;
   /** The maximum time to wait for the lock; undefined for no limit. */
   readonly waitMs: number | undefined;
-  /** Whether it would wait for ever if this program had the lock already. */
+  /** Whether the request would deadlock if this program already held the lock. */
   readonly mayBlockItself: boolean;
 }
 

@@ -8,31 +8,31 @@ import { resultOf, type QueryResult, unexpectedResult } from '../calls/results.t
 import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
-/** A place in a lock's queue. */
+/** A session's entry in a lock's queue. */
 export interface Place extends LockPlaceRef {
   readonly mode: LockMode;
 }
 
-/** Whether a place held the lock at a revision. */
+/** Whether a queue entry held the lock at a revision. */
 interface PlaceState {
   readonly held: boolean;
   readonly revision: number;
 }
 export interface Queued extends Place, PlaceState {}
 
-/** Time after which an unanswered query for a place is sent again. */
+/** Timeout after which a query for a queue entry is retried. */
 const QUERY_TIMEOUT_MS = 5_000;
 /**
- * Time without an answer after which the cluster is queried. A node that is cut off from the
- * cluster keeps its connections and would never answer.
+ * How long to wait for a grant from the node before querying the cluster. A partitioned node keeps
+ * its connections and would never respond.
  */
 const TRUST_NODE_MS = 10_000;
 
 /**
- * Waits until a place in a queue is granted, and returns a revision at which it held the lock. A
- * node answers when it has applied the entry that grants the place. That entry is committed, and a
- * granted place stays granted until it is left, so no further query is needed. Nodes answer only to
- * sessions whose place was granted or removed.
+ * Waits until a queue entry is granted the lock, and returns a revision at which it held it. A node
+ * responds when it has applied the log entry with the grant. That log entry is committed, and a
+ * grant lasts until the session leaves the queue, so no further query is needed. Nodes only notify
+ * sessions whose queue entry was granted or removed.
  */
 export async function untilHeld(
   calls: RegistryCalls,
@@ -48,8 +48,8 @@ export async function untilHeld(
 }
 
 /**
- * Waits for a node to answer that the place is held or gone; undefined when none did in time. This
- * is no ordinary call, since a link moves only watches away from a node that may be cut off.
+ * Waits for a node to report that the queue entry is granted or gone; undefined on timeout. It runs
+ * as a watch, since a link moves only watches away from a node that may be partitioned.
  */
 async function awaitNode(
   calls: RegistryCalls,
@@ -84,16 +84,14 @@ function placeStateIn(result: QueryResult): PlaceState {
 }
 
 /**
- * Whether an event of a place's key means that the place was lost: the key was deleted, or it only
- * remains for the lock-delay.
+ * Whether an event on a queue entry's key means that the lock was lost: the key was deleted, or it
+ * only remains for the lock-delay.
  */
 function hasEnded(event: WatchEvent): boolean {
   return event.type === 'delete' || event.record.session === undefined;
 }
 
-/**
- * Waits until the place is lost. Rejects with the reason, or with the error that ended the wait.
- */
+/** Waits until the lock is lost. Rejects with the reason, or with the error that ended the wait. */
 export async function untilLost(
   calls: RegistryCalls,
   place: Place,
@@ -110,8 +108,8 @@ export async function untilLost(
 }
 
 /**
- * Queries the state of a place until the cluster answers. Throws `not-held` when the place is not
- * in the queue, and `session-expired` when its session has ended.
+ * Queries the state of a queue entry, with retries until the cluster responds. Throws `not-held` if
+ * the entry is not in the queue, and `session-expired` if its session has ended.
  */
 async function queryPlace(calls: RegistryCalls, place: Place, end: WaitEnd): Promise<PlaceState> {
   const { environment } = calls;

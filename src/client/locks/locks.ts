@@ -21,25 +21,25 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
 const CLEANUP_TIMEOUT_MS = 5_000;
-/** Locks that are held for a shorter time cost no watch. */
+/** A lock is only watched once it has been held this long, so short holds cost no watch. */
 const UNWATCHED_MS = 50;
-/** Most often a lock that is taken inside itself, which can only wait for its own end. */
+/** The usual cause is a nested acquisition of the same lock, which deadlocks. */
 const REMEDY = 'to take a lock again inside itself, pass { session: lock.session }';
 const TAKEN_HERE = `another call of this client has it, or waits for it: ${REMEDY}`;
-/** A call that waits for longer may wait for its own caller. */
+/** A call that waits longer than this may be deadlocked with its own caller. */
 const SUSPICIOUS_MS = 5_000;
-/** The mistake shows in the first long waits of a program. Later ones cost no search. */
+/** Only this many long waits are checked for a deadlock: that mistake shows early in a program. */
 const MOST_SUSPECTED = 100;
 
 /**
- * Acquires and releases locks, and watches over locks that are held. When a caller gives up
- * waiting, its place is removed from the queue.
+ * Acquires and releases locks, and watches held locks for loss. When a caller gives up waiting, its
+ * entry is removed from the lock's queue.
  */
 export class Locks {
   readonly #calls: RegistryCalls;
   readonly #claims = new LockClaims();
   readonly #closing = sharedController();
-  /** When to begin watching over locks that were taken just now. */
+  /** The deadlines at which to start watching newly acquired locks. */
   readonly #unwatched: Deadlines<Expiring>;
   #suspectedLeft = MOST_SUSPECTED;
   #hasWarnedOfTimeout = false;
@@ -83,8 +83,8 @@ export class Locks {
       }
     } catch (error) {
       const isInDoubt = error instanceof HoldfastError && error.outcome === 'unknown';
-      // Until it is removed, the place may exist and hold the lock. The outcome of `lock-timeout`
-      // never changes, since that code promises only that the place is given up.
+      // Until it is removed, the queue entry may exist and hold the lock. `lock-timeout` keeps its
+      // outcome, since that code only promises that the entry is abandoned.
       if (isInDoubt && end.error?.code !== 'lock-timeout') throwAsUnknown(end.error ?? error);
       throw end.error ?? error;
     } finally {
@@ -92,7 +92,7 @@ export class Locks {
     }
   }
 
-  /** Warns once if a call waits for longer than its `timeout`, which is often taken for `wait`. */
+  /** Warns once if a call waits longer than its `timeout`, which is often mistaken for `wait`. */
   #warnAfterTimeout(name: ByteString, { options }: LockRequest, end: WaitEnd): void {
     const { environment } = this.#calls;
     if (options.timeout === undefined || environment.warn === undefined) return;
@@ -123,8 +123,8 @@ export class Locks {
   }
 
   /**
-   * Waits until an earlier release of the same place has finished. If the caller gives up first,
-   * its claim is dropped.
+   * Waits until an earlier release of the same queue entry has finished. If the caller gives up
+   * first, its claim is dropped.
    */
   async #enter(name: ByteString, acting: ActingSession, end: WaitEnd): Promise<Claim> {
     const entering = this.#claims.enter(name, acting.session);
@@ -151,7 +151,7 @@ export class Locks {
     await this.#calls.proposeAs(command, acting, this.#calls.deadline(options));
   }
 
-  /** Releases a lock for an operator, whoever holds it. */
+  /** Forcibly releases a lock for an operator, whichever session holds it. */
   async break(
     name: ByteString,
     token: number,
@@ -167,7 +167,7 @@ export class Locks {
     await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
   }
 
-  /** Releases a place in the background, and tries until the cluster has done so. */
+  /** Removes a queue entry in the background, with retries until the cluster has done so. */
   releaseInBackground(place: Place, claim: Claim): void {
     claim.leaveAfter(() => this.persistently(() => this.#leave(place)));
   }
@@ -195,10 +195,7 @@ export class Locks {
     return end;
   }
 
-  /**
-   * Runs `watch` once a lock has been held for longer than a short while. Returns a function that
-   * cancels that.
-   */
+  /** Calls `watch` after `UNWATCHED_MS`. Returns a function that cancels the call. */
   watchLater(watch: () => void): () => void {
     const deadlineMs = this.#calls.environment.now() + UNWATCHED_MS;
     const one: Expiring = { deadlineMs, slot: -1, expire: watch };
@@ -221,10 +218,7 @@ export class Locks {
     return end.onAbortOf(this.#closing.signal, registryClosed).onAbortOf(signal, aborted);
   }
 
-  /**
-   * Joins the queue. If it is unknown whether that succeeded, the place is removed again in the
-   * background.
-   */
+  /** Joins the lock's queue. If the outcome is unknown, the entry is removed in the background. */
   async #enqueue(
     name: ByteString,
     acting: ActingSession,
@@ -259,15 +253,15 @@ export class Locks {
   }
 
   /**
-   * Repeats `work` until it succeeds or can no longer succeed. Then the end of the session releases
-   * the place.
+   * Retries `work` until it succeeds or fails permanently. After a permanent failure, the queue
+   * entry is released when its session ends.
    */
   async persistently(work: () => Promise<void>): Promise<void> {
     const { environment } = this.#calls;
     await retryWithBackoff(work, environment, this.#closing.signal).catch(() => undefined);
   }
 
-  /** Leaves the queue. The command may be repeated, since a token is never given twice. */
+  /** Leaves the queue. The command is idempotent, since a token is never issued twice. */
   async #leave({ name, session, token }: Omit<Place, 'mode'>): Promise<void> {
     if (this.#calls.sessions.isLeftToCluster(session)) return;
     const command = { type: 'unlock', name, session, token } as const;
@@ -275,8 +269,8 @@ export class Locks {
   }
 
   /**
-   * Leaves the queue when the place's token is not known. Sending a numbered attempt again returns
-   * the token; for an attempt without a number the queue contains it.
+   * Leaves the queue when the entry's token is unknown. Resending an attempt with a sequence number
+   * returns the token. Without a sequence number, the token is looked up in the queue.
    */
   async #findAndLeave(prepared: Prepared, name: ByteString): Promise<void> {
     const calls = this.#calls;
@@ -300,8 +294,7 @@ export class Locks {
 }
 
 /**
- * Returns the error that tells a holder to stop, because it can no longer learn whether it still
- * holds the lock.
+ * Returns the error that stops a lock holder which can no longer learn whether it holds the lock.
  */
 function asLoss(error: unknown, name: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
@@ -320,14 +313,14 @@ function sessionLost(signal: AbortSignal, name: string): HoldfastError {
   return new HoldfastError('session-expired', `the session of lock '${name}' has ended${text}`);
 }
 
-/** A place that was granted, with a revision at which it was held. */
+/** A queue entry that was granted the lock, with a revision at which it held it. */
 export interface HeldPlace extends Place {
   readonly revision: number;
 }
 
 /** A lock that was granted. */
 export class HeldLockHandle implements Lock {
-  /** Undefined until somebody needs the signal, or the lock was held for a short while. */
+  /** Created when `signal` is first read, or once the lock has been held for `UNWATCHED_MS`. */
   #loss: LossSignal | undefined = undefined;
   #cancelWatch: (() => void) | undefined = undefined;
   /** Whether an earlier release may have been applied. */
@@ -357,20 +350,20 @@ export class HeldLockHandle implements Lock {
     return this.#watch().signal;
   }
 
-  /** Watches over the lock unless it is released soon, and returns this handle. */
+  /** Starts watching the lock for loss unless it is released soon. Returns this handle. */
   watched(): this {
     this.#cancelWatch = this.#locks.watchLater(() => this.#watch());
     return this;
   }
 
-  /** Stops watching over the lock, which its holder is about to release. */
+  /** Stops watching the lock, which its holder is about to release. */
   endWatch(): void {
     this.#cancelWatch?.();
     this.#loss?.stop();
   }
 
   /**
-   * Releases the lock by the end of its session. If that fails, the lock may still be held, and is
+   * Releases the lock by ending its session. If that fails, the lock may still be held, and is
    * watched again.
    */
   endWith(end: () => Promise<void>): Promise<void> {
@@ -438,9 +431,7 @@ export class HeldLockHandle implements Lock {
   }
 }
 
-/**
- * Whether an error means that this session no longer has the place, so that it needs no release.
- */
+/** Whether an error means that the session's queue entry is gone, and so needs no release. */
 function isOver(error: unknown): boolean {
   return isGone(error) || (error instanceof HoldfastError && error.code === 'not-held');
 }

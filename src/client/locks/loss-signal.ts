@@ -2,12 +2,12 @@ import { HoldfastError } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 
-/** Starts to watch over a lock, and calls `lost` once it is lost. */
+/** Starts watching a lock, and calls `lost` once it is lost. */
 type WatchOver = (lost: (error: HoldfastError) => void) => WaitEnd;
 
 /**
- * The signal of a lock's handle. It aborts when the lock is lost, and not when its holder releases
- * it. So nothing watches over the lock during a release, which ends the place itself.
+ * The signal of a lock handle. It aborts when the lock is lost, but not when its holder releases
+ * it. So the watch is suspended during a release, which itself removes the queue entry.
  */
 export class LossSignal {
   readonly #controller = new AbortController();
@@ -46,7 +46,7 @@ export class LossSignal {
     if (this.signal.aborted) this.stop();
   }
 
-  /** Stops watching over the lock, because its holder needs it no longer. */
+  /** Stops watching the lock, because its holder no longer needs it. */
   stop(): void {
     this.#watching?.end(new HoldfastError('aborted', 'the lock is being released'));
     this.#watching?.dispose();

@@ -1,4 +1,4 @@
-/** The calls that show and settle a machine's work: timers, pending effects and dead letters. */
+/** Calls that list a state machine's timers and dead letters, and retry or discard dead letters. */
 import { byteStringToUtf8, HoldfastError } from '../../base/index.ts';
 import { CommandKind, MAX_BATCH } from '../../registry/schema/index.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
@@ -11,7 +11,7 @@ import {
   type CommandCodec,
 } from './messages.ts';
 
-/** A timer or a schedule that waits. Dates are ms since 1970. */
+/** A pending timer or a schedule. Dates are in ms since 1970. */
 export interface MachineTimer<C> {
   readonly id: string;
   readonly command: C;
@@ -21,12 +21,12 @@ export interface MachineTimer<C> {
   readonly schedule?: string;
   readonly cron?: string;
   readonly timeZone?: string;
-  /** How often it was postponed, and the code of the last rejection. */
+  /** How often it was postponed. `error` is the code of the last rejection. */
   readonly attempts: number;
   readonly error?: string;
 }
 
-/** A timer, a run of a schedule or an effect that has failed for good. */
+/** A timer, a scheduled run or an effect that has failed permanently. */
 export type DeadLetter<C, E> = {
   readonly id: string;
   readonly error: string;
@@ -41,9 +41,9 @@ export type DeadLetter<C, E> = {
 
 /** The calls for a machine's timers and dead letters. */
 export interface BacklogCalls<C, E> {
-  /** Lists the timers and schedules. It reads in pages, so changes meanwhile may be missed. */
+  /** Lists the timers and schedules. It reads in pages, so concurrent changes may be missed. */
   timers(options?: ReadOptions): AsyncIterable<MachineTimer<C>>;
-  /** Lists what has failed for good, in the same way. */
+  /** Lists the dead letters: work that has failed permanently. It reads in pages, like `timers`. */
   deadLetters(options?: ReadOptions): AsyncIterable<DeadLetter<C, E>>;
   /**
    * Runs dead letters again. Each keeps its id, and its count of attempts starts at 0. Returns how

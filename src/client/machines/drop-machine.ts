@@ -5,7 +5,7 @@ import type { MemberCalls } from '../link/member-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 const ASK_AGAIN_MS = 20;
-/** A member that does not respond within this time counts as away. */
+/** A member that does not respond within this time counts as unreachable. */
 const STATUS_MS = 1_000;
 
 /** See `Registry.dropMachine`. */
@@ -22,7 +22,7 @@ export async function dropMachine(
   const command = { type: 'dropMachine', machine: utf8ToByteString(name) } as const;
   const deadline = calls.deadline(options, 'call');
   await calls.propose(command, undefined, deadline, false);
-  // The machine is dropped, so no error may suggest otherwise.
+  // The drop has been applied, so no error from here on may suggest otherwise.
   const all = await members.members(deadline).catch(() => []);
   await Promise.allSettled(all.map(({ id }) => untilSaved(members, id, name, deadline)));
 }

@@ -1,7 +1,7 @@
-/** The queries by which a client without the definition inspects a machine, and their responses. */
+/** Queries and responses by which a client inspects a state machine without its definition. */
 import type { ErrorCode, ValueIssue } from '../../base/index.ts';
 
-/** A response has one of the two properties. */
+/** An inspection response: exactly one of `result` and `error` is set. */
 export interface Inspected<T> {
   readonly result?: T;
   readonly error?: {
@@ -12,13 +12,13 @@ export interface Inspected<T> {
 }
 
 export interface PageRequest {
-  /** The `next` of the page before. */
+  /** The `next` of the previous page. */
   readonly after?: string | undefined;
-  /** The most items. A page of large items has fewer. */
+  /** Maximum number of items. A page of large items has fewer. */
   readonly limit: number;
 }
 
-/** Each page is from the latest state, so items that change meanwhile may be missed or repeated. */
+/** Each page is read from the latest state, so concurrent changes may skip or repeat items. */
 export interface Page<Item> {
   readonly items: readonly Item[];
   /** Absent on the last page. */
@@ -29,7 +29,7 @@ export interface Page<Item> {
 export interface StateProperty {
   readonly name: string;
   readonly type: 'value' | 'StateMap' | 'SortedMap';
-  /** About its size as JSON. */
+  /** Its approximate size as JSON. */
   readonly bytes: number;
   /** The number of entries of a map. */
   readonly entries?: number;
@@ -37,13 +37,13 @@ export interface StateProperty {
   readonly value?: unknown;
 }
 
-/** An entry of a map. A property that is no map has one item, without a key. */
+/** An entry of a map. A property that is not a map has one item, without a key. */
 export interface StateItem {
   readonly key?: string | number | readonly (string | number)[];
   readonly value: unknown;
 }
 
-/** An effect that is not acknowledged. Below level 4 it has no date, attempts or error. */
+/** An unacknowledged effect. Below cluster level 4 it has no `date`, `attempts` or `error`. */
 export interface EffectItem {
   readonly id: string;
   readonly effect: unknown;

@@ -31,7 +31,7 @@ import {
 /** A page of timers or dead letters ends at this size. */
 const MAX_PAGE_BYTES = 1 << 20;
 
-/** Returns a definition for `client.machine`. `options` hold for all its reads. */
+/** Returns a definition for `client.machine`. `options` apply to all its reads. */
 export function inspectorOf(
   name: string,
   options: ReadOptions = {},
@@ -78,7 +78,9 @@ export class MachineInspector {
     return { result: decodeQueryResponse(payload), revision };
   }
 
-  /** The node applies the machine's schema, `needs` and codec, as a client with them would. */
+  /**
+   * Proposes a command. The node applies the schema, `needs` and codec, as a typed client would.
+   */
   async propose(command: unknown): Promise<Applied<unknown> & { readonly revision: number }> {
     const { base64, needs } = await this.#inspect<EncodedCommand>(QueryKind.encode, command);
     const body = Buffer.from(base64, 'base64');
@@ -91,7 +93,7 @@ export class MachineInspector {
     { after, limit }: PageRequest,
     itemOf: (work: RawWork, command: () => Promise<unknown>) => Promise<Item>,
   ): Promise<Page<Item>> {
-    // This also rejects a misspelt name, whose lists would be empty.
+    // This also rejects a misspelled machine name, whose lists would otherwise be empty.
     const hasCodec = await this.#hasCodec();
     const items: Item[] = [];
     let [bytes, next] = [0, ''];
@@ -107,7 +109,9 @@ export class MachineInspector {
     return { items };
   }
 
-  /** A command that the codec cannot read is a likely dead letter, so it is shown as bytes. */
+  /**
+   * A command that the codec cannot decode often becomes a dead letter, so it is shown as bytes.
+   */
   async #decode(body: Uint8Array): Promise<unknown> {
     try {
       return await this.#ask(QueryKind.decode, Buffer.from(body).toString('base64'));
@@ -117,7 +121,7 @@ export class MachineInspector {
     }
   }
 
-  /** Also checks the node's release: one before 0.4.0 rejects this query. */
+  /** Also checks the node's release: a node before 0.4.0 rejects this query. */
   async #hasCodec(): Promise<boolean> {
     try {
       return await this.#ask(QueryKind.decode, undefined);
@@ -132,7 +136,7 @@ export class MachineInspector {
     try {
       return await this.#ask(kind, request);
     } catch (error) {
-      // An older node rejects a kind that it does not know with the code of a wrong request.
+      // An older node rejects an unknown query kind with the same code as an invalid request.
       if (isInvalid(error)) {
         await this.#hasCodec().catch((other: HoldfastError) => {
           if (other.code === 'wrong-version') throw other;

@@ -24,7 +24,7 @@ import { openWatch } from '../watches/open-watch.ts';
 
 const ONLY_PUTS = { ...UNFILTERED, types: 'put', previous: false } as const;
 
-/** Watches the records with the machine's events. */
+/** Watches the reserved keys that hold the machine's events. */
 export function watchMachine(
   calls: RegistryCalls,
   machine: ByteString,
@@ -47,8 +47,8 @@ function rangeOf(machine: ByteString, topic: string | undefined): KeyRange {
 }
 
 /**
- * Each record has the events of one revision and topic. Where topics alternated, another record has
- * the number of the topic for each event.
+ * Each record holds the events of one revision and topic. If topics were interleaved, an extra
+ * record restores the order: it lists the topic index of each event.
  */
 function appendMachineEvents(items: MachineEvent[], { revision, events }: RevisionEvents): void {
   const records = events.map(({ record }) => record);
@@ -76,7 +76,7 @@ function eventsIn({ value }: KeyRecord): readonly unknown[] {
     const made: unknown = JSON.parse(Buffer.from(value).toString());
     if (Array.isArray(made)) return made;
   } catch {
-    // Said below.
+    // Reported by the throw below.
   }
   throw new MalformedBytesError('events of a state machine that are no list');
 }

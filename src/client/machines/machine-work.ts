@@ -18,7 +18,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf } from '../values/arguments.ts';
 
 const PAGE_RECORDS = 500;
-/** A cursor begins with the kind of its record. Those with a header and a date come first. */
+/** A cursor begins with the kind of its record. Records with a header and a date come first. */
 const [DATED, PLAIN] = ['d', 'p'];
 
 export async function* readWork(
@@ -48,7 +48,7 @@ function idOf({ key }: KeyRecord): string {
   return byteStringToUtf8(behindName(key));
 }
 
-/** Each page is from the latest revision, so the caller may take any time for the records. */
+/** Each page is read at the latest revision, so a slow consumer cannot run into a compaction. */
 async function* recordsUnder(
   calls: RegistryCalls,
   prefix: ByteString,

@@ -1,12 +1,14 @@
-/** The messages of state machines as bytes, as far as they can be read without a definition. */
+/** Encodes and decodes the parts of state machine messages that need no definition. */
 
-/** Turns commands into bytes and back. `decode` runs on every replica, with the same result. */
+/**
+ * Converts commands to bytes and back. `decode` runs on every replica, and must be deterministic.
+ */
 export interface CommandCodec<C> {
   encode(command: C): Uint8Array;
   decode(bytes: Uint8Array): C;
 }
 
-/** `kind`, then the JSON of the value. */
+/** Encodes a message: the `kind` byte, then the value as JSON. */
 export function encodeMessage(kind: number, value: unknown): Uint8Array {
   return Buffer.from(String.fromCharCode(kind) + (JSON.stringify(value) ?? ''));
 }
@@ -17,12 +19,12 @@ export function decodeMessage(bytes: Uint8Array): unknown {
   return text === '' ? undefined : JSON.parse(text);
 }
 
-/** What a command returned, and where it is in the log. */
+/** A command's result, and its position in the log. */
 export interface Applied<R> {
   readonly result: R;
   /**
-   * The log index of the command, or a higher number where several commands share an entry. No
-   * other command has it, and later ones have higher ones.
+   * The log index of the command, or a higher number if several commands share a log entry. It is
+   * unique, and increases with each command.
    */
   readonly index: number;
 }
@@ -39,7 +41,7 @@ export function decodeQueryResponse(bytes: Uint8Array): unknown {
   return bytes.length === 0 ? undefined : JSON.parse(utf8(bytes, 0));
 }
 
-/** A view of Node's buffers decodes short texts faster than a `TextDecoder`. */
+/** Decodes UTF-8 through a `Buffer` view, which is faster than `TextDecoder` for short texts. */
 function utf8(bytes: Uint8Array, from: number): string {
   const { buffer, byteOffset, length } = bytes;
   return Buffer.from(buffer, byteOffset + from, length - from).toString();

@@ -90,8 +90,8 @@ export class MapAccess {
   }
 
   /**
-   * Reads an entry. Rejects with `no-such-map` when the map does not exist. The entry is read
-   * before the map's mark, so a mark that is found shows that the entry belongs to this map.
+   * Reads an entry. Rejects with `no-such-map` if the map does not exist. The entry is read before
+   * the map's marker key, so finding the marker proves that the entry belongs to this map.
    */
   async get(key: ByteString, options: ReadOptions = {}): Promise<KeyRecord | undefined> {
     const entry = await this.#get(mapEntryPrefix(this.ref.map) + key, options);
@@ -126,7 +126,7 @@ export class MapAccess {
     return { records, revision };
   }
 
-  /** Watches the entries and the map's mark, which is deleted when the map is dropped. */
+  /** Watches the entries and the map's marker key, which is deleted when the map is dropped. */
   watch(from: number, signal: AbortSignal): Watch {
     const { map } = this.ref;
     return watchKeys(this.calls, mapMarkKey(map), mapRangeEnd(map), from, signal);
@@ -138,8 +138,8 @@ export class MapAccess {
   }
 
   /**
-   * Whether a mark or definition belongs to this map. Both are written once, so their creation is
-   * that of the map.
+   * Whether a marker or definition record belongs to this map. Both are written only once, so their
+   * create revision is the map's.
    */
   #isThisMap({ createRevision }: KeyRecord): boolean {
     return this.ref.created === 0 || this.ref.created === createRevision;

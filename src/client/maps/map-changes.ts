@@ -53,8 +53,8 @@ export function recordChange<T>(
 }
 
 /**
- * Converts an event of a watch on the map's keys. Returns undefined for the map's mark, which is
- * not an entry.
+ * Converts an event of a watch on the map's keys. Returns undefined for the map's marker key, which
+ * is not an entry.
  */
 export function watchedChange<T>(
   map: ByteString,
@@ -106,7 +106,9 @@ function shown(value: unknown): string {
 
 /** The key of an entry: a unique id, and the text to show. */
 export interface EntryKey {
-  /** The key's text. For a key that is not valid UTF-8, a string that no text can be. */
+  /**
+   * The key's text. For a key that is not valid UTF-8, a string that differs from every valid key.
+   */
   readonly id: string;
   readonly shown: string;
   readonly isText: boolean;

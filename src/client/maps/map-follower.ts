@@ -10,8 +10,8 @@ const TOO_FAR_BEHIND: ReadonlySet<string> = new Set(['compacted', 'overrun']);
 const FINAL: ReadonlySet<string> = new Set(['no-such-map', 'closed']);
 
 /**
- * Keeps a replica up to date: loads the whole map, then follows it by a watch. Loads it again when
- * the watch is too far behind.
+ * Keeps the local copy of a map up to date: loads the whole map, then applies the events of a
+ * watch. Reloads the map when the watch falls too far behind.
  */
 export class MapFollower<T> {
   readonly #access: MapAccess;
@@ -19,7 +19,7 @@ export class MapFollower<T> {
   readonly #decode: Decode<T>;
   readonly #signal: AbortSignal;
 
-  /** @param signal ends the following */
+  /** @param signal stops the follower */
   constructor(access: MapAccess, replica: MapReplica<T>, decode: Decode<T>, signal: AbortSignal) {
     this.#access = access;
     this.#replica = replica;
@@ -27,7 +27,7 @@ export class MapFollower<T> {
     this.#signal = signal;
   }
 
-  /** Loads all entries into the replica. */
+  /** Loads all entries into the local copy. */
   async load(options: CallOptions): Promise<void> {
     const { map } = this.#access.ref;
     const { records, revision } = await this.#access.all(options);
@@ -35,10 +35,7 @@ export class MapFollower<T> {
     this.#replica.replace(changes, revision);
   }
 
-  /**
-   * Follows the map. Resolves to the reason when that ends: the map was dropped, or it was closed
-   * here.
-   */
+  /** Follows the map until it is dropped or closed locally, then resolves to the reason. */
   async follow(): Promise<HoldfastError> {
     for (;;) {
       try {
@@ -62,9 +59,7 @@ export class MapFollower<T> {
     return closedHere();
   }
 
-  /**
-   * Loads the map again, and retries until that succeeds. The replica stays unchanged meanwhile.
-   */
+  /** Reloads the map, with retries until that succeeds. The local copy is unchanged meanwhile. */
   async #loadAgain(): Promise<HoldfastError | undefined> {
     const signal = this.#signal;
     const load = (): Promise<void> => this.load({ signal });

@@ -23,7 +23,7 @@ export interface OpenedMap<Out, In> {
   readonly values: MapValues<Out, In>;
   readonly onInvalid: (entry: InvalidMapEntry) => void;
   readonly prune: boolean;
-  /** The session for writes that name none. */
+  /** The default session for writes. */
   readonly session: WriteOptions['session'];
   /** Aborts when the map closes. */
   readonly controller: AbortController;

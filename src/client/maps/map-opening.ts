@@ -11,7 +11,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 const FINAL: ReadonlySet<string> = new Set(['no-such-map', 'map-conflict', 'closed']);
 
-/** How to open the map, and what to call when that changes. */
+/** How to open the map, and the callbacks for when it closes or is detached. */
 interface Wanted {
   readonly options: StoredOptions;
   /** The session that opens the map; undefined for the registry's own. */
@@ -25,8 +25,8 @@ interface Wanted {
 }
 
 /**
- * Keeps a map open for a session. When the registry's own session has ended, the new one opens the
- * map again, unless it was dropped meanwhile. When a session of the user has ended, the map closes.
+ * Keeps a map open for a session. When the registry's own session ends, its replacement reopens the
+ * map, unless the map was dropped meanwhile. When a user-supplied session ends, the map closes.
  */
 export class MapOpening {
   readonly access: MapAccess;
@@ -53,7 +53,7 @@ export class MapOpening {
     this.#guard(acting);
   }
 
-  /** Closes the map if the deadline of a session that the user gave has passed. */
+  /** Closes the map if the deadline of a user-supplied session has passed. */
   check(): void {
     const isOfUser = this.#wanted.session !== undefined;
     if (isOfUser && this.#acting instanceof ClientSession) this.#acting.check();
@@ -92,7 +92,7 @@ export class MapOpening {
       const deadline = calls.deadline({ signal });
       const acting = await calls.sessions.sessionFor(undefined, deadline, true);
       if (signal.aborted) return;
-      // A detachment from here on concerns this session.
+      // From here on, `detach` must use this session.
       this.#acting = acting;
       await this.access.open(options, acting, deadline);
       this.#guard(acting);
@@ -105,7 +105,7 @@ export class MapOpening {
   }
 }
 
-/** Whether no other attempt can succeed. */
+/** Whether the error is permanent, so that no retry can succeed. */
 function isFinal(error: unknown): error is HoldfastError {
   return error instanceof HoldfastError && FINAL.has(error.code);
 }

@@ -5,9 +5,9 @@ import type { MapChange } from './map-changes.ts';
 import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
 
 /**
- * Maximum number of removals to remember until the watch has passed their revision. Removing an
- * absent key makes no event, so in a map without other changes the watch may not pass it for a long
- * time. If a removal is forgotten too early, an older event may show the key again for a moment.
+ * Maximum number of tombstones (removals) to keep until the watch has passed their revision.
+ * Removing an absent key causes no event, so in an otherwise idle map that may take a long time. If
+ * a tombstone is dropped too early, an older event may make the key reappear briefly.
  */
 const MAX_UNCONFIRMED = 1_024;
 
@@ -70,7 +70,7 @@ export class MapReplica<T> {
     return found;
   }
 
-  /** Replaces all entries with those of a revision. Newer changes of this process stay. */
+  /** Replaces all entries with those of a revision. Newer changes made by this process are kept. */
   replace(all: readonly MapChange<T>[], revision: number): void {
     const before = this.#known;
     this.#known = new Map();
@@ -135,7 +135,7 @@ export class MapReplica<T> {
     }
   }
 
-  /** Calls the user's function in a microtask of its own, so that it finds the replica whole. */
+  /** Calls `onInvalid` in a separate microtask, so that it sees the copy in a consistent state. */
   #report(change: MapChange<T>): void {
     if (change.type !== 'invalid') return;
     queueMicrotask(() => callGuarded('`onInvalid` of a map', () => this.#onInvalid(change.entry)));

@@ -63,7 +63,7 @@ export class MapFeed<T> implements MapSubscription<T> {
     this.#source = source;
     this.#signal = options.signal;
     const end = (): void => this.#controller.abort();
-    // A map that was dropped has ended too, but its changes until then are still yielded.
+    // A map also closes when it is dropped. The changes received until then are still yielded.
     const endWithMap = (): void => this.#controller.abort(KEEP_RECEIVED);
     if (options.signal?.aborted === true) end();
     if (source?.signal.aborted === true) endWithMap();
@@ -152,8 +152,8 @@ export class MapFeed<T> implements MapSubscription<T> {
   }
 
   /**
-   * Whether the error came because the map was dropped: that revision may be too large to send, or
-   * already compacted.
+   * Whether the error was caused by the map being dropped: that revision may be too large to send,
+   * or already compacted.
    */
   async #isOver(error: unknown): Promise<boolean> {
     if (!(error instanceof HoldfastError) || !ENDED_BY_SIZE_OR_AGE.has(error.code)) return false;

@@ -26,9 +26,11 @@ function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
   };
 }
 
-/** Refuses properties that are undefined, since they would be gone when the value is read. */
+/** Rejects properties that are undefined, since they would be missing when the value is read. */
 const json = jsonCodec(false);
-/** Leaves out properties that are undefined, as rules with optional properties expect. */
+/**
+ * Omits properties that are undefined, as schemas and validators with optional properties expect.
+ */
 const jsonUnderRules = jsonCodec(true);
 
 /** Encodes, decodes and checks the values of one map. */
@@ -55,7 +57,7 @@ export class MapValues<Out, In> {
     this.accept(this.#check(value), what);
     let bytes: Uint8Array;
     try {
-      // The codec may return the caller's buffer, or one that it uses again.
+      // Copied, because the codec may return the caller's buffer, or one that it reuses.
       bytes = copyOf(unawaited('a codec', this.#codec.encode(value)));
     } catch (cause) {
       throw rejection(what, invalid(cause));
@@ -67,7 +69,7 @@ export class MapValues<Out, In> {
   decode(bytes: Uint8Array): Decoded<Out> {
     try {
       const checked = this.#check(unawaited('a codec', this.#codec.decode(bytes)));
-      // Freezing runs the getters of the value.
+      // Freezing runs the value's getters, which may throw.
       if (checked.type === 'value') deepFreeze(checked.value);
       return checked;
     } catch (cause) {

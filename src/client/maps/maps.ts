@@ -18,7 +18,9 @@ import type { InvalidMapEntry, MapDetails, RawMap } from '../api/maps.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
-/** The settings of an open map. A second call that opens it in this process must have the same. */
+/**
+ * The settings of an open map. Every call that opens it in this process must pass the same ones.
+ */
 interface Settings extends ValueRules {
   readonly persist: boolean;
   readonly prune: boolean;
@@ -53,8 +55,8 @@ export class Maps {
   readonly #calls: RegistryCalls;
   readonly #opened = new Map<ByteString, Opened>();
   /**
-   * Maps that are being detached. Opening one waits for that, since the detachment could also end
-   * the new opening.
+   * Maps that are being detached. Reopening one waits for the detach, which could otherwise undo
+   * the new open.
    */
   readonly #leaving = new Map<ByteString, Promise<void>>();
   #closed = false;
@@ -148,7 +150,7 @@ export class Maps {
       if (signal.aborted) throw signal.reason as HoldfastError;
       return handle;
     } catch (error) {
-      // The map is not open here. If detaching fails, the end of the session does it.
+      // The map is not open locally. If the detach fails, the end of the session detaches it.
       opening.detach(undefined).catch(() => undefined);
       // The call may have created the map.
       return throwAsUnknown(error);
@@ -164,8 +166,8 @@ export class Maps {
   }
 
   /**
-   * Waits for a promise until the call's own signal or timeout ends the wait. Without a timeout,
-   * the work behind the promise has one of its own, whose error says more.
+   * Waits for a promise until the call's own signal or timeout ends the wait. A call without a
+   * timeout relies on that of the awaited work, whose error is more informative.
    */
   async #within<T>(call: CallOptions, promise: Promise<T>): Promise<T> {
     const { environment } = this.#calls;

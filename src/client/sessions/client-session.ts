@@ -22,11 +22,10 @@ export interface OpenedSession {
   readonly trapExits: boolean;
 }
 
-/** Maximum number of unanswered writes. The registry stores the answers to twice as many. */
+/** Maximum number of pending writes. The registry stores the results of twice as many. */
 const WINDOW = 4_096;
 /**
- * Part of the TTL by which the client expires the session early, because clocks run at slightly
- * different rates.
+ * The fraction of the TTL by which the client expires the session early, to allow for clock drift.
  */
 const DRIFT_SHARE = 1 / 64;
 export const RENEWALS_PER_TTL = 3;
@@ -36,13 +35,13 @@ const RETRIES_PER_TTL = 12;
 /**
  * A session that this client opened.
  *
- *   live: each successful renewal moves its deadline
- *    │  expire():  the deadline passed without a renewal
- *    │  gone():    the cluster answered that the session has ended
- *    │  lostInRestore(): the client has moved to a restored cluster
- *    │  abandon(): the session, or its registry, was closed here
- *    ▼
- *   ended: `signal` is aborted; a session never returns from here
+ *     live: each successful renewal moves its deadline
+ *       │  expire():  the deadline passed without a renewal
+ *       │  gone():    the cluster reported that the session has ended
+ *       │  lostInRestore(): the client has moved to a restored cluster
+ *       │  abandon(): the session, or its registry, was closed locally
+ *       ▼
+ *     ended: `signal` is aborted; this state is final
  *
  * The deadline counts from when the last successful renewal was sent. The cluster counts from when
  * the renewal arrived, which is later, so the client always stops using a session before the
@@ -63,11 +62,11 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   #hasEnded = false;
   #renewedAtMs: number;
   #cancelRenewal: (() => void) | undefined = undefined;
-  /** The last request to renew the session, until it is answered. */
+  /** The pending renewal request, if any. */
   #request: RenewalRequest | undefined = undefined;
   #cancelDeadline: (() => void) | undefined = undefined;
   #closing: Promise<void> | undefined = undefined;
-  /** Whether a lock with a lock-delay was asked for in this session. */
+  /** Whether a lock with a lock-delay was requested in this session. */
   hasLockDelay = false;
 
   constructor(
@@ -87,7 +86,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.deadlineMs = opened.sentAtMs;
     this.#confirmed(opened.sentAtMs);
     checkOnRead(this.signal, () => {
-      // The clock's own check does nothing within a listener of another session that it expires.
+      // `SessionClock.check` is not reentrant: it does nothing in a listener of a session it
+      // expires.
       if (calls.environment.now() >= this.deadlineMs) this.expire();
     });
   }
@@ -148,7 +148,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#lose(new HoldfastError('session-expired', message + this.#stallNote()));
   }
 
-  /** Names a blocked event loop if it took a large part of the TTL. */
+  /** Returns a note for the error if the event loop was blocked for a large part of the TTL. */
   #stallNote(): string {
     const stallMs = this.#calls.environment.stallSince?.(this.#renewedAtMs) ?? 0;
     if (stallMs < this.ttlMs / RENEWALS_PER_TTL) return '';
@@ -158,14 +158,14 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     );
   }
 
-  /** Renews the session at once. Its user renews it where `keepAlive` is false. */
+  /** Renews the session immediately, unless `keepAlive` is false and the user renews it. */
   confirm(): void {
     if (this.#keepsAlive) this.#renewals.renew(this);
   }
 
   /**
-   * Ends the session because the cluster answered that it has ended. It did not expire there, since
-   * the deadline here comes earlier and has not passed.
+   * Ends the session because the cluster reported that it has ended. It cannot have expired there,
+   * since the local deadline comes earlier and has not passed.
    */
   gone(): void {
     const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
@@ -173,7 +173,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#lose(new HoldfastError('session-expired', message));
   }
 
-  /** Ends the session because the client has moved to a restored cluster, which has none. */
+  /** Ends the session because the client has moved to a restored cluster, which has no sessions. */
   lostInRestore(): void {
     const message = `session ${this.id} ended when the cluster was restored from a backup`;
     this.#lose(new HoldfastError('session-expired', message));
@@ -182,7 +182,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   async verify(deadline: CallDeadline): Promise<void> {
     if (!this.isLive) return;
     try {
-      // A session that its user renews must not be extended here.
+      // A session that the user renews manually must not be extended by this check.
       if (this.#keepsAlive) await this.#renew(deadline);
       else if ((await timeLeft(this.#calls, this.id, deadline)) === undefined) this.gone();
     } catch {
@@ -190,7 +190,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     }
   }
 
-  /** Ends the session here and stops renewing it. On the cluster it expires after its TTL. */
+  /** Ends the session locally and stops renewing it. On the cluster it expires after its TTL. */
   abandon(): void {
     const message = `session ${this.id} was closed here`;
     this.#lose(new HoldfastError('session-expired', message));
@@ -269,7 +269,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 }
 
-/** Whether an error means that the thing to end has already ended. */
+/** Whether an error means that the session or other target of the call no longer exists. */
 export function isGone(error: unknown): boolean {
   if (!(error instanceof HoldfastError)) return false;
   return error.code === 'not-found' || error.code === 'session-expired';

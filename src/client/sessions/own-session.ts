@@ -6,9 +6,9 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /**
- * The registry's own session, used by calls that name none. It is opened with the first write and
- * renewed in the background. When it has ended, the next write opens a new one. A write that may
- * have been applied is never repeated in another session.
+ * The registry's own session, used by calls that specify none. It is opened with the first write
+ * and renewed in the background. After it has ended, the next write opens a new one. A write that
+ * may have been applied is never retried in another session.
  */
 export class OwnSession {
   readonly #open: () => Promise<ClientSession>;
@@ -74,7 +74,7 @@ export class OwnSession {
       try {
         return await end.race(this.#opened());
       } catch (error) {
-        // Prefers the reason that prevented opening a session over a mere timeout.
+        // Report why no session could be opened, in preference to a plain timeout.
         const now = openingError(error, end);
         if (end.error === error && now.code === 'timeout') throw lastError ?? now;
         lastError = now;

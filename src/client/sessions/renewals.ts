@@ -1,4 +1,4 @@
-/** Renews the sessions of a client, many with one request. */
+/** Renews a client's sessions in batches. */
 import { HoldfastError } from '../../base/index.ts';
 import {
   decodeLeaseResponse,
@@ -12,9 +12,9 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/** Sessions in one request, which stays far below the nodes' limit `maxQueryBytes`. */
+/** Maximum number of sessions per request, which keeps it far below the limit `maxQueryBytes`. */
 const MAX_TOGETHER = 512;
-/** A session joins the renewal of others when its own is due within this part of its TTL. */
+/** A session is added to a batch early if its renewal is due within this fraction of its TTL. */
 const EARLY_SHARE = 1 / 12;
 
 /** A session that is renewed in the background. */
@@ -22,16 +22,16 @@ export interface Renewable {
   readonly id: SessionId;
   readonly ttlMs: number;
   readonly deadlineMs: number;
-  /** When its next renewal is due; `Infinity` while there is none to come. */
+  /** When its next renewal is due; `Infinity` while none is scheduled. */
   readonly renewAtMs: number;
   /** Called when a request to renew it is sent. */
   renewing(request: RenewalRequest): void;
-  /** Called with the answer, and when the request was sent that it answers. */
+  /** Called with the result of a renewal, and the time at which its request was sent. */
   renewed(isOpen: boolean, sentAtMs: number): void;
   notRenewed(): void;
 }
 
-/** Renews sessions together, since each request takes a place among the calls of its client. */
+/** Batches session renewals, since each request counts towards the client's calls in flight. */
 export class Renewals {
   readonly #calls: RegistryCalls;
   readonly #sessions: () => Iterable<Renewable>;
@@ -43,7 +43,7 @@ export class Renewals {
     this.#sessions = sessions;
   }
 
-  /** Renews a session, together with others that are due now or soon. */
+  /** Renews a session, batched with other sessions that are due now or soon. */
   renew(session: Renewable): void {
     if (this.#due.size === 0) queueMicrotask(() => this.#send());
     this.#due.add(session);
@@ -53,7 +53,7 @@ export class Renewals {
     const due = this.#due;
     this.#due = new Set();
     const now = this.#calls.environment.now();
-    // With one TTL all deadlines are close to each other, and one request can wait for all.
+    // Group by TTL: the deadlines in a group are close together, so one timeout suits them all.
     const byTtl = new Map([...due].map(({ ttlMs }) => [ttlMs, new Set<Renewable>()]));
     for (const session of due) byTtl.get(session.ttlMs)?.add(session);
     for (const session of this.#sessions()) {
@@ -69,7 +69,7 @@ export class Renewals {
   }
 }
 
-/** One request for some sessions. It is given up when all of them have ended. */
+/** One renewal request for a batch of sessions. It is aborted when all of them have ended. */
 export class RenewalRequest {
   readonly #sessions: readonly Renewable[];
   readonly #controller = new AbortController();
@@ -100,7 +100,7 @@ export class RenewalRequest {
   }
 }
 
-/** Asks the leader to renew sessions. Resolves to which are open, and when that was asked. */
+/** Asks the leader to renew sessions. Resolves to which are open, and when the request was sent. */
 export async function renewLeases(
   calls: RegistryCalls,
   sessions: readonly SessionId[],
@@ -117,8 +117,8 @@ export async function renewLeases(
 }
 
 /**
- * Asks the leader how long a session has left, without renewing it. Resolves to undefined when it
- * has ended, and to nothing known when the leader runs a release before 0.3.0.
+ * Asks the leader for a session's remaining TTL, without renewing it. Resolves to undefined if the
+ * session has ended. `remainingMs` is undefined if the leader runs a release before 0.3.0.
  */
 export async function timeLeft(
   calls: RegistryCalls,

@@ -36,7 +36,7 @@ export async function listSessions(
   return found.map(sessionDetails);
 }
 
-/** Which sessions to read: at most `limit` with ids above `after`; all of these if it is 0. */
+/** Which sessions to read: at most `limit` with ids above `after`. A limit of 0 means all. */
 interface SessionRange {
   readonly after: number;
   readonly limit: number;

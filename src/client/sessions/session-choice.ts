@@ -22,13 +22,13 @@ import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /**
- * How long `close` waits for the cluster to close the session. Without an answer the session
- * expires there.
+ * How long `close` waits for the cluster to close the session. Without a response, the session is
+ * left to expire.
  */
 const CLOSE_TIMEOUT_MS = 1_000;
 /**
- * Part of a write's time that opening its session may take, so that there is time left to report
- * why it failed.
+ * The fraction of a write's timeout that opening its session may take, so that there is time left
+ * to report why it failed.
  */
 const OPENING_SHARE = 0.9;
 /**
@@ -36,13 +36,13 @@ const OPENING_SHARE = 0.9;
  * names may be longer.
  */
 export const MAX_LABEL_LENGTH = 256;
-/** How long writes do without a session after the cluster had no room for it. */
+/** How long writes go without a session after the cluster had no capacity to open one. */
 const FULL_PAUSE_MS = 1_000;
 const NO_METADATA = new Uint8Array(0);
 
 type WantedSession = Omit<Extract<RegistryCommand, { type: 'openSession' }>, 'type'>;
 
-/** Opens sessions, and chooses the session that a command acts for. */
+/** Opens sessions, and chooses the session in which a command is sent. */
 export class SessionChoice implements ClientSessions {
   readonly #calls: RegistryCalls;
   readonly #clock: SessionClock<ClientSession>;
@@ -88,7 +88,7 @@ export class SessionChoice implements ClientSessions {
     if (ref instanceof ClientSession) return ref;
     if (ref !== undefined) {
       const session = wholeNumber(typeof ref === 'number' ? ref : ref.id, 'session') as SessionId;
-      // A session of this client numbers its writes, also when it is named by its id.
+      // Writes in this client's sessions get sequence numbers, even if the session is given by id.
       return this.#clock.find(session) ?? { ...NO_SESSION, session };
     }
     const isNumbered = this.#calls.settings.exactlyOnce || needed;
@@ -99,8 +99,8 @@ export class SessionChoice implements ClientSessions {
   }
 
   /**
-   * Returns the registry's own session. While the cluster has no room for it, a write that needs
-   * none is sent without a number.
+   * Returns the registry's own session. While the cluster has no capacity for it, a write that
+   * requires no session is sent without a sequence number.
    */
   async #ownOrNone(deadline: CallDeadline): Promise<ActingSession> {
     const { environment } = this.#calls;
@@ -169,8 +169,8 @@ export class SessionChoice implements ClientSessions {
     const applied = await this.#propose(wanted, deadline);
     const { session: id, ttlMs } = resultOf(applied.result, 'session');
     let { sentAtMs } = applied;
-    // The command may have waited for a leader. The session's time is counted from when it was
-    // sent, so little of it would be left.
+    // Renew now if the command waited long, as for a leader election. The TTL counts from when the
+    // command was sent, so little of it would be left.
     if (this.#calls.environment.now() - sentAtMs > ttlMs / RENEWALS_PER_TTL) {
       ({ sentAtMs } = await renewLeases(this.#calls, [id], deadline).catch(throwAsUnknown));
     }
@@ -183,7 +183,7 @@ export class SessionChoice implements ClientSessions {
     });
   }
 
-  /** Leaves out the description of this client when the cluster's limit has no room for it. */
+  /** Omits the description of this client if it would exceed the cluster's size limit. */
   async #propose(wanted: WantedSession, deadline: CallDeadline): Promise<Applied> {
     const { metadata } = wanted;
     const client = describeClient(this.#calls);

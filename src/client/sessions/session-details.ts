@@ -6,7 +6,7 @@ import {
 import type { SessionDetails } from '../api/sessions.ts';
 import { textOf } from '../values/records.ts';
 
-/** Converts a session of the registry to one for users. */
+/** Converts a registry session to its public type. */
 export function sessionDetails(session: SessionInfo): SessionDetails {
   const { id, ttlMs, openedAt, trapExits, keys } = session;
   const { client, metadata } = decodeSessionMetadata(session.metadata);
@@ -15,7 +15,7 @@ export function sessionDetails(session: SessionInfo): SessionDetails {
     ttlMs,
     label: textOf(session.label),
     ...(client === undefined ? {} : { client }),
-    // Copies the bytes: the decoded ones are a view of the whole message that arrived.
+    // Copied, because the decoded bytes are a view into the whole received message.
     metadata: new Uint8Array(metadata),
     openedAt,
     trapExits,
@@ -23,7 +23,7 @@ export function sessionDetails(session: SessionInfo): SessionDetails {
   };
 }
 
-/** The same for a session that may have ended. */
+/** Like `sessionDetails`, for a session that may have ended. */
 export function pastSessionDetails(session: PastSession): SessionDetails {
   const details = sessionDetails(session);
   const { end } = session;

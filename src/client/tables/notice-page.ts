@@ -23,8 +23,8 @@ export interface PendingNotice {
 }
 
 /**
- * How far notices were read: all up to a revision; with `after`, those of the revision only up to
- * this connection.
+ * The read position: all notices up to `revision` were read. If `after` is set, the notices of that
+ * revision were only read up to this connection.
  */
 export interface NoticeCursor {
   readonly revision: number;
@@ -113,8 +113,8 @@ export function sessionEnded(session: SessionId, why: unknown): HoldfastError {
 }
 
 /**
- * Acknowledges notices in the background, with one command at a time. Each contains all notices
- * that were added while the one before was in progress.
+ * Acknowledges notices in the background, one command at a time. Each command batches the notices
+ * that were added while the previous one was in flight.
  */
 export class NoticeAcknowledger {
   readonly #send: (connections: readonly ConnectionId[]) => Promise<void>;

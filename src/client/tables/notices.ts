@@ -24,17 +24,17 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of notices that are read ahead. */
 const MAX_QUEUED = 256;
-/** When there are at most this many, more are read. */
+/** More notices are read once the queue has shrunk to this length. */
 const REFILL_AT = MAX_QUEUED / 2;
 const DONE: IteratorResult<Notice, undefined> = { done: true, value: undefined };
 
-/** The consumer has ended the iteration, which is not an error for it. */
+/** Marks that the consumer ended the iteration. It is never thrown to the consumer. */
 class ConsumerEnded extends HoldfastError {}
 
 /**
  * Yields the notices of one session. It reads them from the cluster with a cursor that only moves
- * forward, so each is read once. At the end it waits for a watch to report new ones, then reads
- * again. After a lost connection or a compacted history, reading again is all it takes.
+ * forward, so each is read once. When it has read all, it waits for a watch to report new ones,
+ * then reads again. That also recovers from a lost connection or a compacted history.
  */
 export class NoticeStream implements Notices {
   /** Resolves when the stream has ended and acknowledged the notices it delivered. */
@@ -43,20 +43,19 @@ export class NoticeStream implements Notices {
   readonly #board: NoticeBoard;
   readonly #end = new WaitEnd();
   readonly #acknowledger: NoticeAcknowledger;
-  /** Stops acknowledging after the end, when the cluster does not answer in time. */
+  /** Stops the final acknowledgements if the cluster does not respond in time. */
   readonly #giveUp = new AbortController();
   #session: SessionId | undefined = undefined;
   #queue: PendingNotice[] = [];
   /** Delivered notices that the consumer may still be processing. */
   readonly #delivered: ConnectionId[] = [];
   /**
-   * While a page is being read: the notices to leave out of it, because their edges were
-   * disconnected.
+   * While a page is being read: the notices to omit from it, because their edges were disconnected.
    */
   #unwanted: Set<ConnectionId> | undefined = undefined;
   #cursor: NoticeCursor = FIRST_NOTICE;
   #onCapacity: (() => void) | undefined = undefined;
-  /** Settles when the last call of `next` does, so that calls are answered in order. */
+  /** Settles when the last call of `next` does, so that calls resolve in order. */
   #responded: Promise<void> = Promise.resolve();
   /**
    * Wakes the call of `next` that is waiting, when a notice has arrived or the stream has ended.
@@ -126,8 +125,8 @@ export class NoticeStream implements Notices {
     try {
       await before;
       while (!this.ended && this.#queue.length === 0) await this.#untilWoken();
-      // There is no `await` from here on, so a notice that is disconnected or dropped later counts
-      // as consumed before.
+      // No `await` follows before delivery, so a later disconnect or drop finds the notice already
+      // consumed.
       const pending = this.ended ? undefined : this.#queue.shift();
       if (pending !== undefined) return { done: false, value: this.#deliver(pending) };
       await this.left;
@@ -264,7 +263,7 @@ export class NoticeStream implements Notices {
     this.#wake?.();
   }
 
-  /** Waits for the acknowledgements, for at most the time of a normal call. */
+  /** Waits for the acknowledgements, for at most the default request timeout. */
   async #settledInTime(): Promise<void> {
     const { environment } = this.#calls;
     const leftMs = this.#calls.deadline(undefined).deadlineMs - environment.now();
@@ -301,8 +300,8 @@ export class NoticeBoard {
   readonly #streams = new Map<SessionId, NoticeStream>();
   readonly #all = new Set<NoticeStream>();
   /**
-   * Notices delivered by streams that could not acknowledge them before they ended. The next stream
-   * of the session does it.
+   * Notices that a stream delivered but could not acknowledge before it ended. The session's next
+   * stream acknowledges them.
    */
   readonly #unsettled = new Map<SessionId, readonly ConnectionId[]>();
 

@@ -1,4 +1,4 @@
-/** Converts tables' names, edges and records between users' and the registry's forms. */
+/** Converts table names, edges and records between the public types and the registry's. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import {
   EDGE_TYPES,

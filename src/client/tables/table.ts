@@ -39,11 +39,11 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 export interface OpenedTable {
   readonly name: ByteString;
   readonly existed: boolean;
-  /** The session for calls that name none. */
+  /** The default session for calls. */
   readonly session: SessionRef | undefined;
 }
 
-/** An open table. It reads the table's range of keys, and changes it by the commands for tables. */
+/** An open table. It reads the table's key range, and writes through table commands. */
 export class TableHandle implements Table {
   readonly name: string;
   readonly existed: boolean;
@@ -157,7 +157,7 @@ export class TableHandle implements Table {
     const edge = { table: this.#table, key, peer: session, connection: id };
     const deadline = this.#calls.deadline(options);
     try {
-      // The command may be repeated, since no other edge ever has this id.
+      // The command is idempotent, since no other edge ever has this id.
       const command = { type: 'tableDisconnect', ...edge } as const;
       await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
     } catch (error) {

@@ -5,16 +5,16 @@ export interface Expiring {
   readonly deadlineMs: number;
   /** The index in the list of `Deadlines`, which maintains it; -1 when it is not in the list. */
   slot: number;
-  /** Called when the item has left the list. */
+  /** Called at the deadline, after the item was removed from the list. */
   expire(): void;
 }
 
 /**
- * Expires items whose deadline has passed. All items share one timer. It is set for the earliest
- * deadline and checks all items when it fires, so a call that is answered in time costs an entry in
- * a list and no timer. The timer stays set while the list is empty; otherwise a client that makes
- * one call at a time would set a timer for each. (The items are in a list and not in a `Set`, for
- * the reason that `IdTable` gives.)
+ * Expires items whose deadline has passed. All items share one timer, which is set for the earliest
+ * deadline and checks all items when it fires. So a call that completes in time costs a list entry
+ * but no timer. The timer stays set while the list is empty; otherwise a client that makes one call
+ * at a time would set a timer for each. The items are in an array instead of a `Set` for the reason
+ * given at `IdTable`.
  */
 export class Deadlines<T extends Expiring> {
   readonly #environment: ClientEnvironment;
@@ -57,7 +57,7 @@ export class Deadlines<T extends Expiring> {
     this.#cancel = this.#environment.setTimer(delayMs, () => this.#sweep());
   }
 
-  /** Cancels the timer, which would keep the process from ending. */
+  /** Cancels the timer, which would keep the process alive. */
   disarm(): void {
     this.#cancel?.();
     this.#cancel = undefined;
@@ -69,7 +69,7 @@ export class Deadlines<T extends Expiring> {
     const now = this.#environment.now();
     let earliestMs = Infinity;
     for (const one of this.all()) {
-      // An item that expires may have removed others from the list.
+      // An earlier item's `expire` may have removed this one from the list.
       if (one.slot < 0) continue;
       if (one.deadlineMs <= now) {
         this.delete(one);

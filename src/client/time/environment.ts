@@ -5,7 +5,7 @@ import type { ClientProgram } from '../../wire/index.ts';
 
 /** The clock, timers and random numbers of a client. Tests replace them. */
 export interface ClientEnvironment {
-  /** The monotonic time in ms, with fractions. It goes on while the machine sleeps. */
+  /** The monotonic time in ms, with fractions. It includes time that the host spends suspended. */
   now(): number;
   /**
    * Calls `callback` once, at the earliest after `delayMs`. Returns a function that cancels the
@@ -13,27 +13,27 @@ export interface ClientEnvironment {
    */
   setTimer(delayMs: number, callback: () => void): () => void;
   /**
-   * Calls `listener` each time after the machine has slept, or may have. Returns a function that
-   * ends that. Absent: the machine never sleeps.
+   * Calls `listener` each time the host has, or may have, resumed from suspension. Returns a
+   * function that unsubscribes. If absent, the host is never suspended.
    */
   onWake?(listener: () => void): () => void;
   /**
-   * Returns for how many ms the event loop was last blocked, if that ended after `sinceMs`, and
-   * otherwise 0. Absent: it is never blocked.
+   * Returns how many ms the event loop was last blocked, if that ended after `sinceMs`, and
+   * otherwise 0. If absent, the event loop is never blocked.
    */
   stallSince?(sinceMs: number): number;
   /** Returns a random number, uniform in [0, 1). */
   random(): number;
-  /** Tells the programmer of a probable mistake. Absent: nothing is told. */
+  /** Warns the programmer of a probable mistake. If absent, there are no warnings. */
   warn?(text: string): void;
   /**
-   * Describes this program to the cluster: see `SessionDetails.client`. Absent: sessions have no
+   * Describes this program to the cluster: see `SessionDetails.client`. If absent, sessions have no
    * description of their client.
    */
   readonly program?: ClientProgram;
 }
 
-/** Returns the program of a client with the option `name`, which is '' when it was not given. */
+/** Returns the client's program, renamed to the option `name` unless that is ''. */
 export function programNamed(
   name: string,
   { program }: ClientEnvironment,

@@ -1,6 +1,6 @@
 import type { ClientEnvironment } from './environment.ts';
 
-/** So many lost sessions are remembered. The cluster has ended the oldest ones long before. */
+/** Maximum number of lost sessions to remember. Older ones have long expired on the cluster. */
 const MAX_LEFT = 1_024;
 
 /** Something that ends at a deadline unless it is renewed, such as a session. */
@@ -9,16 +9,16 @@ export interface Lease {
   readonly deadlineMs: number;
   /** Called when the deadline has passed. */
   expire(): void;
-  /** Called after the machine may have slept, when no clock here tells for how long. */
+  /** Called after the host may have been suspended, for a time that no local clock shows. */
   confirm(): void;
   /** Called when the client closes and stops renewing it. */
   abandon(): void;
 }
 
 /**
- * Expires leases in time, before any later message is processed: each arrival from the network
- * first calls `check`. Timers alone are not enough, because after a stall of the event loop Node
- * may read data from a socket before it fires timers.
+ * Expires leases on time, before any later message is processed: each incoming message first calls
+ * `check`. Timers alone are not enough, because after an event loop stall Node.js may read from a
+ * socket before it fires timers.
  */
 export class SessionClock<L extends Lease = Lease> {
   readonly environment: ClientEnvironment;
@@ -26,7 +26,7 @@ export class SessionClock<L extends Lease = Lease> {
   readonly #left = new Set<number>();
   /** The earliest deadline of all leases. */
   #earliestMs = Infinity;
-  /** Ends listening for a sleep of the machine; undefined while there is no lease. */
+  /** Unsubscribes from `onWake`; undefined while there is no lease. */
   #ignoreWaking: (() => void) | undefined = undefined;
 
   constructor(environment: ClientEnvironment) {
@@ -53,9 +53,9 @@ export class SessionClock<L extends Lease = Lease> {
   }
 
   /**
-   * Notes that a session was lost while it may have held a lock with a lock-delay. Then the cluster
-   * has to end the session, after its TTL: a release from here would skip the lock-delay, although
-   * requests of the holder may still be under way.
+   * Records that a session was lost while it may have held a lock with a lock-delay. The session
+   * must then expire on the cluster: a release by this client would skip the lock-delay, although
+   * the holder's requests may still be in flight.
    */
   leaveToCluster(id: number): void {
     this.#left.add(id);
@@ -63,7 +63,7 @@ export class SessionClock<L extends Lease = Lease> {
     if (this.#left.size > MAX_LEFT) this.#left.delete(oldest!);
   }
 
-  /** Whether nothing may be released for this session: see `leaveToCluster`. */
+  /** Whether this client must not release anything for the session: see `leaveToCluster`. */
   isLeftToCluster(id: number): boolean {
     this.check();
     return this.#left.has(id);
@@ -80,8 +80,8 @@ export class SessionClock<L extends Lease = Lease> {
   }
 
   /**
-   * Asks the cluster about the leases that are left. The clocks of a virtual machine that was
-   * paused may not have counted that time.
+   * Confirms the remaining leases with the cluster. The clocks of a paused virtual machine may not
+   * have counted the pause.
    */
   #woken(): void {
     this.check();

@@ -5,7 +5,7 @@ import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { ClientEnvironment } from './environment.ts';
 
 /**
- * Returns a controller whose signal may have any number of listeners. By default Node warns of a
+ * Returns a controller whose signal may have any number of listeners. By default Node.js warns of a
  * leak when there are more than ten.
  */
 export function sharedController(): AbortController {
@@ -23,8 +23,8 @@ export interface StopSignal {
 }
 
 /**
- * A light replacement for `AbortController`. Each request for a lock creates one, and almost none
- * is ever aborted.
+ * A lightweight replacement for `AbortController`. Each lock request creates one, and it is rarely
+ * aborted.
  */
 class EndSignal implements StopSignal {
   reason: HoldfastError | undefined = undefined;
@@ -59,8 +59,8 @@ export function abortError(signal: StopSignal, what: string): HoldfastError {
 }
 
 /**
- * A wait that the first of several causes ends. `signal` passes the end on to everything that takes
- * part. Call `dispose` when the wait is over.
+ * Ends a wait at the first of several causes, such as a signal or a timeout. `signal` propagates
+ * the end to all work involved. Call `dispose` when the wait is over.
  */
 export class WaitEnd {
   readonly #signal = new EndSignal();
@@ -102,7 +102,7 @@ export class WaitEnd {
     return this.whenLasting(delayMs, environment, () => this.end(error()));
   }
 
-  /** Calls `callback` if the wait lasts that long. */
+  /** Calls `callback` unless the wait is disposed within `delayMs`. */
   whenLasting(delayMs: number, environment: ClientEnvironment, callback: () => void): this {
     this.#releases.push(environment.setTimer(delayMs, callback));
     return this;

@@ -2,7 +2,7 @@ import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { Commit } from './transaction.ts';
 
-/** Returns the function by which the transactions of one client are sent. */
+/** Returns the function that sends a client's transactions. */
 export function commitThrough(calls: RegistryCalls): Commit {
   return async (encode, needsSession, options) => {
     const command = encode(calls.settings.defaultTtlMs);

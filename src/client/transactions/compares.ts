@@ -58,9 +58,10 @@ function ofNumber(
 }
 
 /**
- * Makes the conditions of a transaction. For an absent key all numbers are 0, and every comparison
- * of its value fails, also `notEquals`. Invalid input throws `invalid-key` or `invalid-argument` at
- * once.
+ * Builds the conditions of a transaction. For an absent key all numbers are 0, and every comparison
+ * of its value fails, even `notEquals`. Invalid input throws `invalid-key` or `invalid-argument`
+ * immediately.
+ *
  * @example
  * compare.version('config/rate').equals(3)
  * compare.value({ prefix: 'flags/' }).notEquals('off')

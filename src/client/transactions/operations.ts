@@ -66,7 +66,7 @@ function deleteRange(start: string, end: string | undefined): Operation<number> 
   );
 }
 
-/** Makes a put. Ignores options that concern only the call, such as `timeout`. */
+/** Builds a put operation. Ignores options that concern only the call, such as `timeout`. */
 export function putOperation(
   key: Key,
   value: Value,
@@ -95,14 +95,15 @@ function ownerOf({ owner, ephemeral }: OperationPutOptions): LeaseId | undefined
   throw new HoldfastError('invalid-argument', rule);
 }
 
-/** Makes a command of a state machine an operation. The result is what the machine returned. */
+/** Wraps a state machine command as an operation. The result is what the machine returned. */
 export function machineOperation(command: MachineCommand): Operation<Uint8Array> {
   return operation(command, (result) => resultAs(result, 'machine').payload);
 }
 
 /**
- * Makes the operations of a transaction. Invalid input throws `invalid-key` or `invalid-argument`
- * at once.
+ * Builds the operations of a transaction. Invalid input throws `invalid-key` or `invalid-argument`
+ * immediately.
+ *
  * @example
  * op.put('config/rate', '200', { ttl: '10m' })
  * op.deletePrefix('jobs/done/')
@@ -114,7 +115,7 @@ export const op = {
     return putOperation(key, value, options);
   },
   /**
-   * Adds to a whole number stored as decimal text. An absent key counts as 0. The result is the new
+   * Adds to an integer stored as decimal text. An absent key counts as 0. The result is the new
    * record.
    */
   increment: (key: Key, by = 1): Operation<RegistryRecord> => {
@@ -140,7 +141,7 @@ export const op = {
   /** The result is the record after the preceding operations. */
   get: (key: Key): Operation<RegistryRecord | undefined> =>
     operation({ type: 'get', key: encodeKey(key) }, (result) => viewToReadRecord(viewIn(result))),
-  /** The result is the records, and whether there are more, because of the limit or the size. */
+  /** The result is the records, and whether `limit` or the size limit left out further ones. */
   list: (
     options: OperationListOptions = {},
   ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> =>

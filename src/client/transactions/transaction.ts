@@ -48,7 +48,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
     return this.withElse(operations);
   }
 
-  /** Takes an array, since passing on 100,000 arguments exhausts the stack. */
+  /** Takes an array, since spreading 100,000 arguments overflows the stack. */
   withIf(comparisons: readonly Comparison[]): BranchBuilder<Then, Else> {
     return new BranchBuilder([...this.#comparisons, ...comparisons], this.#then, this.#else);
   }
@@ -82,7 +82,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
   }
 }
 
-/** An `await` calls `then` with two functions, and waits until one of them is called. */
+/** Rejects an accidental `await` of the builder, which calls `then` with two functions. */
 function checkNoAwait(operations: readonly unknown[]): void {
   const [resolve, reject] = operations;
   if (typeof resolve !== 'function') return;
@@ -97,7 +97,7 @@ function checkNoAwait(operations: readonly unknown[]): void {
 function checkNoPromises(operations: readonly unknown[]): void {
   const promises = operations.filter((one) => one instanceof Promise);
   if (promises.length === 0) return;
-  // Nobody awaits them, so their errors would end the process.
+  // These promises are never awaited, so an unhandled rejection would end the process.
   for (const promise of promises) promise.catch(() => undefined);
   const text = 'an operation of the transaction is a promise: write `await machine.op(command)`';
   throw new HoldfastError('invalid-argument', text);
@@ -147,7 +147,7 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
       const result = await this.#commit(encode, builder.needsSession, options);
       return { ...builder.read(result), revision: result.revision };
     } catch (error) {
-      // Thrown while a transaction of thousands of levels is encoded.
+      // A stack overflow while encoding a transaction that is nested thousands of levels deep.
       if (!(error instanceof RangeError)) throw error;
       const rule =
         'far beyond the limits maxTxnOps and maxTxnDepth, which `holdfast limits list` shows';
@@ -169,7 +169,7 @@ export function transaction(commit: Commit): Transaction<[], []> {
   return new SentByCommit(new BranchBuilder<[], []>([], [], []), commit);
 }
 
-/** Nodes cannot read such a transaction, so they could not name the rule. */
+/** Checked in the client: nodes cannot decode such a transaction, so could not name the limit. */
 function isTooDeep({ success, failure }: TxnCommand, levels = MAX_TXN_DEPTH): boolean {
   if (levels === 0) return true;
   const isDeeper = (op: TxnOp): boolean => op.type === 'txn' && isTooDeep(op, levels - 1);

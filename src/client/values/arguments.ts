@@ -1,4 +1,4 @@
-/** Checks of arguments that many calls take: numbers, durations, consistency. */
+/** Validation of arguments that many calls take: numbers, durations, consistency. */
 import { HoldfastError, type Consistency } from '../../base/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { Duration } from '../api/common.ts';
@@ -32,9 +32,9 @@ const UNIT_MS: Readonly<Record<string, number>> = {
   d: DAY_MS,
 };
 
-/** The longest duration of something that a program waits for. */
+/** The maximum for timeouts and other durations that a program waits for. */
 const YEAR: Longest = { ms: 365 * DAY_MS, text: 'a duration is at most 365 days' };
-/** Keys and sessions may live longer: the cluster's limits decide. */
+/** The maximum for TTLs of keys and sessions. The cluster's limits decide what is accepted. */
 const CENTURY: Longest = { ms: 36_500 * DAY_MS, text: 'a TTL is at most 36500 days' };
 
 interface Longest {

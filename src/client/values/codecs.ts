@@ -11,7 +11,7 @@ import type { Codec, JsonValue } from '../api/common.ts';
 interface Codecs {
   /** Bytes, unchanged. */
   readonly bytes: Codec<Uint8Array>;
-  /** Text as UTF-8. Refuses text with an unpaired surrogate, and bytes that are not valid UTF-8. */
+  /** Text as UTF-8. Rejects text with an unpaired surrogate, and bytes that are not valid UTF-8. */
   readonly text: Codec<string>;
   /**
    * JSON values. Text is stored as JSON too, in quotes, so that a value is read with the type it
@@ -19,11 +19,12 @@ interface Codecs {
    */
   readonly json: Codec<JsonValue>;
   /**
-   * JSON values checked by a schema, when they are encoded and when they are decoded. It may come
-   * from zod 3.24 or later, valibot, ArkType or another library that follows Standard Schema.
-   * Errors have its issues as `issues`. A type that JSON lacks, such as `Date`, needs a schema that
-   * converts both ways, like `z.codec` of zod 4. A one-way `transform` or an asynchronous check is
-   * refused with `invalid-argument`. Properties that are `undefined` are left out.
+   * JSON values that a schema validates when they are encoded and decoded. The schema may come from
+   * zod 3.24 or later, valibot, ArkType or another library that implements Standard Schema. Errors
+   * carry its issues as `issues`. A type that JSON lacks, such as `Date`, needs a schema that
+   * converts both ways, like `z.codec` of zod 4. A one-way `transform` or an asynchronous check
+   * throws `invalid-argument`. Properties that are `undefined` are omitted.
+   *
    * @example
    * const user = codecs.schema(z.object({ name: z.string(), born: z.number().int() }));
    */

@@ -1,6 +1,6 @@
 /**
- * JSON without silent changes. `JSON.stringify` drops or alters values that JSON lacks, such as
- * functions or `NaN`; this refuses them.
+ * Lossless JSON serialization. `JSON.stringify` silently drops or alters values that JSON lacks,
+ * such as functions or `NaN`; this module rejects them.
  */
 
 /**

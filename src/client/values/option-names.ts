@@ -1,5 +1,5 @@
 /**
- * The names of the options that each call accepts, to refuse misspelt ones. The types make sure
+ * The option names that each call accepts, so that misspelled ones are rejected. The types ensure
  * that each list is complete.
  */
 import {

@@ -1,6 +1,6 @@
 /**
- * Converts users' keys and values to the registry's bytes, and the registry's records to those that
- * users see.
+ * Converts the API's keys and values to the registry's bytes, and the registry's records to their
+ * public type.
  */
 import {
   bytesToByteString,
@@ -26,7 +26,7 @@ const KEY_RULE = 'a key is a string or Uint8Array of at least one byte';
 const VALUE_RULE = 'a value is a string, a Uint8Array, or something JSON can say';
 const SURROGATE_RULE = 'half of a surrogate pair has no UTF-8: give bytes as Uint8Array';
 const LONE_SURROGATE = /\p{Surrogate}/u;
-/** A key or value may begin with U+FEFF, which the decoder would drop as a mark of byte order. */
+/** A key or value may begin with U+FEFF, which the decoder would drop as a byte order mark. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array(0);
@@ -57,7 +57,7 @@ export function encodePrefix(prefix: Key | undefined): ByteString {
   return encodeKey(prefix, 'prefix');
 }
 
-/** For calls that read on later: the caller may use the buffer of its prefix again at once. */
+/** Copies a byte prefix for calls that read lazily, so that the caller may reuse its buffer. */
 export function withOwnPrefix<Options extends { readonly prefix?: Key }>(
   options: Options,
 ): Options {
@@ -95,7 +95,8 @@ export function pageRange(options: {
 
 /**
  * Encodes a value: bytes unchanged, text as UTF-8, anything else as JSON text. The result is always
- * a copy: a call may be sent later, and the caller may use its buffer again at once.
+ * a copy, since the call may be sent later and the caller may reuse its buffer immediately.
+ *
  * @throws HoldfastError `invalid-argument` for a value that UTF-8 or JSON would drop or alter
  */
 export function encodeValue(value: Value, what = 'value'): Uint8Array {
@@ -184,7 +185,7 @@ export function lockRef(holder: LockHolder): LockRef {
 }
 
 /**
- * Converts a record of the registry to one for users. `now` is the cluster time of the answer that
+ * Converts a registry record to its public type. `now` is the cluster time of the response that
  * contained it, if known.
  */
 export function toReadRecord(
@@ -192,23 +193,23 @@ export function toReadRecord(
   lock: LockHolder | undefined,
   now?: number,
 ): RegistryRecord {
-  // Copies the value: the decoded one is a view of the whole message that arrived.
+  // Copied, because the decoded value is a view into the whole received message.
   return new ReadRecord(record, new Uint8Array(record.value), lock, now);
 }
 
 /**
- * Converts the view of a key to a record for users. Returns undefined when the key is absent, even
- * when its lock is held.
+ * Converts a `KeyView` to a public record. Returns undefined if the key is absent, even if its lock
+ * is held.
  */
 export function viewToReadRecord(view: KeyView, now?: number): RegistryRecord | undefined {
   return view.record === undefined ? undefined : toReadRecord(view.record, view.lock, now);
 }
 
-/** Converts the view that a put returned. The time of the record is the present cluster time. */
+/** Converts the view that a put returned. The record's time is the current cluster time. */
 export function putViewToReadRecord({ record, lock }: KeyView): RegistryRecord {
   if (record === undefined) throw new HoldfastError('internal', 'a put left no record');
-  // A decoded value is a view of a message, and never begins at offset 0. A value that does is the
-  // copy that `put` made.
+  // A decoded value is a view into a message, and never begins at offset 0. A value at offset 0 is
+  // the copy that `put` made, and needs no second copy.
   const { value } = record;
   const own = value.byteOffset === 0 ? value : new Uint8Array(value);
   return new ReadRecord(record, own, lock, record.time);

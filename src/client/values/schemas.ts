@@ -20,17 +20,17 @@ export function checkSchema(what: string, schema: unknown): void {
   throw new HoldfastError('invalid-argument', `${what} is not a schema: take ${SCHEMA_LIBRARIES}`);
 }
 
-/** zod 4 can also convert back, and its errors have more than Standard Schema shows. */
+/** zod 4 can also encode, and its errors have more detail than Standard Schema exposes. */
 export function isZod4<T>(schema: AnySchema<T>): schema is z.core.$ZodType<T> {
   return '_zod' in schema;
 }
 
-/** Returns what the schema makes of a value. Throws if it is asynchronous, and what it throws. */
+/** Parses a value with a schema. Throws if the schema is asynchronous, or itself throws. */
 export function parseWith<T>(schema: AnySchema<T>, value: unknown): Checked<T> {
   if (isZod4(schema)) return checkedOf(z.safeParse(schema, value));
   const outcome = schema['~standard'].validate(value);
   if (isPromise(outcome)) {
-    // zod 3 also returns a promise, which rejects, if a check throws.
+    // zod 3 also returns a rejected promise if a check throws.
     outcome.catch(() => undefined);
     throw new Error('a check waits for a promise or throws, and values are checked synchronously');
   }

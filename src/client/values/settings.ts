@@ -24,7 +24,7 @@ import type {
 } from '../api/connect.ts';
 
 export interface RegistrySettings {
-  /** '' for the name of the program. */
+  /** '' to use the program's name. */
   readonly name: string;
   readonly requestTimeoutMs: number;
   /** 0 when keys have no TTL by default. */
@@ -44,7 +44,7 @@ export interface ConnectSettings {
   readonly registry: RegistrySettings;
 }
 
-/** The cluster stores the name with each session. */
+/** Limited because the cluster stores the name with each session. */
 const MAX_NAME_CHARS = 255;
 
 function duration(what: string, defaultMs: number, parse = parseDuration): z.ZodType<number> {
@@ -123,14 +123,14 @@ const connectSchema = optionsSchema(connectFields)
     'there is a token or a user with a password, not both',
   );
 
-/** @throws HoldfastError `invalid-argument` that names every rule broken. */
+/** @throws HoldfastError `invalid-argument` that lists every violated rule. */
 export function registrySettings(options: RegistryOptions): RegistrySettings {
   const parsed = registrySchema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid('registry options', parsed.error);
   return settingsOf(parsed.data);
 }
 
-/** @throws HoldfastError `invalid-argument` that names every rule broken. */
+/** @throws HoldfastError `invalid-argument` that lists every violated rule. */
 export function connectSettings(options: ConnectOptions | DiscoverOptions): ConnectSettings {
   const parsed = connectSchema.safeParse(options, plainRules);
   if (!parsed.success) throw invalid('connect options', parsed.error);

@@ -6,7 +6,7 @@ import { parseTtl } from './arguments.ts';
 const SECOND_MS = 1_000;
 const HALF_HOUR_SECONDS = 1_800;
 
-/** Parses a TTL, and warns once of a number that was probably meant as seconds. */
+/** Parses a TTL, and warns once about a number that was probably meant as seconds. */
 export function readTtl(ttl: Duration, what = 'ttl', parse: typeof parseTtl = parseTtl): number {
   const ms = parse(ttl, what);
   const isOdd = ms < SECOND_MS || (ms % HALF_HOUR_SECONDS === 0 && ms % SECOND_MS !== 0);

@@ -1,12 +1,12 @@
-/** Reads what two replicas have under the keys in which they differ. */
+/** Reads the records of two replicas for the keys in which they differ. */
 import { bytesToByteString, HoldfastError } from '../../base/index.ts';
 import { type ByteString, reservedKind, TREE_SESSIONS } from '../../registry/schema/index.ts';
 import type { ReplicaDifference, ReplicaRecord } from '../api/verify.ts';
 
-/** Returns the key as one replica has it; undefined if it lacks the key. */
+/** Returns a key's record on one replica; undefined if the replica lacks the key. */
 export type ReadRecord = (key: ByteString) => Promise<ReplicaRecord | undefined>;
 
-/** Further differences are listed without their records. */
+/** Differences beyond this number are listed without their records. */
 const MOST_READ = 100;
 
 export async function withRecords(
@@ -16,7 +16,7 @@ export async function withRecords(
 ): Promise<readonly ReplicaDifference[]> {
   const read = differences.slice(0, MOST_READ).map(async (difference) => {
     const key = bytesToByteString(difference.keyBytes);
-    // What the registry keeps for itself is no record.
+    // Sessions and reserved keys cannot be read as records.
     if (key.startsWith(TREE_SESSIONS) || reservedKind(key) !== undefined) return difference;
     const [expected, found] = await Promise.all([readable(reference(key)), readable(replica(key))]);
     return {
@@ -28,7 +28,7 @@ export async function withRecords(
   return [...(await Promise.all(read)), ...differences.slice(MOST_READ)];
 }
 
-/** A member in quarantine answers no reads, and the revision may be compacted. */
+/** Ignores a failed read: a quarantined member serves none, and the revision may be compacted. */
 async function readable(
   record: Promise<ReplicaRecord | undefined>,
 ): Promise<ReplicaRecord | undefined> {

@@ -38,7 +38,7 @@ import type { CommandResult, QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/** The pauses between queries to a tree that is being hashed. */
+/** The backoff between queries to a tree that is being hashed. */
 const POLL_BACKOFF: Backoff = { firstMs: 1, maxMs: 100 };
 
 /** The key to read, as of which revision, and whether with its value. */
@@ -50,7 +50,7 @@ export interface AskedRecord {
 
 type Ready = Extract<TreeState, { readonly type: 'ready' }>;
 
-/** The answer of one tree, or the reason why it has none. */
+/** The response of one tree, or the reason why it is not ready. */
 export type TreeReply =
   { readonly type: 'ok'; readonly state: Ready; readonly result: TreeResponse } | TreeUnready;
 
@@ -169,7 +169,7 @@ export class ClientHashTree implements HashTree {
     return state.type === 'ready' ? { type: 'ok', state, result } : state;
   }
 
-  /** Reads a key as one member has it. */
+  /** Reads a key from one member's state. */
   async record(
     node: string,
     { key, revision, values }: AskedRecord,
@@ -189,8 +189,8 @@ export class ClientHashTree implements HashTree {
   }
 
   async #query(node: string, query: RegistryQuery, deadline: CallDeadline): Promise<QueryResult> {
-    // Each member answers from its own state. `linearizable` makes it first apply all that the
-    // caller has seen, such as the lock or update of the trees.
+    // Each member responds from its own state. `linearizable` makes it first apply everything that
+    // the caller has seen, such as the lock or update of the trees.
     const consistency = 'linearizable';
     const request = { type: 'query', consistency, query: encodeQuery(query) } as const;
     const { response } = await this.#members.call(node, request, deadline);

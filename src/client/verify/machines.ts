@@ -1,14 +1,14 @@
-/** Compares the state machines of users, beside the keys of the registry. */
+/** Compares user-defined state machines, in addition to the registry's keys. */
 import { HoldfastError, type StateVerification } from '../../base/index.ts';
 import type { MachineDifferences } from '../api/verify.ts';
 import type { MemberCalls } from '../link/member-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import type { Reading } from './majority-state.ts';
 
-/** Has this member compare the machines of all members. */
+/** Asks the member with this id to compare the state machines of all members. */
 export type CompareMachines = (id: string) => Promise<StateVerification | undefined>;
 
-/** Returns undefined from a release that has no such machines. */
+/** Returns undefined if the member's release does not support user-defined state machines. */
 export async function compareMachines(
   members: Pick<MemberCalls, 'call' | 'environment'>,
   id: string,
@@ -27,13 +27,13 @@ export async function compareMachines(
   }
 }
 
-/** The readings with the machines of each member, and how these differ. */
+/** The readings, extended by each member's state machine hash, and how the machines differ. */
 export interface WithMachines {
   readonly readings: readonly Reading[];
   readonly machines?: MachineDifferences;
 }
 
-/** Asks the first member that answers. A member whose machines are not known was not compared. */
+/** Uses the first member that responds. A member without a machine hash is reported as `behind`. */
 export async function withMachines(
   readings: readonly Reading[],
   compare: CompareMachines,

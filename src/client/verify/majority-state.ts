@@ -12,7 +12,7 @@ export type Compared =
       readonly root: string;
       readonly revision: number;
       readonly keys: number;
-      /** The hash of the state machines of users; absent if there are none. */
+      /** The hash of the user-defined state machines; absent if there are none. */
       readonly machines?: string;
     }
   /**

@@ -71,7 +71,7 @@ function sideNode(side: 'local' | 'remote', local: ComparedTree, remote: Compare
   return side === 'local' ? local.node : remote.node;
 }
 
-/** Converts a difference to the form that users see. */
+/** Converts a difference to its public type. */
 export function toUserDifference(found: TreeDifference): api.TreeDifference {
   const path = found.path.map(textOf);
   const pathBytes = found.path.map(byteStringToBytes);

@@ -35,7 +35,7 @@ export interface VerifySettings {
   readonly progress: (progress: VerifyProgress) => void;
 }
 
-/** Maximum time for one query to a member. It is repeated while there is time. */
+/** Timeout of one query to a member. The query is retried while time remains. */
 export const MEMBER_QUERY_MS = 2_000;
 /** Maximum time to list the differences of one member. */
 const COMPARE_MS = 60_000;
@@ -43,8 +43,8 @@ const POLL_BACKOFF: Backoff = { firstMs: 5, maxMs: 250 };
 /** Number of failures in a row after which a member counts as unreachable. */
 const MAX_FAILURES = 3;
 /**
- * Number of queries after which a member that has applied the lock, but has no tree for it, will
- * not get one.
+ * Number of queries after which to give up on a member that has applied the lock, but has no tree
+ * for it.
  */
 const MAX_UNBUILT = 8;
 
@@ -74,7 +74,7 @@ export class Verify {
     } catch (error) {
       const isOver = error instanceof HoldfastError && error.code === 'timeout';
       if (!isOver || this.#leftMs() >= 1) throw error;
-      // The error names what was left for the last call, and not the time that the caller gave.
+      // The original error shows the time left for the last call, not the caller's timeout.
       const late = `the replicas were not compared within ${this.#timeoutMs} ms`;
       throw new HoldfastError('timeout', `${late}: allow more time`, { cause: error });
     }
@@ -136,7 +136,7 @@ export class Verify {
   }
 
   /**
-   * A member without the lock differs from the others only if the lock was held the whole time.
+   * A member whose tree is unlocked has only diverged if the lock was held the whole time.
    * Otherwise it is `behind`.
    */
   async #confirm(
@@ -206,7 +206,7 @@ export class Verify {
       attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
       if (applied < point.index || reply.type === 'ongoing_update') return undefined;
       if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
-      // A correct replica begins to hash when it applies the lock. This one refused the lock, so
+      // A correct replica begins to hash when it applies the lock. This one rejected the lock, so
       // its state differs.
       if (reply.type === 'ok') return { type: 'unlocked', note: 'its tree did not take the lock' };
       return { type: 'behind', note: 'it has no tree for this index: history was not kept' };
@@ -236,7 +236,7 @@ export class Verify {
     { revision }: Point,
   ): Promise<VerifiedMember> {
     const { state, id, root, note } = member;
-    // The note says that the keys are the same, and something else differs.
+    // A note here means that the keys are equal, and something else differs.
     if (state !== 'diverged' || root === undefined || note !== '' || id === reference)
       return member;
     const { hashTree } = this.#host;

@@ -31,7 +31,7 @@ export function watch(
     : openWatch(calls, subject, from, options.signal, appendEvents);
 }
 
-/** Opens a watch that yields what `append` makes of each revision. */
+/** Opens a watch that yields the items that `append` produces for each revision. */
 export function openWatch<Item>(
   calls: RegistryCalls,
   subject: WatchSubject,
@@ -60,7 +60,7 @@ export function watchKeys(
   );
 }
 
-/** Watches the place in a lock's queue that `queueKey` names, from a revision on. */
+/** Watches a lock queue entry, whose name comes from `queueKey`, from a revision on. */
 export function watchPlace(
   calls: RegistryCalls,
   name: ByteString,

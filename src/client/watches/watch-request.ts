@@ -1,4 +1,4 @@
-/** Converts the options of `watch` to a request, and the events of an answer to items for users. */
+/** Converts the options of `watch` to a request, and the events in a response to public items. */
 import { HoldfastError } from '../../base/index.ts';
 import type { WatchFilter } from '../../protocol/index.ts';
 import {
@@ -25,7 +25,7 @@ export interface WatchSubject {
   readonly start: ByteString;
   readonly end: ByteString | undefined;
   readonly filter: WatchFilter;
-  /** `start` is the name of a place in a lock's queue; see the request `watch`. */
+  /** Whether `start` is the name of a lock queue entry; see the request `watch`. */
   readonly isPlace?: boolean;
 }
 

@@ -27,9 +27,7 @@ interface Batch<Item> {
   /** The revision before the first one in the message. */
   readonly after: number;
   readonly bytes: number;
-  /**
-   * The number of the placement that it came through. Only that placement may get its credit back.
-   */
+  /** The number of the attachment that delivered it. Only that attachment gets the credit back. */
   readonly placement: number;
 }
 
@@ -46,26 +44,25 @@ interface ProgressWaiter {
 }
 
 /**
- * Time after which a node that has not started the watch must have lost it, although the connection
- * lives.
+ * A node that has not started the watch after this time has lost it, even if the connection is up.
  */
 const START_TIMEOUT_MS = 10_000;
-/** As the reason of an abort: what was received before can still be consumed. */
+/** An abort reason that lets the consumer still read the items that were already received. */
 export const KEEP_RECEIVED: unique symbol = Symbol('keep what was received');
 const DONE: IteratorReturnResult<undefined> = { done: true, value: undefined };
 
 /**
  * A watch, as a stream of events that moves between nodes.
  *
- *   waiting ──request()──▶ placed on a node ──┐
- *      ▲                        │             │ close(), the signal, or a permanent
- *      └── connection lost, or ─┘             │ error; also while waiting
- *          temporary refusal                  ▼
- *                                           ended (after an error, buffered events can still be
- *                                           consumed)
+ *     waiting ──request()──▶ attached to a node ──┐
+ *        ▲                        │               │ close(), the signal, or a permanent
+ *        └── connection lost, or ─┘               │ error; also while waiting
+ *            transient error                      ▼
+ *                                     ended (after an error, buffered events can still be
+ *                                     consumed)
  *
- * The link places a waiting stream while its buffer has room. Messages contain whole revisions, so
- * `#next`, the newest received revision plus one, is enough to continue at another node. Older
+ * The link attaches a waiting stream while its buffer has space. Messages contain whole revisions,
+ * so `#next`, the newest received revision plus one, is enough to resume on another node. Older
  * events that arrive again are dropped.
  */
 export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
@@ -112,7 +109,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     return { type: 'watch', id, ...this.#options.subject, from: this.#next };
   }
 
-  /** Places the watch again if no response arrives in time. */
+  /** Reattaches the watch if no response arrives in time. */
   #expectStart(): void {
     this.#cancelStartTimer?.();
     this.#cancelStartTimer = this.#options.calls.environment.setTimer(START_TIMEOUT_MS, () => {
@@ -261,7 +258,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     this.#finish(new HoldfastError(code, message, { resumeFrom }));
   }
 
-  /** Drops what was received before, unless the signal says otherwise. */
+  /** Drops the buffered items, unless the abort reason is `KEEP_RECEIVED`. */
   readonly #abort = (): void => {
     if (this.#options.signal?.reason !== KEEP_RECEIVED) this.#batches.length = 0;
     this.#finish(undefined);
@@ -303,14 +300,14 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   #shift(): IteratorYieldResult<Item> | undefined {
     const batch = this.#batches[0];
     if (batch === undefined) return undefined;
-    // The first batch always has an item left, because `#dropConsumed` removes the others.
+    // The first batch always has an item left, because `#dropConsumed` removes empty batches.
     const value = batch.items[batch.at++] as Item;
     this.#processingAfter = batch.after;
     this.#dropConsumed();
     return { done: false, value };
   }
 
-  /** Removes consumed batches, and allows the server to send as many bytes again. */
+  /** Removes consumed batches, and returns their bytes to the server as flow control credit. */
   #dropConsumed(): void {
     for (;;) {
       const batch = this.#batches[0];

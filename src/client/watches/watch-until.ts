@@ -7,14 +7,14 @@ import type { Watch, WatchEvent } from '../api/watches.ts';
 export type OpenWatch = (from: number, signal: StopSignal) => Watch;
 
 /**
- * Maximum time to trust a watch. A node that is cut off from the cluster keeps its connections but
- * delivers no events, so the caller must check the state itself after this time.
+ * Maximum time to rely on a watch. A partitioned node keeps its connections but delivers no events,
+ * so the caller must check the state itself after this time.
  */
 const TRUST_WATCH_MS = 10_000;
 
 /**
- * Waits for an event after a revision that `matches`. Also resolves when the watch has ended or
- * took too long; then the caller must check the state.
+ * Waits for an event after `revision` that satisfies `matches`. Also resolves when the watch has
+ * ended or timed out; the caller must then check the state.
  */
 export async function watchUntil(
   { environment }: { readonly environment: ClientEnvironment },
