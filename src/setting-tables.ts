@@ -1,6 +1,6 @@
 /**
- * The tables of all settings and limits, by the option of `Holdfast.start` that takes them. The
- * command line and the manual follow from them. The package does not export this module.
+ * The tables of all settings and limits, keyed by the option of `Holdfast.start` that takes them.
+ * The command line and the manual are derived from them. The package does not export this module.
  */
 import { NODE_SETTING_TABLE } from './node/index.ts';
 import { CLUSTER_LIMIT_TABLE } from './registry/index.ts';

@@ -6,8 +6,8 @@ import type { StateMachineOptions } from './options.ts';
 import { checkedBy } from './schema.ts';
 
 /**
- * Checks a command by its schema, and encodes what that returns: a promise only if the schema is
- * asynchronous, since the caller may change its command afterwards.
+ * Validates a command with its schema, and encodes the schema's output. Returns a promise only for
+ * an asynchronous schema, since the caller may modify its command as soon as this returns.
  */
 export function requestOf<S extends object, I, C, R, Q, A, E, V>(
   { command: schema, codec, needs, version = 1 }: StateMachineOptions<S, I, C, R, Q, A, E, V>,
@@ -17,7 +17,7 @@ export function requestOf<S extends object, I, C, R, Q, A, E, V>(
     const body = encodeCommand(value, codec);
     return { body, needs: checkNeeds(unawaited('`needs`', needs?.(value)) ?? 1, version) };
   };
-  // Without a schema a command is proposed as it is.
+  // Without a schema, a command is proposed unchanged.
   const checked = schema === undefined ? (command as unknown as C) : checkedBy(schema, command);
   return isPromise(checked) ? checked.then(encoded) : encoded(checked);
 }

@@ -1,4 +1,4 @@
-/** Reads the commands of the log. Any client may have made them, so none of its checks count. */
+/** Decodes commands from the log. Any client may have written them, so they are untrusted input. */
 import { HoldfastError } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
@@ -16,12 +16,12 @@ export class CommandDecoder<C> {
     this.#codec = codec;
   }
 
-  /** The next command is the first of its transaction. */
+  /** Starts a new transaction: resets the count of JSON parts. */
   reset(): void {
     this.#parts = 0;
   }
 
-  /** A command of the user. */
+  /** Decodes a user-defined command. */
   command(bytes: Uint8Array, level: number): C {
     const codec = this.#codec;
     if (codec === undefined) return this.#json(bytes, level) as C;
@@ -29,14 +29,14 @@ export class CommandDecoder<C> {
     return unawaited('a codec', codec.decode(bytes.subarray(1)));
   }
 
-  /** The ids of effects that are done. */
+  /** Decodes the ids of completed effects. */
   acknowledgement(bytes: Uint8Array, level: number): Iterable<string> {
     const ids = this.#json(bytes, level);
     if (level < CHECKED_LEVEL || isListOfText(ids)) return ids as string[];
     throw new HoldfastError('invalid-value', 'an acknowledgement is a list of ids of effects');
   }
 
-  /** The ids of dead letters. */
+  /** Decodes the ids of dead letters. */
   ids(bytes: Uint8Array): readonly string[] {
     const ids = this.#json(bytes, CHECKED_LEVEL);
     if (isListOfText(ids) && ids.length <= MAX_BATCH) return ids;
@@ -53,12 +53,12 @@ export class CommandDecoder<C> {
     if (level < CHECKED_LEVEL) return decodeMessage(bytes);
     this.#check(bytes, MAX_DEPTH);
     const value = decodeMessage(bytes);
-    // `1e999` is parsed as Infinity, and no bytes as undefined.
+    // Parsing can yield non-JSON values: `1e999` becomes Infinity, and an empty body undefined.
     checkIsJson(value, 'the command');
     return value;
   }
 
-  /** The scan passes over the first byte, which is a letter. */
+  /** The first byte, the command's kind, is a letter and does not affect the scan. */
   #check(bytes: Uint8Array, maxDepth: number): void {
     this.#parts = checkJsonLimits(bytes, 'the command', maxDepth, this.#parts);
   }

@@ -19,15 +19,15 @@ import { noteSource } from './state/strings.ts';
 export interface CommandPutOptions {
   /** Time until the key expires, in cluster time. */
   readonly ttl?: Duration;
-  /** Delete the key when the session ends that the command acts for. */
+  /** Delete the key when the command's session ends. */
   readonly ephemeral?: boolean;
 }
 
 /**
- * The registry's keys and locks, as a command of a state machine uses them. What it changes is kept
- * together with the state, in one revision, or not at all. Each call throws where the registry
- * would refuse the same call of a client, such as `locked`; unless `apply` catches the error, the
- * command is refused with it.
+ * Access to the registry's keys and locks from a state machine's command. Changes are committed
+ * atomically with the machine's state, in one revision. A call throws the error, such as `locked`,
+ * that the same call by a client would get. Unless `apply` catches it, the command is rejected with
+ * that error.
  */
 export interface CommandKeys {
   /**
@@ -37,18 +37,18 @@ export interface CommandKeys {
   get(key: Key): RegistryRecord | undefined;
   /**
    * Creates or replaces a key under one of the prefixes in `writes`. While the lock with the key's
-   * name is held, the command must act for the session that holds it.
+   * name is held, the command must be sent in the lock holder's session.
    */
   put(key: Key, value: Value, options?: CommandPutOptions): void;
   /** Deletes a key under one of the prefixes in `writes`. */
   delete(key: Key): void;
-  /** Throws `not-held` unless the lock is held with this fencing token now. */
+  /** Throws `not-held` unless the lock is currently held with this fencing token. */
   demand(lock: Key, token: number): void;
 }
 
 const PUT_OPTIONS = optionNames<CommandPutOptions>({ ttl: true, ephemeral: true });
 
-/** Makes the record check its value before it parses it as JSON. */
+/** Makes the record check its value against the JSON limits before parsing it. */
 function withJsonLimits(record: RegistryRecord): RegistryRecord {
   const check = (): unknown => checkJsonLimits(record.value, 'the value of a key', MAX_VALUE_DEPTH);
   const json = (): unknown => {
@@ -62,7 +62,7 @@ function withJsonLimits(record: RegistryRecord): RegistryRecord {
   return Object.defineProperties(record, { json: { value: json }, as: { value: as } });
 }
 
-/** The keys that one machine may use while it carries out a command. */
+/** One machine's access to keys while it applies a command. */
 export class OpenKeys implements CommandKeys {
   readonly #command: OpenCommand;
   readonly #writes: readonly ByteString[];
@@ -79,7 +79,7 @@ export class OpenKeys implements CommandKeys {
   get(key: Key): RegistryRecord | undefined {
     const registry = this.#registry;
     const record = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
-    // A shorter value cannot be beyond a limit.
+    // A value this short cannot exceed a JSON limit.
     if (record === undefined || record.value.length <= MAX_VALUE_DEPTH) return record;
     noteSource(record.value.length);
     return registry.level >= CHECKED_LEVEL ? withJsonLimits(record) : record;

@@ -8,7 +8,7 @@ import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from './schedules.ts';
 import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText } from './state/digest.ts';
 
-/** Without a topic, or with one: watches may follow a single topic. */
+/** Emits an event, optionally under a topic. A watch can follow a single topic. */
 export interface Emit<Event> {
   (event: Event): void;
   (topic: string, event: Event): void;
@@ -16,11 +16,11 @@ export interface Emit<Event> {
 
 /** The end of the year 9999, in ms since 1970. */
 const LAST_DATE = 253_402_300_799_999;
-/** A smaller number is before 1973, and most likely counts seconds or is a delay. */
+/** A smaller number is before 1973, and is most likely in seconds or meant as a delay. */
 const FIRST_DATE = 1e11;
 const MAX_NAME_CHARS = 200;
 
-/** What the context of `apply` offers beside the keys. */
+/** Implements the events, timers and schedules of the `apply` context. */
 export class OpenTimers<C, Event> {
   readonly #command: OpenCommand;
   readonly #codec: CommandCodec<C> | undefined;

@@ -22,11 +22,11 @@ export interface StateMachineDefinition<I, R, Q, A, E, V = never>
   readonly create: () => StateMachine;
   /** Returns the typed calls of a node that was started with this state machine. */
   readonly use: (node: MachineHost) => TypedNode<I, R, Q, A, E>;
-  /** Called by a node for each of its `machines`. What it returns is for the node alone. */
+  /** Internal: a node calls it to instantiate each of its `machines`. */
   readonly guest: () => unknown;
 }
 
-/** It becomes part of keys, and of lists in text. */
+/** Valid machine names. They are restricted because they become part of keys and of text lists. */
 const NAME = /^[A-Za-z0-9][\w.-]{0,63}$/;
 const NAMES = optionNames<
   StateMachineOptions<object, unknown, unknown, unknown, unknown, unknown, unknown, unknown>
@@ -47,10 +47,10 @@ const NAMES = optionNames<
 });
 
 /**
- * Defines a state machine by its first state and a function that changes the state. Encoding and
- * snapshots need no code of yours.
+ * Defines a state machine by its initial state and a function that changes the state. Encoding and
+ * snapshots are provided.
  *
- * @throws HoldfastError `invalid-argument` for options that break a rule
+ * @throws HoldfastError `invalid-argument` for invalid options
  * @example
  * const counters = defineStateMachine({
  *   name: 'counters',

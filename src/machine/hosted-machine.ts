@@ -39,23 +39,23 @@ import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
 import { State, type StateReader } from './state/state.ts';
 import { resetSources } from './state/strings.ts';
 
-/** Holds where the context names none. */
+/** The version to assume if the definition or the context has none. */
 const FIRST_VERSION = 1;
 
-/** A state machine made of the functions of a definition. */
+/** A state machine built from the functions of a definition. */
 export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> implements HostedMachine {
   readonly version: number;
   readonly options: StateMachineOptions<S, I, C, R, Q, A, E, V>;
-  /** The cluster's level, for a machine in place of the registry. A `MachineCall` has its own. */
+  /** The cluster level, for a machine that replaces the registry. A `MachineCall` has its own. */
   level: number = FIRST_LEVEL;
   digest = 0;
   readonly nextRun: typeof nextRun = nextRun;
   readonly stored: StoredEffects<E>;
   readonly #state: State<S>;
   readonly #decoder: CommandDecoder<C>;
-  /** Whether there are changes to commit or to take back. */
+  /** Whether there are changes to commit or roll back. */
   #isOpen = false;
-  /** The number of effects of the command under way. */
+  /** The number of effects that the current command has requested. */
   #effects = 0;
   readonly #command = new OpenCommand();
   readonly #keys: OpenKeys;
@@ -97,7 +97,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     return this.#state.unknownProperties;
   }
 
-  /** Unless `isAwaited`, the encoding of the result is saved. The state comes out the same. */
+  /** Applies a command. Without `isAwaited` the result is not encoded; the state is the same. */
   run(command: Uint8Array, context: ApplyContext | MachineCall, isAwaited = true): Uint8Array {
     this.#command.context = context;
     this.#command.randomCount = 0;
@@ -127,7 +127,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   migrate(from: number, to: number): void {
     this.#begin();
     try {
-      // Numbers as names of properties come in rising order.
+      // Integer property names are enumerated in ascending order.
       for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
         if (Number(version) <= from || Number(version) > to) continue;
         const result: unknown = step(this.#fields);
@@ -219,7 +219,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     const { index, term, time, version = FIRST_VERSION } = call;
     const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
     const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
-    // In place of the registry, only the programs of nodes can propose.
+    // Without the registry, only the programs that embed nodes can propose.
     const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
     // prettier-ignore
     return {
@@ -233,7 +233,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     if (call === undefined) return this.#state.assertOpen();
     const isNoted = 'caller' in call && call.level >= CALENDAR_LEVEL;
     this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined);
-    // Release 0.2.0 does not count those that it refuses either.
+    // An effect that `add` rejects is not counted, as in release 0.2.0.
     this.#effects += 1;
   };
 
@@ -293,8 +293,8 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
 }
 
 /**
- * JavaScript's own errors at a change of a frozen object do not say what to do instead. A match
- * only adds a hint to the message, which is replicated state: the pattern must not change.
+ * Matches JavaScript's errors for changing a frozen object, which suggest no remedy. A match only
+ * adds a hint to the message, but that is replicated state: the pattern must not change.
  */
 const FROZEN = /read only property|object is not extensible|^Cannot delete property/;
 
@@ -309,9 +309,9 @@ function frozen(cause: TypeError): TypeError {
   return new TypeError(text, { cause });
 }
 
-/** Replicas would continue such a command at different places of the log. */
+/** Rejects an async function: each replica would resume it at a different log position. */
 function rejectAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
-  // What it still does is refused by the state, and must not end the process.
+  // The state rejects the function's later changes. Those errors must not end the process.
   Promise.resolve(result).catch(() => undefined);
   const text = `\`${name}\` returned a promise: it must not be async`;
   if (name === 'query') throw new HoldfastError('invalid-argument', text);

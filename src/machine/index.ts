@@ -1,4 +1,4 @@
-/** State machines of your own with typed commands, above the raw `StateMachine`. */
+/** User-defined state machines with typed commands, built on the raw `StateMachine`. */
 export type { Caller, MissedRuns } from '../registry/index.ts';
 export type { BacklogCalls, DeadLetter, MachineTimer } from '../client/machines/backlog.ts';
 export type { CommandKeys, CommandPutOptions } from './command-keys.ts';

@@ -1,4 +1,4 @@
-/** Serves the queries of tools without the definition: the command line and the live page. */
+/** Serves the queries of tools that lack the definition: the command line and the live page. */
 import { HoldfastError, isPromise } from '../base/index.ts';
 import type {
   EncodedCommand,
@@ -16,10 +16,10 @@ import type { StateMachineOptions } from './options.ts';
 import { pageOf } from './state/pages.ts';
 import { mapIn, type State } from './state/state.ts';
 
-/** The overview leaves out values that are longer. */
+/** The overview omits values longer than this. */
 const MAX_SHOWN_BYTES = 1024;
 
-/** Returns undefined for a query of another kind. Any client may have made `request`. */
+/** Returns undefined for a query of another kind. `request` is untrusted client input. */
 export function inspect<S extends object, I, C, R, Q, A, E, V>(
   options: StateMachineOptions<S, I, C, R, Q, A, E, V>,
   state: State<S>,
@@ -49,7 +49,7 @@ export function inspect<S extends object, I, C, R, Q, A, E, V>(
   }
 }
 
-/** An error travels in the response, since one that a query throws loses its code. */
+/** Encodes an error into the response, since an error that a query throws loses its code. */
 function respond(compute: () => unknown): Uint8Array {
   let response: Inspected<unknown>;
   try {
@@ -58,7 +58,7 @@ function respond(compute: () => unknown): Uint8Array {
     if (!(error instanceof HoldfastError)) throw error;
     response = { error: { code: error.code, message: error.message, issues: error.issues } };
   }
-  // A codec may return numbers that JSON lacks.
+  // A codec may return a bigint, which JSON lacks.
   const json = JSON.stringify(response, (_, value: unknown) =>
     typeof value === 'bigint' ? String(value) : value,
   );

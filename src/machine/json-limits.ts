@@ -1,25 +1,26 @@
 /**
- * Limits of JSON that reaches a machine from outside, checked before it is parsed. Deep JSON would
- * overflow the stack in the user's code, which stops the node, and very many objects would hold
- * its thread. From level 4 on `apply` rejects by them, so other figures need a new level.
+ * Limits on JSON that reaches a machine from outside, checked before it is parsed. Deep JSON would
+ * overflow the stack in the user's code, which stops the node, and very many objects would block
+ * its thread. From level 4 they decide which commands are rejected, so changing them needs a new
+ * level.
  */
 import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
 /** Below this level commands and values are not checked, since release 0.3.0 accepts them. */
 export const CHECKED_LEVEL = 4;
-/** The depth of keys' values and of commands with a JSON codec, which no client limits. */
+/** Maximum depth of key values and of commands with a JSON codec. Clients do not limit it. */
 export const MAX_VALUE_DEPTH = 256;
-/** Objects, arrays and properties together. Elements of arrays cost far less. */
+/** Maximum total of objects, arrays and properties. Array elements cost far less. */
 export const MAX_JSON_PARTS = 100_000;
 
 const [QUOTE, COLON] = [0x22, 0x3a];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /**
- * Returns `partsBefore` plus the number of objects, arrays and properties. Bytes that are no JSON
- * may pass, and are left to the parser.
+ * Returns `partsBefore` plus the number of objects, arrays and properties. Invalid JSON may pass,
+ * and is left to the parser.
  *
- * @throws HoldfastError `invalid-value` beyond a limit
+ * @throws HoldfastError `invalid-value` if a limit is exceeded
  */
 export function checkJsonLimits(
   bytes: Uint8Array,

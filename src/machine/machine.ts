@@ -4,7 +4,7 @@ import { DefinedHostedMachine } from './hosted-machine.ts';
 import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
-/** A defined state machine that has a node to itself. */
+/** A defined state machine that replaces the registry as a node's only state machine. */
 export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements StateMachine {
   readonly hosted: DefinedHostedMachine<S, I, C, R, Q, A, E, V>;
 
@@ -60,14 +60,14 @@ export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements St
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const reader = this.hosted.reader();
-    // Without a single piece a guest begins anew. Here it means that the snapshot is damaged.
+    // A hosted machine resets if it gets no chunk. Here that means a damaged snapshot, so push one.
     reader.push(new Uint8Array(0));
     for await (const chunk of chunks) reader.push(chunk);
     reader.finish()();
   }
 }
 
-/** The snapshot is cut already; its chunks are encoded as they are read. */
+/** The snapshot is already captured; its chunks are encoded lazily as they are read. */
 async function* later(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
   yield* chunks;
 }

@@ -1,4 +1,4 @@
-/** Commands, queries and their answers as bytes, with the checks of their values. */
+/** Validates, encodes and decodes commands, queries and their results. */
 import { HoldfastError, isBytes, messageOf } from '../base/index.ts';
 import { decodeMessage, encodeMessage, type CommandCodec } from '../client/machines/messages.ts';
 import { CommandKind } from '../registry/index.ts';
@@ -10,9 +10,8 @@ export * from '../client/machines/messages.ts';
 export { CommandKind, QueryKind } from '../registry/index.ts';
 
 /**
- * Like `decodeMessage`, for bytes that any client may have made.
- *
- * @throws HoldfastError `invalid-value` for a query that our client does not send
+ * Like `decodeMessage`, for untrusted bytes from a client.
+ * @throws HoldfastError `invalid-value` for a query that Holdfast's own client would not send
  */
 export function decodeQuery(bytes: Uint8Array): unknown {
   checkJsonLimits(bytes, 'the query', MAX_DEPTH);
@@ -51,7 +50,7 @@ export function encodeApplied(index: number, result: unknown): Uint8Array {
   return Buffer.from(`${index} ${JSON.stringify(result) ?? ''}`);
 }
 
-/** The answer to a query. It has no bytes if there is none. */
+/** Encodes the result of a query. `undefined` is encoded as no bytes. */
 export function encodeQueryResponse(value: unknown): Uint8Array {
   if (value === undefined) return new Uint8Array(0);
   checkIsJson(value, 'the answer');

@@ -1,4 +1,6 @@
-/** The calls of a state machine beside the registry, in the process of a node. */
+/**
+ * The calls that a node's own process makes to a state machine that runs alongside the registry.
+ */
 import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
@@ -56,7 +58,9 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
     else await handleForThread(thread, { name, beforeStop }, handling);
   }
 
-  /** On the node's own thread: hands the effects to a handler behind the port. */
+  /**
+   * On the node's Worker thread: forwards the effects to a handler at the other end of the port.
+   */
   forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void> {
     return this.#handle(handlingOver(port, limits));
   }

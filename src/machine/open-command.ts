@@ -2,15 +2,15 @@ import { HoldfastError } from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
 import type { MachineCall } from '../registry/index.ts';
 
-/** The command that a state machine carries out now, for what `apply` may ask of the registry. */
+/** The command that is being applied. It gives the `apply` context its access to the registry. */
 export class OpenCommand {
   /** Undefined between commands. */
   context: ApplyContext | MachineCall | undefined = undefined;
-  /** How many random values the command has taken. */
+  /** How many random values the command has drawn. */
   randomCount = 0;
 
   /**
-   * @param what what `apply` asks for, such as `keys`
+   * @param what the context member that `apply` uses, such as `keys`, for the error message
    * @throws HoldfastError `invalid-command` between commands
    */
   current(what: string): ApplyContext | MachineCall {

@@ -1,4 +1,4 @@
-/** The options of `defineStateMachine`, and the types that follow from them. */
+/** The options of `defineStateMachine`, and the types derived from them. */
 import type { Duration, Key } from '../client/index.ts';
 import type { ApplyContext } from '../node/index.ts';
 import type { Caller } from '../registry/index.ts';
@@ -13,64 +13,70 @@ import type { SortedMap } from './state/sorted-map.ts';
 import type { Immutable, StateMap } from './state/state-map.ts';
 import type { StateKey } from './state/table.ts';
 
-/** What `apply` knows beside the state and the command: the same on every replica. */
+/**
+ * The context that `apply` gets with the state and the command. It is the same on every replica.
+ */
 export interface CommandContext<E, C = never, V = never> extends ApplyContext {
   /**
-   * No other command has it, and later ones have higher ones, with gaps: the log index or, where
-   * several commands share an entry, a higher number.
+   * A unique number that increases with each command, with gaps: the log index, or a higher number
+   * if several commands share a log entry.
    */
   readonly index: number;
   /**
-   * The cluster's time in ms, for durations. It is no date: it counts from the cluster's bootstrap,
-   * and stands still in outages.
+   * Cluster time in ms, for measuring durations. It is not a date: it counts from the cluster's
+   * bootstrap, and stands still during outages.
    */
   readonly time: number;
   /**
-   * The date in ms since 1970, by the leader's clock. It never goes back. A machine in place of the
-   * registry gets `NaN`.
+   * The date in ms since 1970, by the leader's clock. It never decreases. A machine that replaces
+   * the registry gets `NaN`.
    */
   readonly date: number;
   /** The origin of the command: a client with its user, a timer or a schedule. */
   readonly caller: Caller;
-  /** In place of `Math.random()` and `randomUUID()`: `random()` and `random.uuid()`. */
+  /**
+   * Deterministic `random()` and `random.uuid()`, to replace `Math.random()` and `randomUUID()`.
+   */
   readonly random: Random;
   /**
-   * The version in force: the highest one that every node of the cluster knows. New rules begin
-   * with it: `if (context.version >= 2) ...`.
+   * The active version of the machine: the highest that every node of the cluster supports. Gate
+   * new behaviour on it: `if (context.version >= 2) ...`.
    */
   readonly version: number;
   /**
-   * Asks for something outside of the state machine, such as a mail. The leader passes it to the
-   * handler of `effects` until that has succeeded. It is kept only if the command is.
+   * Requests a side effect outside the state machine, such as sending an email. The leader delivers
+   * it to the handler of `effects` until that succeeds. It is discarded if the command is rejected.
    */
   readonly effect: (effect: E) => void;
   /** The registry's keys and locks, in a cluster whose nodes have this machine in `machines`. */
   readonly keys: CommandKeys;
   /**
-   * Tells those who `watch` the machine, once the command is kept: `emit(event)`, or `emit(topic,
-   * event)` for those who follow one topic. The cluster keeps the last events of each topic, so
-   * topics are few, such as one for each stock.
+   * Sends an event to the clients that `watch` the machine, once the command has succeeded. Use
+   * `emit(event)`, or `emit(topic, event)` so that watches can follow one topic. The cluster stores
+   * the last events of each topic, so keep the number of topics small, such as one per stock.
    */
   readonly emit: Emit<V>;
   /**
-   * Has `apply` carry out another command later, in the cluster's time: once, never early, whatever
-   * happens to nodes until then. A delay below 0 means now. Returns the timer's id for `cancel`. If
-   * that command throws, it becomes a dead letter.
+   * Sets a timer that passes another command to `apply` after a delay in cluster time. It fires
+   * once and never early, even if nodes fail in between. A negative delay means now. Returns the
+   * timer's id for `cancel`. If that command throws, it becomes a dead letter.
    */
   readonly after: (delay: Duration, command: C) => string;
-  /** Like `after`, for a date. One that has passed, in an outage or before, means now. */
+  /** Like `after`, for a date. A date that has passed, such as during an outage, means now. */
   readonly at: (date: number | Date, command: C) => string;
   /**
-   * Has `apply` carry out a command again and again, by a cron expression. It replaces the schedule
-   * of this name. With the same `when` as before, the next run stays as it is.
+   * Passes a command to `apply` repeatedly, according to a cron expression. It replaces any
+   * schedule of the same name. If `when` is unchanged, so is the next run.
    *
    * @example
    * schedule('invoices', { cron: '0 2 * * *', timeZone: 'Europe/Berlin' }, { type: 'bill' });
    */
   readonly schedule: (name: string, when: string | ScheduleOptions, command: C) => void;
-  /** Ends a schedule. Returns false if there is none of this name. */
+  /** Removes a schedule. Returns false if there is none of this name. */
   readonly unschedule: (name: string) => boolean;
-  /** Returns false if the timer has fired or was cancelled before; otherwise it never fires. */
+  /**
+   * Cancels a timer, so that it never fires. Returns false if it already fired or was cancelled.
+   */
   readonly cancel: (timer: string) => boolean;
 }
 
@@ -82,77 +88,77 @@ export type StateOf<S> = {
   [Name in keyof S]: Property<S[Name]>;
 };
 
-/** Applies to each member of a union, so that an optional map stays a map. */
+/** Distributes over unions, so that an optional map stays a map. */
 type Property<T> = T extends StateMap<StateKey, unknown> | SortedMap<SortedKey, unknown>
   ? T
   : Immutable<T>;
 
 /**
- * `S` is the state, `I` the command as it is proposed, `C` the one that `apply` gets, `R` its
- * result, `Q` a query, `A` its answer, `E` an effect, and `V` an event.
+ * The options of `defineStateMachine`. `S` is the state, `I` a command as it is proposed, `C` the
+ * command that `apply` gets, `R` its result, `Q` a query, `A` the query's result, `E` an effect,
+ * and `V` an event.
  */
 export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = never> {
   /**
-   * By this name clients find a state machine that shares the cluster with the registry: see
-   * `machines` of `Holdfast.start`. Letters, digits, `-`, `_` and `.`; it never changes.
+   * The name by which clients find a state machine that runs alongside the registry: see `machines`
+   * of `Holdfast.start`. It consists of letters, digits, `-`, `_` and `.`, and must never change.
    */
   readonly name?: string;
-  /** The newest version that this code knows; 1 by default. See `CommandContext.version`. */
+  /** The newest version that this code supports; 1 by default. See `CommandContext.version`. */
   readonly version?: number;
   /**
-   * Returns the version without which `apply` cannot read a command; 1 by default. Until that one
-   * is in force, the command is refused with `wrong-version`: a node with older code would make
-   * something else of it.
+   * Returns the lowest version whose `apply` understands a command; 1 by default. Until that
+   * version is active, the command is rejected with `wrong-version`, since a node with older code
+   * would apply it differently.
    *
    * @example
    * needs: ({ type }: Order) => (type === 'cancel' ? 2 : 1),
    */
   readonly needs?: (command: C) => number;
   /**
-   * Converts the state when a version comes in force, on every replica at the same place of the
-   * log. Each function is deterministic, like `apply`. If one throws, the earlier version stays in
-   * force. A new cluster begins with the newest version, and calls none.
+   * Migrations by version. Each converts the state when its version becomes active, at the same log
+   * position on every replica, and must be deterministic like `apply`. If one throws, the earlier
+   * version stays active. A new cluster begins with the newest version, and runs no migration.
    *
    * @example
    * migrate: { 2: ({ old, seats }) => old.forEach((name, seat) => seats.set(seat, { name })) }
    */
   readonly migrate?: Readonly<Record<number, (state: StateOf<NoInfer<S>>) => void>>;
   /**
-   * Returns true for the commands that only the machine's own timers and schedules may give. From
-   * anybody else they are rejected with `denied`.
+   * Returns true for commands that only the machine's own timers and schedules may issue. From any
+   * other caller they are rejected with `denied`.
    */
   readonly internal?: (command: C) => boolean;
   /**
-   * Checks each command before it is proposed, and only there. What the schema returns enters the
-   * log. Without checks: `ofType<Command>()`.
+   * A schema that validates each command before it is proposed, but not when it is applied. The
+   * schema's output is written to the log. To declare only the type, use `ofType<Command>()`.
    */
   readonly command?: StandardSchema<I, C>;
-  /** The form of commands in the log; JSON by default. */
+  /** The encoding of commands in the log; JSON by default. */
   readonly codec?: CommandCodec<C>;
   /**
-   * Prefixes of the registry's keys that `apply` may change; none by default, and `''` for all. A
-   * later version may add prefixes, and writes under them only once it is in force.
+   * The prefixes of the registry keys that `apply` may change; none by default, and `''` for all. A
+   * later version may add prefixes, and must write under them only once it is active.
    */
   readonly writes?: readonly Key[];
-  /** Names the type of effects, and checks nothing: `ofType<Effect>()`. */
+  /** Declares the type of effects, without validating them: `ofType<Effect>()`. */
   readonly effect?: StandardSchema<E, E>;
-  /** The same for events: `ofType<Event>()`. */
+  /** Declares the type of events, without validating them: `ofType<Event>()`. */
   readonly event?: StandardSchema<V, V>;
   /**
-   * Returns the first state: an object whose properties are JSON values, which are small, StateMaps
-   * or SortedMaps. Later versions may add properties. The first value of a property must not
-   * change.
+   * Returns the initial state: an object whose properties are small JSON values, StateMaps or
+   * SortedMaps. Later versions may add properties, but must not change a property's initial value.
    */
   readonly state: () => S;
   /**
-   * Carries out one command and returns its result. It must be deterministic: it may use nothing
-   * but its arguments. If it throws, the command is refused and has changed nothing.
+   * Applies one command and returns its result. It must be deterministic, and depend only on its
+   * arguments. If it throws, the command is rejected and its changes are rolled back.
    */
   readonly apply: (
     state: StateOf<S>,
     command: C,
     context: CommandContext<E, NoInfer<C>, NoInfer<V>>,
   ) => R;
-  /** Answers a query, without a change of the state. */
+  /** Returns the result of a query. It must not change the state. */
   readonly query?: (state: StateOf<S>, request: Q) => A;
 }

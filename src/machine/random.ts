@@ -3,17 +3,17 @@ import { createHash } from 'node:crypto';
 import type { OpenCommand } from './open-command.ts';
 
 /**
- * Random values for ids and choices. They follow from the command's place in the log, so they are
- * no secret: make keys and passwords before you propose.
+ * Random values for ids and choices. They are derived from the command's position in the log, so
+ * they are not secret: generate cryptographic keys and passwords before you propose.
  */
 export interface Random {
-  /** Returns a number from 0 up to 1, without 1. */
+  /** Returns a number in [0, 1). */
   (): number;
-  /** Returns a UUID of version 4. */
+  /** Returns a version 4 UUID. */
   readonly uuid: () => string;
 }
 
-/** The values become part of the state, so the way they are made must never change. */
+/** The values become part of the state, so this algorithm must never change. */
 export function randomOf(command: OpenCommand, machine: string): Random {
   const next = (): Buffer => {
     const context = command.current('random');

@@ -1,7 +1,4 @@
-/**
- * The rules of schedules: their form, which `apply` checks, and their dates, which the leader
- * finds.
- */
+/** Schedule rules: `apply` checks their syntax, and the leader computes their dates. */
 import { Cron } from 'croner';
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { MissedRuns, ScheduleRule } from '../registry/index.ts';
@@ -16,8 +13,8 @@ export interface ScheduleOptions {
   /** A name such as `Europe/Berlin`; `UTC` by default. */
   readonly timeZone?: string;
   /**
-   * What follows an outage in which runs were due: `once`, one run for all of them, which is the
-   * default; `all`, each of them in order; `skip`, no run that is more than a minute late.
+   * How to handle runs that were missed during an outage. `once`, the default: one run for all of
+   * them. `all`: each of them, in order. `skip`: omit runs that are more than a minute late.
    */
   readonly missed?: MissedRuns;
 }
@@ -30,7 +27,7 @@ const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
 const MAX_CACHED_RULES = 1000;
 
 /**
- * Checks only what is the same on every node. Their time zone data and cron libraries may differ.
+ * Checks only the syntax, to be deterministic: nodes may differ in time zone data and cron library.
  *
  * @throws HoldfastError `invalid-value`
  */
@@ -57,16 +54,16 @@ function invalid(rule: string): HoldfastError {
   return new HoldfastError('invalid-value', `schedule: ${rule}`);
 }
 
-/** The last result for each rule, since many schedules tend to have the same one. */
+/** Caches the last result for each rule, since many schedules tend to share a rule. */
 const lastRuns = new Map<string, { readonly after: number; readonly due: number }>();
 
-/** Returns the first run after a date. Throws for a rule that is wrong, or has no further run. */
+/** Returns the first run after a date. Throws for a rule that is invalid, or has no further run. */
 export function nextRun(cron: string, timeZone: string, after: number): number {
   const rule = `${cron} ${timeZone}`;
   const last = lastRuns.get(rule);
   if (last !== undefined && last.after <= after && after < last.due) return last.due;
   checkTimeZone(timeZone);
-  // By default Croner would skip or repeat a run of `0 2,14 * * *` when the clocks change.
+  // By default Croner would skip or repeat a run of `0 2,14 * * *` at a daylight saving change.
   const pattern = new Cron(cron, { timezone: timeZone, fixedTimeRule: 'no-wildcard' });
   const due = pattern.nextRun(new Date(after))?.getTime();
   if (due === undefined) throw new Error(`'${cron}' names no date in the future`);

@@ -10,7 +10,8 @@ import {
 export type { StandardSchema };
 
 /**
- * A schema that checks nothing and only names a type.
+ * Returns a schema that only declares a type, and validates nothing.
+ *
  * @example
  * defineStateMachine({ command: ofType<{ add: number }>(), ... })
  */
@@ -20,8 +21,9 @@ export function ofType<T>(): StandardSchema<T, T> {
 }
 
 /**
- * Returns what the schema makes of the value: at once, unless the schema is asynchronous.
- * @throws HoldfastError `invalid-value` with every rule that the value breaks
+ * Returns the schema's output for a value; as a promise only if the schema is asynchronous.
+ *
+ * @throws HoldfastError `invalid-value` with all of the value's issues
  */
 export function checkedBy<Output>(
   schema: StandardSchema<unknown, Output>,

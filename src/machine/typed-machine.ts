@@ -1,4 +1,4 @@
-/** The calls of a state machine beside the registry, from any process. */
+/** The calls that any process can make to a state machine that runs alongside the registry. */
 import type {
   CallOptions,
   MachineWatch,
@@ -22,13 +22,13 @@ import {
 import type { StateMachineOptions } from './options.ts';
 import type { QueryArguments } from './typed-node.ts';
 
-/** The result of a command, and where it stands. */
+/** The result of a command, with its log position and revision. */
 export interface Committed<R> extends Applied<R> {
   /** The registry's revision after the command. */
   readonly revision: number;
 }
 
-/** An answer, and the moment that it is about. */
+/** The result of a query, and the revision at which it was read. */
 export interface Reading<A> {
   readonly answer: A;
   readonly revision: number;
@@ -37,19 +37,19 @@ export interface Reading<A> {
 /** The typed calls of a state machine that shares a cluster with the registry. */
 export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends BacklogCalls<I, E> {
   /**
-   * Carries out one command. It is sent again by itself after a lost connection or a change of the
-   * leader, and counts once.
+   * Proposes one command, and resolves to its result. The command is retried automatically after a
+   * lost connection or a leader change, and is applied only once.
    *
-   * @throws HoldfastError `invalid-value` if the schema or JSON refuses the command,
-   *   `invalid-command` if `apply` throws, `wrong-version` if the command `needs` a version that is
-   *   not in force yet, `state-full` if there is no room for it, and any error of a write
+   * @throws HoldfastError `invalid-value` if the command fails the schema or is not valid JSON,
+   * `invalid-command` if `apply` throws, `wrong-version` if the command `needs` a version that is
+   * not active yet, `state-full` if the state has no capacity for it, and any error of a write
    */
   propose(command: I, options?: WriteOptions): Promise<Committed<R>>;
   /**
-   * Returns a command as an operation of a transaction: the machine and the registry change in one
-   * step, or not at all. If `apply` throws, the transaction is refused.
+   * Returns a command as an operation of a transaction, so that the machine and the registry change
+   * atomically. If `apply` throws, the transaction is rejected.
    *
-   * @throws HoldfastError `invalid-value` if the schema or JSON refuses the command
+   * @throws HoldfastError `invalid-value` if the command fails the schema or is not valid JSON
    * @example
    * await client.registry
    *   .txn()
@@ -58,24 +58,25 @@ export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends Backlo
    *   .commit();
    */
   op(command: I): Promise<Operation<Applied<R>>>;
-  /** Returns what `query` of the definition answers; linearizable by default. */
+  /** Returns the result of the definition's `query`. The read is linearizable by default. */
   query(...request: QueryArguments<Q, ReadOptions>): Promise<A>;
-  /** Like `query`, with the revision at which it was answered. */
+  /** Like `query`, but also returns the revision at which the state was read. */
   read(...request: QueryArguments<Q, ReadOptions>): Promise<Reading<A>>;
   /**
-   * Follows the events that `apply` emits, in order, without gaps or repeats, also after lost
-   * connections and changes of the leader. Throws `compacted` when history no longer reaches back:
-   * then read the state again.
+   * Yields the events that `apply` emits, in order, without gaps or repeats, also across reconnects
+   * and leader changes. Throws `compacted` if the history no longer reaches back far enough: then
+   * read the state again.
    *
    * @example
-   * const { answer, revision } = await orders.read();
-   * for await (const { event } of orders.watch({ from: revision + 1 })) show(event);
+   * const reading = await orders.read();
+   * for await (const { event } of orders.watch({ from: reading.revision + 1 })) show(event);
    */
   watch(options?: MachineWatchOptions): MachineWatch<V>;
   /**
-   * For operators: nodes that stopped serving the machine, because it did something else there than
-   * when an entry was first applied, serve it again with the state that they have. A program that
-   * no longer gets through its start can call this first, for one start.
+   * For operators: accepts a divergence. A node stops serving the machine when its `apply` gives
+   * other results than when a log entry was first applied. After this call, such nodes serve it
+   * again with the state that they have. If the divergence prevents a program from starting, call
+   * this first in its startup, for one start only.
    */
   accept(options?: CallOptions): Promise<void>;
 }
@@ -88,7 +89,8 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
   readonly #machine: RawMachine;
 
   constructor(definition: StateMachineOptions<S, I, C, R, Q, A, E, V>, machine: RawMachine) {
-    // Lists show commands as `apply` gets them, which schemas without transforms leave as they are.
+    // Lists show commands as `apply` gets them. Unless the schema transforms them, that is type
+    // `I`.
     super(machine, definition.codec as CommandCodec<I> | undefined);
     this.#definition = definition;
     this.#machine = machine;

@@ -24,7 +24,9 @@ import {
 import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
-/** What typed calls need of a node. The clients of `simulate` have only the first two. */
+/**
+ * The methods of a node that typed calls use. The clients of `simulate` have only the first two.
+ */
 export interface MachineHost {
   propose(command: Uint8Array, options?: unknown): Promise<Uint8Array>;
   query(request: Uint8Array, options?: unknown): Promise<Uint8Array>;
@@ -33,7 +35,7 @@ export interface MachineHost {
   status?(): { readonly machine?: { readonly version: number } };
 }
 
-/** The request, which is left out if `query` takes none, and options. */
+/** The arguments of a query: the request, which is optional if `query` takes none, and options. */
 export type QueryArguments<Q, Options = QueryOptions> = undefined extends Q
   ? [request?: Q, options?: Options]
   : [request: Q, options?: Options];
@@ -41,15 +43,15 @@ export type QueryArguments<Q, Options = QueryOptions> = undefined extends Q
 /** The typed calls of one node. */
 export interface TypedNode<I, R, Q, A, E> extends EffectCalls<E> {
   /**
-   * Replicates one command. Resolves once it is durable on a majority. It is not repeated after an
-   * error: if the outcome is `unknown`, only your program can tell whether to propose it again.
+   * Replicates one command. Resolves once it is durable on a majority. It is not retried after an
+   * error: if the outcome is `unknown`, your program must decide whether to propose it again.
    *
-   * @throws HoldfastError `invalid-value` if the schema or JSON refuses the command,
-   *   `invalid-command` if `apply` throws, `wrong-version` if the command `needs` a version that is
-   *   not in force yet
+   * @throws HoldfastError `invalid-value` if the command fails the schema or is not valid JSON,
+   * `invalid-command` if `apply` throws, `wrong-version` if the command `needs` a version that is
+   * not active yet
    */
   propose(command: I, options?: WaitOptions): Promise<Applied<R>>;
-  /** Asks the state machine of this node, once it is as fresh as `consistency` requires. */
+  /** Queries this node's state machine, once it is as current as `consistency` requires. */
   query(...request: QueryArguments<Q>): Promise<A>;
 }
 

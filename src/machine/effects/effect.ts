@@ -1,32 +1,32 @@
 import { OffHeapValue } from '../state/off-heap.ts';
 
-/** Something that a command asked for and that is not acknowledged yet. */
+/** A side effect that a command requested, and that is not acknowledged yet. */
 export interface PendingEffect<E> {
   /**
-   * The same each time the effect is given out, and never that of another: `index/number`. Where it
-   * is stored together with the work, the work is done once.
+   * A unique id, `index/number`, which is the same on every delivery. Store it together with the
+   * work as an idempotency key, so that the work is done only once.
    */
   readonly id: string;
   /** The log index of its command. */
   readonly index: number;
-  /** Counts the effects of a command from 0. */
+  /** Its position among the effects of its command, from 0. */
   readonly number: number;
   readonly effect: E;
 }
 
-/** A pending effect in a list. From level 4 on it has a date, and shows failed attempts. */
+/** A pending effect in a list. From cluster level 4 it includes its date and failed attempts. */
 export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
 
-/** What the state keeps about an effect, from level 4 on. */
+/** The metadata that the state stores for an effect, from cluster level 4. */
 export interface EffectNote {
-  /** When it was made, in ms since 1970. */
+  /** When the effect was requested, in ms since 1970. */
   readonly date: number;
-  /** The number of failed calls of the handler, and the last error. */
+  /** The number of failed handler calls. `error` is the last error. */
   readonly attempts?: number;
   readonly error?: string;
 }
 
-/** The leader's report of a failed call. */
+/** The leader's report of a failed handler call. */
 export interface EffectFailure {
   readonly id: string;
   readonly attempts: number;
@@ -47,7 +47,7 @@ export function pendingEffect<E>(id: string, stored: unknown): PendingEffect<E> 
   return storedEffect(id, index!, number!, stored);
 }
 
-/** An effect that is stored outside of the heap stays there while it waits for a handler. */
+/** An effect that is stored off-heap is decoded lazily, so it stays there while it is queued. */
 export function storedEffect<E>(
   id: string,
   index: number,

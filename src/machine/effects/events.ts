@@ -1,6 +1,6 @@
 /**
- * Tells subscribers of `node:diagnostics_channel` which effects this node handles. Without a
- * subscriber each of these functions costs one comparison.
+ * Publishes on `node:diagnostics_channel` which effects this node handles. Without a subscriber,
+ * each of these functions costs one comparison.
  */
 import { channel } from 'node:diagnostics_channel';
 import { publishGuarded } from '../../system/index.ts';
@@ -8,10 +8,10 @@ import type { PendingEffect } from './effect.ts';
 
 /** What the channels `holdfast:effect:start` and `:end` publish for each call of a handler. */
 export interface EffectEvent {
-  /** That of the effect: the same each time it is handled, also on other nodes. */
+  /** The effect's id: the same each time it is handled, also on other nodes. */
   readonly id: string;
   readonly effect: unknown;
-  /** Whether the handler has succeeded; absent at its start. */
+  /** Whether the handler succeeded; absent in the start event. */
   readonly done?: boolean;
 }
 

@@ -1,7 +1,7 @@
-/** Taken items are removed from the array once there are so many. */
+/** A non-empty queue compacts its array only after more than this many items were taken. */
 const MOST_TAKEN = 1024;
 
-/** A queue. Taking an item costs the same however long the queue is. */
+/** A FIFO queue whose `shift` takes amortized constant time. */
 export class Fifo<T> {
   #items: T[] = [];
   #taken = 0;

@@ -1,6 +1,6 @@
 /**
- * Effects of a node on its own thread. The runner stays with the node, and calls the handler on
- * the program's thread through a port.
+ * Effects of a node that runs in a Worker. The runner stays on the node's thread, and calls the
+ * handler on the program's thread through a message port.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
@@ -27,13 +27,15 @@ interface HandlerCalls<E> {
 
 /** Served by the node's thread. */
 interface RunnerCalls {
-  /** The signal of the options has aborted. */
+  /** Called when the `signal` in the options has aborted. */
   stop(): void;
   /** The node is about to stop: see `beforeStop`. */
   finish(): Promise<void> | undefined;
 }
 
-/** On the node's thread: returns the parts of a handling whose handler is behind the port. */
+/**
+ * On the node's thread: returns a `Handling` that calls the handler at the other end of the port.
+ */
 export function handlingOver<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
   const stopped = new AbortController();
   let finish: (() => Promise<void>) | undefined;
@@ -60,7 +62,7 @@ export function handlingOver<E>(port: MessagePort, limits: EffectLimits): Handli
   };
 }
 
-/** On the program's thread: resolves like `handleEffects`. */
+/** On the program's thread: serves the handler calls, and resolves like `handleEffects`. */
 export async function handleForThread<E>(
   thread: NodeThread,
   { name, beforeStop }: Pick<LocalMachine, 'beforeStop'> & { readonly name: string },
@@ -111,7 +113,7 @@ class Handlers<E> implements HandlerCalls<E> {
       if (options.signal?.aborted === true) controller.abort();
       else if (!this.#thread.leads()) controller.abort(notLeading());
     });
-    // The call may have waited through a stall, in which another leader has handled the effect.
+    // The call may have been queued during a stall, while another leader handled the effect.
     signal.throwIfAborted();
     const call = { ...sent, signal };
     const settle = (isDone: boolean, error?: unknown): void => {
@@ -141,7 +143,7 @@ class Handlers<E> implements HandlerCalls<E> {
     return this.#handling.settings.retryDelayMs(attempts);
   }
 
-  /** Aborts the calls that still run, and resolves when they have ended. */
+  /** Aborts the calls that are still running, and resolves when they have ended. */
   async end(): Promise<void> {
     const running = [...this.#running.values()];
     for (const { abort } of running) abort(notLeading());

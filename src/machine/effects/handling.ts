@@ -14,7 +14,7 @@ import { EffectRunner } from './runner.ts';
 
 const ACKNOWLEDGED_TOGETHER = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
-/** What helps if a report of failures is rejected, by the code of the rejection. */
+/** The remedy to log when a failure report is rejected, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
   'state-full': 'The state is full: retry or discard dead letters, or give the nodes more memory',
   'invalid-command': 'Dead letters need level 4; `holdfast level` shows the level',
@@ -25,8 +25,8 @@ type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;
 /** The state machine of the node whose effects are handled. */
 export interface EffectSource<E> {
   /**
-   * Returns the effects that are not acknowledged now, and passes later ones to `listener` until
-   * `unfollow` is called. `onDropped` is called if the machine is dropped, and with it all effects.
+   * Returns the currently unacknowledged effects, and passes later ones to `listener` until
+   * `unfollow` is called. `onDropped` is called if the machine is dropped, along with its effects.
    */
   follow(
     listener: (made: readonly PendingEffect<E>[]) => void,
@@ -38,22 +38,22 @@ export interface EffectSource<E> {
 }
 
 export interface HandlingParts<E> {
-  /** Returns the leaderships of the node, until the signal aborts. */
+  /** Yields each period of this node's leadership, until the signal aborts. */
   readonly leaderships: (options: {
     readonly signal: AbortSignal;
   }) => AsyncIterable<NodeLeadership>;
-  /** Returns the state machine as it is now. Re-installing a node replaces it. */
+  /** Returns the current state machine. Reinstalling a node replaces it. */
   readonly source: () => EffectSource<E>;
   readonly acknowledge: (ids: readonly string[]) => Promise<unknown>;
-  /** Absent without the registry, which keeps dead letters. */
+  /** Absent on a node without the registry, since the registry stores the dead letters. */
   readonly reportFailures?: ReportFailures;
   readonly warn: (text: string) => void;
-  /** While it returns false, no effect is handed out. Absent: always true. */
+  /** While this returns false, no effect is delivered. If absent, effects are always delivered. */
   readonly isServed?: () => boolean;
   readonly timers?: TimerSource;
   /**
-   * Has the node call `finish` before it stops, and wait a moment for it. Returns a function that
-   * takes it back.
+   * Registers `finish`, which the node calls and briefly awaits before it stops. Returns a function
+   * that unregisters it.
    */
   readonly beforeStop?: (finish: () => Promise<void>) => () => void;
   readonly handler: EffectHandler<E>;
@@ -92,12 +92,12 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     const dropped = new AbortController();
     const signal = AbortSignal.any([lost, stop.signal, dropped.signal]);
     if (signal.aborted) return;
-    // Handlers pass it to all their requests. Node.js would warn of a leak from the eleventh on.
+    // Handlers pass the signal to all their requests. Node.js would warn of a leak above ten.
     setMaxListeners(0, signal);
     const source = parts.source();
     const open = source.follow(
       (made) => runner.add(made),
-      // The node is in the middle of applying a command, and handlers listen to the signal.
+      // Deferred: the node is in the middle of applying a command, and aborting runs user code.
       () => queueMicrotask(() => dropped.abort(new HoldfastError('no-such-machine', DROPPED))),
     );
     const runner = new EffectRunner({ ...shared, source, signal }, open);
@@ -123,7 +123,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   await close();
 }
 
-/** Effects without attempts left are stuck for as long as their report is rejected. */
+/** Warns once if a report is rejected, since that leaves effects without attempts left stuck. */
 function warningIfRejected(report: ReportFailures, warn: (text: string) => void): ReportFailures {
   let hasWarned = false;
   return async (failures) => {

@@ -1,31 +1,31 @@
-/** The calls of a node that hand out effects: the same for each way to run a state machine. */
+/** A node's calls for delivering effects, shared by all ways to run a state machine. */
 import { HoldfastError } from '../../base/index.ts';
 import type { ListedEffect } from './effect.ts';
 import { handleEffects, type HandlingParts } from './handling.ts';
 import type { EffectHandler, EffectOptions } from './options.ts';
 
-/** The calls of a node for its effects: what `apply` asks for outside of the state machine. */
+/** A node's calls for effects: the work outside the state machine that `apply` requests. */
 export interface EffectCalls<E> {
   /**
-   * Calls the handler for each effect while this node leads, so call this on every node. An effect
-   * is handed out until the handler has succeeded: at least once, and again after a change of the
-   * leader. A handler that throws is called again after a pause, until its `attempts` are used up.
-   * Resolves when the node has stopped or `signal` has aborted.
+   * Calls the handler for each effect while this node is the leader, so call this on every node.
+   * Delivery is at least once: an effect is delivered until the handler has succeeded, and may be
+   * delivered again after a leader change. A handler that throws is retried after a delay, until
+   * its `attempts` are used up. Resolves when the node has stopped or `signal` has aborted.
    */
   effects(handler: EffectHandler<E>, options?: EffectOptions<E>): Promise<void>;
   /**
-   * The first effects that are not acknowledged, for programs that do without `effects`: 100 by
+   * Returns the first unacknowledged effects, for programs that do not use `effects`: 100 by
    * default, and at most 10,000 or about 4 MiB.
    */
   pendingEffects(limit?: number): Promise<readonly ListedEffect<E>[]>;
-  /** Ends effects, by their ids. Unknown ids are ignored. */
+  /** Marks the effects with these ids as done. Unknown ids are ignored. */
   acknowledge(ids: readonly string[]): Promise<void>;
 }
 
 /** How many effects `pendingEffects` returns by default. */
 export const MANY_EFFECTS = 100;
 
-/** The state machines of nodes whose effects have a handler now. */
+/** The state machine instances that currently have an effect handler. */
 const handled = new WeakSet<object>();
 
 /** @param machine the state machine of one node, which has one handler at a time */

@@ -1,4 +1,4 @@
-/** What a handler of effects gets, and the options of `effects`. */
+/** The arguments of an effect handler, and the options of `effects`. */
 import {
   backoffMs,
   HoldfastError,
@@ -12,13 +12,11 @@ import type { EffectLimits } from '../../embed/index.ts';
 import { callGuarded, MAX_TIMER_MS } from '../../system/index.ts';
 import type { PendingEffect } from './effect.ts';
 
-/** What a handler knows beside the effect. */
+/** The context of one handler call. */
 export interface EffectCall<E> extends PendingEffect<E> {
-  /**
-   * Counts the calls for this effect from 1. It includes failures that earlier leaders recorded.
-   */
+  /** The number of this attempt, from 1. It includes failures that earlier leaders recorded. */
   readonly attempt: number;
-  /** Aborts at the `timeout`, and when this node no longer leads. */
+  /** Aborts at the `timeout`, and when this node loses its leadership. */
   readonly signal: AbortSignal;
 }
 
@@ -26,33 +24,33 @@ export interface EffectCall<E> extends PendingEffect<E> {
 export type EffectHandler<E> = (effect: E, call: EffectCall<E>) => unknown;
 
 export interface EffectOptions<E> {
-  /** Ends the handling on this node. */
+  /** Stops handling effects on this node. */
   readonly signal?: AbortSignal;
-  /** The most handlers that run at a time; 16 by default. */
+  /** Maximum number of concurrent handler calls; 16 by default. */
   readonly concurrency?: number;
   /**
-   * A call that takes longer has failed: its `signal` aborts, and another effect takes its place.
-   * Absent: calls may take any time, and the log warns of one that takes more than 30 s.
+   * A call that takes longer counts as failed: its `signal` aborts, and its slot goes to another
+   * effect. By default there is no timeout, and a call that takes over 30 s logs a warning.
    */
   readonly timeout?: Duration;
   /**
-   * After so many failed calls an effect becomes a dead letter. Absent: it is tried until it
-   * succeeds. Needs the registry and level 4.
+   * Number of failed calls after which an effect becomes a dead letter. By default it is retried
+   * until it succeeds. Requires the registry and cluster level 4.
    */
   readonly attempts?: number;
   /**
-   * The pause after a failed call, or a function of the number of failed calls. By default it
-   * doubles from 0.1 to 30 s.
+   * The delay before a retry, or a function that computes it from the number of failed calls. By
+   * default it doubles from 0.1 to 30 s.
    */
   readonly retryDelay?: Duration | ((attempts: number) => Duration);
   /**
-   * Called with each error of the handler. Absent: a warning of the process reports the third error
-   * for the same effect.
+   * Called with each error of the handler. By default, the third error for the same effect emits a
+   * process warning.
    */
   readonly onError?: (error: unknown, call: EffectCall<E>) => void;
 }
 
-/** The options with their defaults. */
+/** The options with defaults applied. */
 export interface EffectSettings extends EffectLimits {
   /** Returns a promise if the user's function is on another thread. */
   readonly retryDelayMs: (attempts: number) => number | Promise<number>;

@@ -1,11 +1,11 @@
-/** Reads the effects that are not acknowledged from their table. */
+/** Reads the unacknowledged effects from their table. */
 import { MIB } from '../../base/index.ts';
 import { checkJson, lastSize } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
 import type { CapturedPage, Table } from '../state/table.ts';
 import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
-/** A list of pending effects ends at one of these sizes, whatever limit its query names. */
+/** A list of pending effects is capped at these sizes, regardless of the query's limit. */
 const MAX_LISTED_EFFECTS = 10_000;
 const MAX_LISTED_BYTES = 4 * MIB;
 
@@ -32,8 +32,8 @@ export function listedEffect(
 }
 
 /**
- * The effects that are in the table now, without `others`. They are read as they are needed, since
- * there may be a million, and those that were acknowledged meanwhile are left out.
+ * Iterates over the effects that are in the table now, except `others`. They are read lazily, since
+ * there may be a million. Effects that were acknowledged meanwhile are skipped.
  */
 export function openEffects<E>(
   table: Table,

@@ -4,15 +4,15 @@ import { systemTimers, type TimerSource } from '../../system/index.ts';
 const RETRY_BACKOFF: Backoff = { firstMs: 50, maxMs: 2_000 };
 
 /**
- * Reports to the cluster what became of effects. Reports that are added in one turn, or while a
- * command is under way, share the next one. A command that fails is proposed again: a second report
- * is harmless.
+ * Reports the outcomes of effects to the cluster. Reports that are added in one event loop
+ * iteration, or while a command is in flight, are batched into the next command. A failed command
+ * is retried, since a duplicate report is harmless.
  */
 export class Reports<Report> {
   readonly #propose: (reports: readonly Report[]) => Promise<unknown>;
   readonly #batchSize: number;
   readonly #timers: TimerSource;
-  /** By the ids of their effects. */
+  /** The unsent reports, by effect id. */
   readonly #waiting = new Map<string, Report>();
   #sending: Promise<void> | undefined = undefined;
   #isClosed = false;
@@ -27,7 +27,7 @@ export class Reports<Report> {
     this.#timers = timers;
   }
 
-  /** Replaces an earlier report about the same effect. */
+  /** Queues a report. It replaces a queued report about the same effect. */
   add(id: string, report: Report): void {
     this.#waiting.set(id, report);
     this.#sending ??= this.#send();
@@ -50,9 +50,9 @@ export class Reports<Report> {
         for (const [id, report] of batch) if (waiting.get(id) === report) waiting.delete(id);
         retries = 0;
       } catch (error) {
-        // A machine that was dropped has no effects any more.
+        // A dropped machine no longer has effects.
         if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
-        // The effects are still pending, and a later leader gives them out again.
+        // The effects are still pending, and a later leader delivers them again.
         if (this.#isClosed) break;
         await this.#pause(backoffMs(RETRY_BACKOFF, retries++));
       }

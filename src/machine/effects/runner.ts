@@ -7,16 +7,16 @@ import { Fifo } from './fifo.ts';
 import type { EffectCall, EffectHandler, EffectOptions, EffectSettings } from './options.ts';
 import type { Reports } from './reports.ts';
 
-/** Handlers that wait for nothing would hold the thread: 580 ms for 100,000 effects. */
-const CALLS_PER_TURN = 256;
-/** Without `onError`, a warning says that an effect has failed so many times. */
-const WARNED_ATTEMPT = 3;
 /**
- * Without a timeout, the log warns of a call that takes longer: at most once in `WARN_AGAIN_MS`.
+ * Per event loop iteration. Handlers that never wait would block it: 580 ms for 100,000 effects.
  */
+const CALLS_PER_TURN = 256;
+/** Without `onError`, a warning is emitted when an effect has failed this many times. */
+const WARNED_ATTEMPT = 3;
+/** Without a timeout, a longer call logs a warning, at most once in `WARN_AGAIN_MS`. */
 const SLOW_MS = 30_000;
 const WARN_AGAIN_MS = 600_000;
-/** An effect without further attempts is reported so often, until it has become a dead letter. */
+/** An effect without attempts left is reported at this interval until it becomes a dead letter. */
 const REPORT_AGAIN_MS = 5_000;
 const UNSERVED_MS = 1_000;
 
@@ -34,32 +34,34 @@ export interface RunnerParts<E> {
   readonly signal: AbortSignal;
 }
 
-/** An effect that this runner has taken up. */
+/** An effect that this runner has started to process. */
 interface Job<E> {
   readonly pending: PendingEffect<E>;
-  /** The number of failed calls, and the last error. */
+  /** The number of failed calls. `error` is the last error. */
   attempts: number;
   error: string;
 }
 
-/** Calls the handler for each effect while this node leads: one object for each leadership. */
+/** Calls the handler for each effect while this node leads. Each leadership has its own runner. */
 export class EffectRunner<E> {
   readonly #parts: RunnerParts<E>;
   /** The effects that were pending when the leadership began. */
   readonly #open: Iterator<PendingEffect<E>>;
   readonly #made = new Fifo<PendingEffect<E>>();
-  /** Effects that failed and whose pause has ended. */
+  /** Failed effects whose retry delay has passed. */
   readonly #again = new Fifo<Job<E>>();
-  /** Effects that have failed, by id. One that is done or was made again is no longer here. */
+  /**
+   * Failed effects, by id. An effect is removed when it is done, or restored from a dead letter.
+   */
   readonly #failing = new Map<string, Job<E>>();
   #retriesGoFirst = false;
   #running = 0;
   #callsInTurn = 0;
   #isFinishing = false;
   #hasWarned = false;
-  /** The functions that cancel the pauses. */
+  /** The functions that cancel the pending timers. */
   readonly #pauses = new Set<() => void>();
-  /** Called once no handler runs any more. */
+  /** Callbacks for when no handler is running. */
   readonly #idle: (() => void)[] = [];
 
   constructor(parts: RunnerParts<E>, open: Iterator<PendingEffect<E>>) {
@@ -75,14 +77,14 @@ export class EffectRunner<E> {
     this.start();
   }
 
-  /** Resolves when no handler runs any more; to be called once nothing more is handed out. */
+  /** Resolves when no handler is running. Call it only after delivery has stopped. */
   ended(): Promise<void> {
     for (const cancel of this.#pauses) cancel();
     if (this.#running === 0) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));
   }
 
-  /** Hands out nothing more, and resolves when the handlers that run now have ended. */
+  /** Stops delivering effects, and resolves when the running handlers have ended. */
   finish(): Promise<void> {
     this.#isFinishing = true;
     return this.ended();
@@ -92,11 +94,11 @@ export class EffectRunner<E> {
     return this.#isFinishing || this.#parts.signal.aborted;
   }
 
-  /** Calls the handler for as many effects as may run. */
+  /** Starts handler calls, up to the concurrency limit. */
   start(): void {
     const { concurrency } = this.#parts.settings;
     while (this.#running < concurrency && this.#callsInTurn < CALLS_PER_TURN && !this.#isOver) {
-      // New effects and retries take turns, so that neither can starve the other.
+      // New effects and retries alternate, so that neither can starve the other.
       this.#retriesGoFirst = !this.#retriesGoFirst;
       const job = this.#retriesGoFirst
         ? (this.#again.shift() ?? this.#nextNew())
@@ -129,7 +131,7 @@ export class EffectRunner<E> {
     const { id } = job.pending;
     const isCurrent = job.attempts === 0 || this.#failing.get(id) === job;
     if (!this.#parts.source.has(id)) this.#failing.delete(id);
-    // The effects of a machine that differs may be such as no client ever caused.
+    // A machine that has diverged may hold effects that no client's command caused.
     else if (!this.#parts.isServed()) this.#queueLater(job, UNSERVED_MS);
     else if (isCurrent && this.#hasAttemptsLeft(job)) await this.#call(job);
     else if (isCurrent) this.#retryLater(job);
@@ -161,7 +163,7 @@ export class EffectRunner<E> {
       handlerEnded(pending, true);
     } catch (error) {
       handlerEnded(pending, false);
-      // A handler that the end of the leadership has aborted has not used up an attempt.
+      // A call that was aborted by the loss of leadership does not use up an attempt.
       if (!lost.aborted) this.#failed(job, error);
       callGuarded('`onError` of `effects`', () => onError(error, call));
     } finally {
@@ -170,7 +172,7 @@ export class EffectRunner<E> {
     }
   }
 
-  /** A success counts after the timeout, too, so that the work is not done once more. */
+  /** A success counts even after the timeout, so that the work is not repeated. */
   async #handle(call: EffectCall<E>): Promise<void> {
     handlerCalled(call);
     await this.#parts.handler(call.effect, call);
@@ -201,12 +203,12 @@ export class EffectRunner<E> {
     this.#retryLater(job);
   }
 
-  /** Reports the failure. Other effects go on during the pause. */
+  /** Reports the failure, and schedules a retry. Other effects continue during the delay. */
   #retryLater(job: Job<E>): void {
     const { settings, source, failed } = this.#parts;
     const { pending, attempts, error } = job;
     const isLast = !this.#hasAttemptsLeft(job);
-    // An effect without a note is from below level 4, where the cluster may still be.
+    // An effect without a note dates from before level 4, which the cluster may not have reached.
     if (isLast || source.noteOf(pending.id) !== undefined) {
       failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
     }

@@ -29,7 +29,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     this.#tables = tables;
   }
 
-  /** The id of the oldest effect, while this process has no handler. */
+  /** The id of the oldest pending effect; undefined while this process has a handler. */
   get unhandled(): string | undefined {
     if (this.#listener !== undefined) return undefined;
     const [oldest] = this.#tables.effects.keys();
@@ -79,7 +79,7 @@ export class StoredEffects<E> implements EffectSource<E> {
   }
 
   /**
-   * Notes failed attempts. After its last one an effect becomes a dead letter, if there is space.
+   * Records failed attempts. After the last, an effect becomes a dead letter if there is capacity.
    */
   fail(failures: readonly EffectFailure[], call: MachineCall): void {
     for (const { id, attempts, error, isLast } of failures) {
@@ -95,7 +95,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     return Buffer.from(JSON.stringify(this.#tables.effects.get(id)));
   }
 
-  /** Makes a dead letter an effect again, with the same id and no attempts. */
+  /** Turns a dead letter back into an effect, with the same id and an attempt count of 0. */
   restore(id: string, { body }: TimerRecord, date: number): void {
     const text = byteStringToUtf8(id);
     this.#made.push(pendingEffect(text, this.#store(text, decodeQueryResponse(body), date)));

@@ -1,11 +1,12 @@
 /**
- * A 32-bit digest of what the present command does, by which replicas are compared. It is a sum, so
- * the order of changes does not count. The log keeps digests: other rules need a new level.
+ * A 32-bit digest of the current command's changes, used to compare replicas. It is a sum, so the
+ * order of changes does not matter. Digests are stored in the log: a new algorithm needs a new
+ * level.
  */
 
 /** The hash of a longer text samples at most this many evenly spaced characters. */
 const SAMPLED_CHARS = 64;
-/** Samples are at least so far apart. They still meet each id or timestamp in 256 characters. */
+/** Minimum distance between samples. In 256 characters, they still hit every id or timestamp. */
 const MIN_STEP = 4;
 const PRIME = 0x01000193;
 

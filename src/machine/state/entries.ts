@@ -1,12 +1,12 @@
-/** The state as single entries, for comparisons of replicas. */
+/** Lists the state as individual entries, for comparing replicas. */
 import type { StateEntry } from '../../base/index.ts';
 import { jsonOf } from './off-heap.ts';
 import type { CapturedState } from './snapshot.ts';
 
-/** Under this name the effects that are not acknowledged stand beside the properties. */
+/** The property name under which unacknowledged effects are listed. */
 const EFFECTS = 'pendingEffects';
 
-/** The same state has the same entries on all replicas, as it has the same snapshot. */
+/** Equal states yield the same entries on all replicas, just as they yield the same snapshot. */
 export function* entriesIn({
   values,
   maps,

@@ -4,9 +4,11 @@ import { processMemory, usedHeapBytes } from '../../system/index.ts';
 
 /** A state within its budget takes less than half of the heap. */
 const FULL_SHARE = 0.6;
-/** A smaller map stays in the heap, since something else has filled that. */
+/**
+ * A map below this share of the heap stays in it, since something else must have filled the heap.
+ */
 const MAP_SHARE = 1 / 32;
-/** The heap is measured again after so many bytes of long entries. */
+/** The heap is measured again after this many bytes of long entries. */
 const MEASURE_BYTES = 64 * KIB;
 
 class HeapGauge {
@@ -14,7 +16,7 @@ class HeapGauge {
   #unmeasuredBytes = Infinity;
   #isFull = false;
 
-  /** `size` is that of the new entry, and `mapBytes` the heap of its map. */
+  /** `size` is the size of the new entry, and `mapBytes` the heap usage of its map. */
   isFull(size: number, mapBytes: number): boolean {
     const limitBytes = (this.#limitBytes ??= processMemory().heapBytes);
     if (mapBytes < MAP_SHARE * limitBytes) return false;

@@ -1,17 +1,17 @@
 /**
- * Estimates the heap that values of a state take. `apply` decides by the result, so it depends on
- * the values alone, and other figures need a new level. They were measured on Node.js 20 and
- * rounded up, for the costlier of two cases: values that commands have set, and restored ones.
+ * Estimates the heap usage of state values. Commands are rejected by this estimate, so it depends
+ * only on the values, and changing a figure needs a new level. The figures were measured on Node.js
+ * 20 and rounded up, for the costlier of two cases: values that commands set, and restored values.
  */
 import { mayBeIndex } from './json.ts';
 
 /** An entry's share of the pages and the index of its map. */
 export const ENTRY_BYTES = 112;
 const SLOT_BYTES = 8;
-/** A number that is no small integer is an object of its own. */
+/** A number that is not a small integer is a separate heap object. */
 const NUMBER_BYTES = 16;
 const STRING_BYTES = 24;
-/** V8 may keep any string in two bytes a character, depending on where it came from. */
+/** V8 may store any string with two bytes per character, depending on where it came from. */
 const CHARACTER_BYTES = 2;
 const ARRAY_BYTES = 56;
 const OBJECT_BYTES = 64;
@@ -19,24 +19,24 @@ const PROPERTY_BYTES = 16;
 /** Objects with more properties become hash tables. */
 const FAST_PROPERTIES = 16;
 const HASHED_PROPERTY_BYTES = 72;
-/** Properties with integer names lie in a table of their own, which may be mostly holes. */
+/** Properties with integer names are stored in a separate table, which may be mostly holes. */
 const INDEXED_PROPERTY_BYTES = 256;
 
-/** One step of a hidden class in V8, with its `Shape` here. */
+/** One hidden class transition in V8, plus the meter's own `Shape` for it. */
 const SHAPE_BYTES = 160;
-/** V8 has no hidden classes for further properties. */
+/** V8 has no hidden classes for properties beyond this number. */
 const SHAPE_PROPERTIES = 1024;
 /**
- * V8 stops sharing hidden classes once one of them has 1,536 successors. So the price of a class of
- * its own is added to each object: in part at first, and in full from this number of shapes on.
+ * V8 stops sharing hidden classes once one of them has 1,536 transitions. So each object is also
+ * charged for a class of its own: proportionally at first, and in full from this number of shapes.
  */
 const MANY_SHAPES = 1024;
 const UNSHARED_OBJECT_BYTES = 160;
 const UNSHARED_PROPERTY_BYTES = 80;
 
-/** The names of the first properties of some objects, in order: a node of a trie. */
+/** A node in a trie of property names: a sequence of names with which some objects begin. */
 interface Shape {
-  /** The last of these names. */
+  /** The last name of the sequence. */
   readonly name: string;
   objects: number;
   /** Most shapes have a single successor, which needs no `Map`. */
@@ -47,10 +47,12 @@ interface Shape {
 /** 1 for a value that is added, and -1 for one that is removed. */
 type Sign = 1 | -1;
 
-/** Counts a set of JSON values. The order in which they came and went does not matter. */
+/**
+ * Estimates the heap of a set of JSON values, independent of the order of additions and removals.
+ */
 export class HeapMeter {
   #bytes = 0;
-  /** What the objects take in addition if none shares its hidden class. */
+  /** The extra bytes that the objects take if none shares its hidden class. */
   #unsharedBytes = 0;
   #shapes = 0;
   readonly #root = newShape('');
@@ -82,7 +84,7 @@ export class HeapMeter {
       properties += 1;
       if (properties > SHAPE_PROPERTIES) bytes += scalarBytes(name);
       else shape = this.#step(shape, name, sign);
-      // Indexes come before all other names.
+      // Integer keys are enumerated before all other names.
       isIndexed &&= mayBeIndex(name);
       if (isIndexed) bytes += INDEXED_PROPERTY_BYTES;
       const value = object[name];
@@ -118,7 +120,7 @@ export class HeapMeter {
   }
 }
 
-/** The estimate for a value on its own. */
+/** Returns the estimate for a single value. */
 export function heapBytesOf(value: unknown): number {
   if (typeof value !== 'object' || value === null) return scalarBytes(value);
   const meter = new HeapMeter();

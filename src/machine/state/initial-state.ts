@@ -1,4 +1,4 @@
-/** What the user's function `state` may return. */
+/** Validates what the user's `state` function returns. */
 import { HoldfastError, isPromise } from '../../base/index.ts';
 import { isPlain } from './json.ts';
 import { SortedMap } from './sorted-map.ts';
@@ -6,18 +6,18 @@ import { StateMap } from './state-map.ts';
 
 export type Fields = Record<string, unknown>;
 
-/** They keep their contents elsewhere than in properties. Their subclasses may have some, too. */
+/** Classes whose contents are not in properties, even if a subclass adds some. */
 const COLLECTIONS = [StateMap, SortedMap, Map, Set, WeakMap, WeakSet, Date] as const;
 
 /**
- * Calls `state`, and refuses a result with contents that no snapshot would show.
+ * Calls `state`, and rejects a result with contents that a snapshot would miss.
  *
  * @throws HoldfastError `invalid-argument`
  */
 export function firstState(create: () => object): Fields {
   const fields: unknown = create();
   if (isPromise(fields)) {
-    // An error of it must not end the process as well.
+    // Its rejection must not end the process.
     Promise.resolve(fields).catch(() => undefined);
     throw rejection('it returned a promise: it must not be async');
   }

@@ -1,45 +1,46 @@
-/** Values of JSON, checked and frozen, so that all replicas keep the same. */
+/** Validates and freezes JSON values, so that all replicas store the same. */
 import { messageOf, MIB } from '../../base/index.ts';
 import { hashOfNumber, hashOfText, mix } from './digest.ts';
 import { compactString } from './strings.ts';
 
 /**
- * Longer values are refused on every replica. JavaScript refuses to encode a text of 512 MiB, but
- * only the replica that answers a command encodes its result. JSON can make six characters of one.
+ * Longer values are rejected on every replica. JavaScript cannot encode a string of 512 MiB, and
+ * only the replica that responds to a command encodes its result, so it alone would fail. JSON can
+ * expand one character to six.
  */
 const MAX_MIB = 64;
-/** The strings in so many bytes of a value are made compact, which may copy them. */
+/** Strings within this many bytes of a value are compacted, which may copy them. */
 const COMPACTED_BYTES = 8 * MIB;
-/** Deeper values are refused. A value that contains itself would otherwise exhaust the stack. */
+/** Deeper values are rejected. A cyclic value would otherwise overflow the stack. */
 export const MAX_DEPTH = 100;
 /** The size in JSON of a number, a boolean or null, roughly. */
 const SCALAR_BYTES = 5;
-/** The size in JSON of the quotes and the comma around a text. */
+/** The size in JSON of a string's quotes and comma. */
 const QUOTE_BYTES = 3;
-/** An object that has had this index keeps its indexed properties in a hash table. */
+/** An object that has had this index stores its indexed properties in a hash table. */
 const FAR_INDEX = 2 ** 30;
 
-/** Any numbers that are rare as values. */
+/** Arbitrary numbers that are rare as values. */
 const [TRUE_HASH, FALSE_HASH, OTHER_HASH] = [0x1b873593, 0x2545f491, 0x27d4eb2f];
 
 let size = 0;
 let hash = 0;
 
-/** About how many bytes of JSON the value of the last `sealed` or `checkJson` takes. */
+/** The approximate JSON size of the value last passed to `sealed` or `checkJson`. */
 export function lastSize(): number {
   return size;
 }
 
-/** The hash of that value, for `addChange`. */
+/** The hash of the value last passed to `sealed` or `checkJson`, for `addChange`. */
 export function lastHash(): number {
   return hash;
 }
 
 /**
- * Returns a frozen copy that is what JSON would make of the value: all replicas see the same, also
- * those that were restored from a snapshot. It has no `undefined`, no -0, no getters, no hidden
- * properties, and shares no object with other values. The value itself is frozen as well, so that a
- * change of it throws where it would be lost.
+ * Returns a frozen copy that equals a JSON round trip of the value, so that all replicas see the
+ * same, including those restored from a snapshot. It has no `undefined`, -0, getters or hidden
+ * properties, and shares no object with other values. The original is frozen too, so that a change
+ * to it throws instead of being silently lost.
  *
  * @throws TypeError that names the part that JSON cannot express
  */
@@ -53,8 +54,7 @@ export function sealedJson(value: unknown): unknown {
 }
 
 /**
- * Checks that JSON can express the value, except that it leaves out properties that are
- * `undefined`.
+ * Checks that JSON can express the value. Properties that are `undefined` are ignored.
  *
  * @throws TypeError that names the part that JSON cannot express
  */
@@ -72,12 +72,12 @@ function sized(value: unknown, purpose: Purpose): unknown {
   return kept;
 }
 
-/** Says which value of the state `sealed` has refused. */
+/** Returns an error that names the state value which `sealed` rejected. */
 export function notKept(what: string, cause: unknown): TypeError {
   return new TypeError(`${what} cannot be kept as JSON: ${messageOf(cause)}`, { cause });
 }
 
-/** Whether JSON returns the value that was visited last as it was, apart from its identity. */
+/** Whether the last visited value would survive a JSON round trip unchanged. */
 let isUnaltered = true;
 
 function visit(value: unknown, name: string | number, depth: number, purpose: Purpose): unknown {
@@ -149,7 +149,7 @@ function visitObject(
     const kept = visit(item, key, depth, purpose);
     isSame &&= isUnaltered;
     if (purpose !== 'copy') continue;
-    // Indexes come before all other names.
+    // Integer keys are enumerated before all other names.
     if (isFirst && mayBeIndex(key)) hashIndexes(copy);
     isFirst = false;
     if (key === '__proto__') define(copy, key, kept);
@@ -158,14 +158,14 @@ function visitObject(
   return finished(object, copy, isSame, purpose);
 }
 
-/** Whether V8 may take the name of a property for the index of an array. */
+/** Whether V8 may treat a property name as an array index. */
 export function mayBeIndex(name: string): boolean {
   if (name.length > 10 || name === '') return false;
   const first = name.charCodeAt(0);
   return first >= 0x30 && first <= 0x39;
 }
 
-/** Otherwise `{ 1000: true }` gets an array of 12 kB. */
+/** Forces a hash table for integer keys. Otherwise `{ 1000: true }` gets an array of 12 kB. */
 function hashIndexes(object: Record<number, unknown>): void {
   object[FAR_INDEX] = 0;
   delete object[FAR_INDEX];
@@ -182,8 +182,8 @@ function define(object: object, key: string, value: unknown): void {
 }
 
 /**
- * Release 0.2.0 froze only values that JSON returns as they were. A command that changes another
- * one afterwards has to be accepted by all replicas or by none.
+ * Release 0.2.0 froze only originals that survive a JSON round trip unchanged. That must stay so: a
+ * command that later changes any other original must succeed on all replicas or on none.
  */
 function finished(original: object, copy: object, isSame: boolean, purpose: Purpose): unknown {
   isUnaltered = isSame;

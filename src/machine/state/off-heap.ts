@@ -1,7 +1,7 @@
 /**
- * Keeps long values outside of the heap while that is nearly full. Below level 4 a log may hold
- * commands that let a state outgrow the heap. No replica may reject them, so they have to fit.
- * Each process decides by its own heap, and `apply` sees no difference.
+ * Stores long values off-heap while the heap is nearly full. Below level 4 a log may contain
+ * commands that let a state outgrow the heap. No replica may reject them, so they have to fit. Each
+ * process decides based on its own heap, and `apply` sees no difference.
  */
 import { MIB } from '../../base/index.ts';
 import { heapGauge } from './heap-gauge.ts';
@@ -9,13 +9,13 @@ import { noteSource } from './strings.ts';
 
 /** A shorter entry takes no more heap than the objects that would refer to its bytes. */
 export const LONG_ENTRY_BYTES = 256;
-/** A query that reads all values must not bring them all into the heap. */
+/** Limits the decode cache of a query, which may read all values and must not fill the heap. */
 export const QUERY_KEPT_BYTES: number = MIB;
 
 const encoder = new TextEncoder();
 const decoder = new TextDecoder();
 
-/** A value as the bytes of its JSON. */
+/** A value stored as its JSON bytes. */
 export class OffHeapValue {
   readonly bytes: Uint8Array;
 
@@ -28,23 +28,23 @@ export class OffHeapValue {
     return frozen(this.toJSON());
   }
 
-  /** Returns a new copy, also to `JSON.stringify`. */
+  /** Returns a new, unfrozen copy. `JSON.stringify` calls this too. */
   toJSON(): unknown {
     return JSON.parse(jsonOf(this));
   }
 }
 
-/** Returns what a map stores for a sealed value. `size` is that of the entry in a snapshot. */
+/** Returns what a map stores for a sealed value. `size` is the entry's size in a snapshot. */
 export function storedValue(value: unknown, size: number, map: { heapBytes: number }): unknown {
   if (size < LONG_ENTRY_BYTES || !heapGauge.isFull(size, map.heapBytes)) return value;
   return new OffHeapValue(value);
 }
 
-/** The objects that the present command or query has read, so that each keeps its identity. */
+/** Caches the objects that the current command or query has read, so each keeps its identity. */
 let decoded: Map<OffHeapValue, unknown> | undefined;
 let keptBytesLeft = 0;
 
-/** Forgets the objects that were read, and keeps up to so many bytes of the next ones. */
+/** Clears the cache of decoded objects, and sets its capacity to `bytes`. */
 export function keepDecoded(bytes: number): void {
   decoded = undefined;
   keptBytesLeft = bytes;
@@ -65,7 +65,7 @@ export function readValue(stored: unknown, size: number): unknown {
   return value;
 }
 
-/** Unlike `sealedJson`, it leaves `lastSize` alone: a getter may read a map during `sealed`. */
+/** Unlike `sealedJson`, this preserves `lastSize`: a getter may read a map during `sealed`. */
 function frozen(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   for (const part of Object.values(value)) frozen(part);
@@ -76,7 +76,7 @@ export function jsonOf(stored: unknown): string {
   return stored instanceof OffHeapValue ? decoder.decode(stored.bytes) : JSON.stringify(stored);
 }
 
-/** Returns a value that equals the stored one, to be measured. */
+/** Returns a value equal to the stored one, for measuring its size. */
 export function peekValue(stored: unknown): unknown {
   return stored instanceof OffHeapValue ? stored.toJSON() : stored;
 }

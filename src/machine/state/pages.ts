@@ -1,10 +1,10 @@
 /**
- * Reads a map in bounded pages. A cursor consists of keys, so it holds on every replica, and a page
- * begins without a visit to the entries before it.
+ * Reads a map in bounded pages. A cursor consists of keys, so it is valid on every replica, and a
+ * page starts without scanning the entries before it.
  *
- * In a `StateMap` a deleted key no longer marks a place. So its cursor has several keys of the
- * page, and the next page begins behind the latest that is left. If none is, as in a queue that was
- * worked off, it begins with the first entry.
+ * In a `StateMap` a deleted key no longer marks a position. So its cursor contains several keys of
+ * the page, and the next page starts after the latest one that still exists. If none does, as in a
+ * queue that was drained, it starts with the first entry.
  */
 import { HoldfastError, MIB } from '../../base/index.ts';
 import type { Page } from '../../client/machines/inspection.ts';
@@ -16,7 +16,7 @@ import { Table, type StateKey } from './table.ts';
 const MAX_ITEMS = 1_000;
 /** A page ends with the item that reaches this size. */
 const MAX_PAGE_BYTES = MIB;
-/** A cursor has to fit into a URL. It has one key, however long that is. */
+/** A cursor has to fit into a URL. It still always has at least one key, however long. */
 const MAX_CURSOR_BYTES = 1_000;
 
 type Entries = Iterable<readonly [SortedKey, unknown]>;
@@ -62,7 +62,7 @@ function* sortedAfter(table: SortedTable, mark: SortedKey | undefined): Entries 
   }
 }
 
-/** The last key, and those before it at doubling distances. */
+/** Builds a cursor from the last key, and earlier keys at doubling distances. */
 function cursorOf(keys: readonly SortedKey[]): string {
   const marks: SortedKey[] = [];
   for (let back = 1, bytes = 0; back <= keys.length; back *= 2) {

@@ -1,19 +1,18 @@
 /**
- * The form of a snapshot: lines of JSON.
+ * The snapshot format: lines of JSON.
  *
- *     ["holdfast state machine",1]            the version of this form
+ *     ["holdfast state machine",1]            the format version
  *     ["value","finished",7]                  a property; without a value it is undefined
  *     ["map","jobs",[["a",{...}],...]]        entries of a StateMap, in as many lines as needed
  *     ["sorted","asks",[[[101,7],{...}],...]] entries of a SortedMap, in the same way
- *     ["effects",[["12/0",{...}],...]]        effects that are not acknowledged
+ *     ["effects",[["12/0",{...}],...]]        unacknowledged effects
  *     ["effectNotes",[["12/0",{...}],...]]    their dates and failed attempts
  *     ["end",5]                               the number of lines before it
  *
- * Properties are sorted by name, and those that have their first value are left out. So versions of
- * the code with different properties write the same bytes until one of them uses a new property.
- *
- * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 refuses to read. One
- * with notes of effects has version 3, and is written from level 4 on.
+ * Properties are sorted by name, and those that have their initial value are omitted. So versions
+ * of the code with different properties write the same bytes until one of them uses a new property.
+ * A snapshot with entries of a SortedMap has version 2, which release 0.2.0 rejects. One with
+ * effect notes has version 3, and is written from level 4 on.
  */
 import { HoldfastError, NewerFormatError } from '../../base/index.ts';
 import { lastSize, sealedJson } from './json.ts';
@@ -22,10 +21,10 @@ import { plainKeySize, type CapturedPage, type Table } from './table.ts';
 
 const MARK = 'holdfast state machine';
 const FIRST_FORMAT = 1;
-/** With entries of SortedMaps. */
+/** The format version of snapshots with SortedMap entries. */
 const SORTED_FORMAT = 2;
 const NOTES_FORMAT = 3;
-/** About so much is encoded in one step of the event loop. */
+/** Roughly this much is encoded in one event loop iteration. */
 const STEP_BYTES = 64 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 const NEWLINE = 10;
@@ -38,13 +37,13 @@ export interface CapturedMap {
   readonly kind: MapKind;
   readonly name: string;
   readonly pages: Iterable<CapturedPage<SortedKey>>;
-  /** Whether it is empty, and was so at first. */
+  /** Whether the map is empty, and was also empty in the initial state. */
   readonly isUnused: boolean;
 }
 
-/** A state at one moment. */
+/** A point-in-time view of a state. */
 export interface CapturedState {
-  /** The JSON of each property that is no map; the text is undefined if its value is. */
+  /** The JSON of each property that is not a map; undefined if its value is undefined. */
   readonly values: readonly (readonly [name: string, json: string | undefined])[];
   readonly maps: readonly CapturedMap[];
   readonly effects: readonly CapturedPage[];
@@ -58,7 +57,7 @@ export function* writeSnapshot(captured: CapturedState): Generator<Uint8Array, u
   for (const line of linesOf(captured)) {
     text += `${line}\n`;
     count += 1;
-    // Short lines share a chunk, since a store writes each of them at once.
+    // Short lines are batched into one chunk, since a store writes each chunk immediately.
     if (text.length < STEP_BYTES / 2) continue;
     yield* chunksOf(text);
     text = '';
@@ -75,7 +74,7 @@ function* chunksOf(text: string): Generator<Uint8Array, undefined> {
 
 function* linesOf(captured: CapturedState): Generator<string, undefined> {
   const { values, maps, effects, effectNotes } = captured;
-  // Without entries of a SortedMap there is no such line, and release 0.2.0 can read the rest.
+  // An unused SortedMap writes no line, so release 0.2.0 can still read the snapshot.
   const isSorted = maps.some(({ kind, isUnused }) => kind === 'sorted' && !isUnused);
   const format = isSorted ? SORTED_FORMAT : FIRST_FORMAT;
   yield JSON.stringify([MARK, effectNotes === undefined ? format : NOTES_FORMAT]);
@@ -98,8 +97,8 @@ function* linesOf(captured: CapturedState): Generator<string, undefined> {
 }
 
 /**
- * The JSON of about `STEP_BYTES` of entries at a time. Where a part ends depends on the entries
- * alone, and not on the pages, which differ between replicas.
+ * Yields the entries as JSON, about `STEP_BYTES` at a time. Where a part ends depends only on the
+ * entries, and not on the pages, which differ between replicas.
  */
 function* entriesOf(pages: Iterable<CapturedPage<SortedKey>>): Generator<string, undefined> {
   let entries: [SortedKey, unknown][] = [];
@@ -127,7 +126,7 @@ export interface MapTable {
 /** Receives the contents of a snapshot. */
 export interface SnapshotTarget {
   value(name: string, value: unknown): void;
-  /** The map with this name, without entries at the first call. */
+  /** Returns the map with this name. It is empty on the first call. */
   map(kind: MapKind, name: string): MapTable;
   readonly effects: Table;
   readonly effectNotes: Table;
@@ -144,19 +143,19 @@ export async function readSnapshot(
 }
 
 /**
- * Reads a snapshot line by line, however its chunks are cut.
+ * Reads a snapshot line by line, however it is split into chunks.
  *
- * @throws HoldfastError `configuration-mismatch` if it is none of a state machine made by
- * `defineStateMachine`, and `corrupt-data` if it is not complete
+ * @throws HoldfastError `configuration-mismatch` if it is not from a state machine made by
+ * `defineStateMachine`, and `corrupt-data` if it is incomplete
  */
 export class SnapshotReader {
   readonly #target: SnapshotTarget;
-  /** The beginning of the next line. */
+  /** The pieces of the incomplete current line. */
   #parts: Uint8Array[] = [];
-  /** Lines before the next one. */
+  /** Number of lines read so far. */
   #count = 0;
   #isComplete = false;
-  /** Bytes of the mark that were found so far. */
+  /** Number of bytes of `BEGINNING` that were matched so far. */
   #marked = 0;
 
   constructor(target: SnapshotTarget) {

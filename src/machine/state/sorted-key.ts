@@ -8,7 +8,7 @@ export type SortedKey = StateKey | readonly StateKey[];
 /** Sorts after every part of a tuple. */
 const ABOVE_ALL: unique symbol = Symbol('above all');
 type Part = StateKey | typeof ABOVE_ALL;
-/** A place between keys, or at one. */
+/** A position in the key order: at a key, or between keys. */
 export type Bound = StateKey | readonly Part[];
 
 /** The size in JSON of a number, of the quotes around text, and of the brackets, roughly. */
@@ -28,7 +28,7 @@ export function compareKeys(a: Bound, b: Bound): number {
   return a.length - b.length;
 }
 
-/** Text is compared by its UTF-16 units, as `<` does it, which no locale changes. */
+/** Text is compared by UTF-16 code units, as `<` does, which is independent of the locale. */
 function compareParts(a: Part, b: Part): number {
   if (typeof a === 'number' && typeof b === 'number') return a - b;
   if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : a === b ? 0 : 1;
@@ -46,7 +46,7 @@ export function checkKey(key: unknown): asserts key is SortedKey {
     checkPart(key);
     return;
   }
-  // By index, because `for of` leaves the check to an iterator that may be the user's.
+  // By index, because `for of` would rely on an iterator that the user may have replaced.
   for (let i = 0; i < key.length; i++) checkPart(key[i]);
 }
 
@@ -57,7 +57,7 @@ function checkPart(part: unknown): void {
   throw new TypeError(`${text}, not ${given}`);
 }
 
-/** A copy that the user's program cannot change, without -0, which JSON lacks. */
+/** Returns a copy that the user's program cannot change. -0, which JSON lacks, becomes 0. */
 export function ownKey(key: SortedKey): SortedKey {
   if (typeof key !== 'object') return ownPart(key);
   const own = copyOf(key);
@@ -70,7 +70,7 @@ function ownPart(part: StateKey): StateKey {
   return part === 0 ? 0 : part;
 }
 
-/** What the user's program gets of a key in the map. */
+/** Returns a stored key to give to the user's program. Tuples are copied. */
 export function givenKey(key: SortedKey): SortedKey {
   return typeof key === 'object' ? copyOf(key) : key;
 }
@@ -80,7 +80,7 @@ function copyOf(key: readonly StateKey[]): StateKey[] {
   return key.length === 2 ? [key[0]!, key[1]!] : Array.from(key);
 }
 
-/** About how many bytes of JSON a key takes. */
+/** The approximate size of a key in JSON. */
 export function keySize(key: SortedKey): number {
   if (typeof key === 'number') return NUMBER_BYTES;
   if (typeof key === 'string') return key.length + QUOTE_BYTES;
@@ -89,13 +89,13 @@ export function keySize(key: SortedKey): number {
   return size;
 }
 
-/** The first place behind all keys that begin like this. */
+/** Returns the first position after all keys with this prefix. */
 export function endOfPrefix(prefix: string | readonly StateKey[]): Bound {
   if (typeof prefix === 'object') return [...prefix, ABOVE_ALL];
   for (let at = prefix.length - 1; at >= 0; at--) {
     const unit = prefix.charCodeAt(at);
     if (unit < LAST_UNIT) return prefix.slice(0, at) + String.fromCharCode(unit + 1);
   }
-  // All text that is left begins like this, and tuples follow.
+  // Every greater string has this prefix, so the end is where tuples begin.
   return [];
 }

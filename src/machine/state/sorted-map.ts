@@ -14,20 +14,20 @@ import { pairOf, SortedTable, valueOf } from './sorted-table.ts';
 import type { Immutable } from './state-map.ts';
 import type { StateKey } from './table.ts';
 
-/** A key, or the beginning of one: any text, or the first parts of a tuple. */
+/** A key or a key prefix: any text, or the first parts of a tuple. */
 export type KeyStart<K> = K extends string
   ? string
   : K extends readonly [...infer Start, unknown]
     ? Readonly<K> | KeyStart<Start>
     : Readonly<K>;
 
-/** Which entries of a `SortedMap` to visit; all by default. They meet all conditions. */
+/** Which entries of a `SortedMap` to visit; all by default. Entries must meet every condition. */
 export interface SortedRange<K> {
-  /** The lowest key. */
+  /** The lower bound, inclusive. */
   readonly from?: KeyStart<K> | undefined;
-  /** All keys are below this one. */
+  /** The upper bound, exclusive. */
   readonly to?: KeyStart<K> | undefined;
-  /** What the keys begin with: text, or the first parts of tuples. */
+  /** The prefix of the keys: text, or the first parts of tuples. */
   readonly prefix?: Exclude<KeyStart<K>, number> | undefined;
   /** Whether to begin with the highest key. */
   readonly reverse?: boolean | undefined;
@@ -42,18 +42,18 @@ const RANGE_NAMES = optionNames<SortedRange<string>>({
 
 let tableIn: (map: SortedMap<SortedKey, unknown>) => SortedTable;
 
-/** The storage of a map. */
+/** Returns the storage of a map. */
 export function sortedTableOf(map: SortedMap<SortedKey, unknown>): SortedTable {
   return tableIn(map);
 }
 
 /**
- * A `StateMap` whose entries are sorted by their keys, for whatever asks for the first, the next or
- * a range: prices, deadlines, names. Snapshots show it without a copy, too.
+ * Like `StateMap`, but sorted by key, for looking up the first entry, the next or a range: prices,
+ * deadlines, names. It is also snapshotted without being copied.
  *
- * A key is a number, text, or a tuple of both, such as `[price, id]`. Numbers come first, then
- * text, by its UTF-16 units, then tuples, which are compared part by part; a shorter one comes
- * before those that begin with it. Values are JSON and frozen, as in a `StateMap`.
+ * A key is a number, text, or a tuple of both, such as `[price, id]`. Numbers sort first, then text
+ * by UTF-16 code units, then tuples. Tuples are compared part by part, and a tuple sorts before the
+ * longer ones that begin with it. Values are JSON and frozen, as in a `StateMap`.
  *
  * @example
  * const asks = new SortedMap<[price: number, id: number], { amount: number }>();
@@ -73,7 +73,7 @@ export class SortedMap<K extends SortedKey, V> {
     return this.#table.size;
   }
 
-  /** @throws TypeError, as all methods do, for a key that is none */
+  /** @throws TypeError for an invalid key, as all methods do */
   has(key: Readonly<K>): boolean {
     checkKey(key);
     return this.#table.get(key) !== undefined;
@@ -85,7 +85,7 @@ export class SortedMap<K extends SortedKey, V> {
   }
 
   /**
-   * Adds an entry, or replaces the value of the one that is there.
+   * Adds an entry, or replaces the value of an existing one.
    *
    * @throws TypeError for a value that JSON cannot express
    */
@@ -126,8 +126,8 @@ export class SortedMap<K extends SortedKey, V> {
   }
 
   /**
-   * Visits entries in order. The map may change meanwhile: an entry counts if its turn is still to
-   * come.
+   * Iterates over entries in order. The map may change meanwhile: the iteration sees changes to the
+   * keys that it has not reached yet.
    */
   range(options: SortedRange<K> = {}): IterableIterator<[K, Immutable<V>]> {
     checkKnownOptions('range', options, RANGE_NAMES);
@@ -152,7 +152,7 @@ export class SortedMap<K extends SortedKey, V> {
   }
 }
 
-/** @throws TypeError unless keys can begin with it */
+/** @throws TypeError for an invalid key prefix */
 function checkPrefix(prefix: SortedKey): asserts prefix is string | readonly StateKey[] {
   checkKey(prefix);
   if (typeof prefix === 'number') {

@@ -4,27 +4,27 @@ import { LONG_ENTRY_BYTES, peekValue, readValue, storedValue } from './off-heap.
 import type { CapturedPage } from './table.ts';
 import { compareKeys, givenKey, type Bound, type SortedKey } from './sorted-key.ts';
 
-/** The most entries of a page. A change after a cut copies one page. */
+/** Maximum number of entries in a page. A change after a `capture` copies one page. */
 const PAGE = 128;
-/** A page with fewer entries is merged with a neighbour that has room. */
+/** A page with fewer entries is merged with a neighbour that has space. */
 const SPARSE = PAGE / 4;
 const MERGED = (PAGE * 3) / 4;
 
-/** Never changed: a new value makes a new entry. */
+/** Immutable: a new value creates a new entry. */
 interface SortedEntry {
   readonly key: SortedKey;
-  /** As it is stored: see `valueOf`. */
+  /** The value in its stored form: see `valueOf`. */
   readonly value: unknown;
-  /** That of key and value in a snapshot. */
+  /** The size of key and value in a snapshot. */
   readonly size: number;
 }
 
-/** Sorted entries: at least one, except while a change is under way. */
+/** Sorted entries: at least one, except in the middle of a change. */
 interface Page {
-  /** Above all keys of the page before, and at most the first key. Unused in the first page. */
+  /** The lower bound: above the previous page's keys, at most the first key. Unused in page 0. */
   from: SortedKey;
   entries: SortedEntry[];
-  /** The number of cuts before this array was made. Later cuts share it. */
+  /** The table's capture count when this array was created. Later captures share the array. */
   captures: number;
 }
 
@@ -41,8 +41,9 @@ interface Contents {
 /**
  * Entries sorted by their keys, in pages: the storage of a `SortedMap`.
  *
- * A cut copies only the list of pages, and each page is copied when it next changes. How entries
- * are divided into pages differs between replicas, so nothing that `apply` sees depends on it.
+ * Pages are copy-on-write: `capture` copies only the list of pages, and each page is copied when it
+ * next changes. Page boundaries differ between replicas, so nothing that `apply` sees depends on
+ * them.
  */
 export class SortedTable {
   #pages: Page[] = [];
@@ -50,12 +51,12 @@ export class SortedTable {
   #bytes = 0;
   #heap = new HeapMeter();
   #captures = 0;
-  /** Grows whenever an entry may have another place than before. */
+  /** Incremented whenever entries may have changed position, so that iterators can reposition. */
   #moves = 0;
   /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
   #journal: Journal | undefined = undefined;
 
-  /** Records changes in this journal from now on, and refuses them outside of commands. */
+  /** Records changes in this journal from now on, and rejects changes outside of commands. */
   bind(journal: Journal): void {
     this.#journal = journal;
   }
@@ -64,12 +65,12 @@ export class SortedTable {
     return this.#size;
   }
 
-  /** About how large the entries are in a snapshot. */
+  /** The approximate size of the entries in a snapshot. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** An upper estimate, also of values that are outside of the heap in this process. */
+  /** An upper estimate of heap usage, including values that this process stores off-heap. */
   get heapBytes(): number {
     return this.#heap.bytes + ENTRY_BYTES * this.#size;
   }
@@ -92,7 +93,7 @@ export class SortedTable {
     return entries?.[entries.length - 1];
   }
 
-  /** The table keeps `key` as it is. `size` is that of key and value in a snapshot. */
+  /** `key` is stored without a copy. `size` is the size of key and value in a snapshot. */
   set(key: SortedKey, value: unknown, size: number): void {
     this.#journal?.assertOpen();
     const before = this.put({ key, value: storedValue(value, size, this), size });
@@ -121,7 +122,7 @@ export class SortedTable {
     this.#moves += 1;
   }
 
-  /** Without a record in the journal. Returns the entry that had this key. */
+  /** Bypasses the journal. Returns the entry that had this key. */
   put(entry: SortedEntry): SortedEntry | undefined {
     this.#count(entry, 1);
     const pageAt = this.#pageOf(entry.key);
@@ -158,7 +159,7 @@ export class SortedTable {
       else entries.splice(at, 0, entry);
       return;
     }
-    // Keys that grow, as those of a snapshot do, leave full pages behind.
+    // Ascending keys, as in a snapshot, start a new page instead of splitting the full one.
     if (at === PAGE) {
       this.#add(pageAt + 1, [entry]);
       return;
@@ -176,7 +177,7 @@ export class SortedTable {
     this.#pages.splice(pageAt, 0, { from: entries[0]!.key, entries, captures: this.#captures });
   }
 
-  /** Without a record in the journal. Returns the entry that had this key. */
+  /** Bypasses the journal. Returns the entry that had this key. */
   remove(key: SortedKey): SortedEntry | undefined {
     const pageAt = this.#pageOf(key);
     const page = this.#pages[pageAt];
@@ -197,7 +198,7 @@ export class SortedTable {
     return present;
   }
 
-  /** Moves the entries of a page and the next one together, if they fit. */
+  /** Merges a page with the next one, if their entries fit. */
   #merge(pageAt: number): boolean {
     const [page, next] = [this.#pages[pageAt], this.#pages[pageAt + 1]];
     if (page === undefined || next === undefined) return false;
@@ -208,7 +209,7 @@ export class SortedTable {
     return true;
   }
 
-  /** The entries of a page, to be changed. */
+  /** Returns a page's entries for changing. Copies them first if a capture shares them. */
   #own(page: Page): SortedEntry[] {
     if (page.captures !== this.#captures) {
       page.entries = page.entries.slice();
@@ -217,7 +218,7 @@ export class SortedTable {
     return page.entries;
   }
 
-  /** The only page that can have this key; 0 if there is none. */
+  /** Returns the index of the only page that can contain this key; 0 if there are no pages. */
   #pageOf(key: Bound): number {
     const pages = this.#pages;
     let low = 0;
@@ -231,8 +232,8 @@ export class SortedTable {
   }
 
   /**
-   * The entries from one bound until before another one, in order. Entries that are added or
-   * removed meanwhile count if their turn is still to come.
+   * Yields the entries from `from` (inclusive) to `to` (exclusive), in order. It sees changes to
+   * the keys that it has not reached yet.
    */
   *ascending(from: Bound | undefined, to: Bound | undefined): Generator<Pair, undefined> {
     let pageAt = from === undefined ? 0 : this.#pageOf(from);
@@ -258,7 +259,7 @@ export class SortedTable {
     }
   }
 
-  /** The same entries, the last one first. */
+  /** Like `ascending`, in reverse order. */
   *descending(from: Bound | undefined, to: Bound | undefined): Generator<Pair, undefined> {
     let pageAt = to === undefined ? this.#pages.length - 1 : this.#pageOf(to);
     let at = this.#before(pageAt, to);
@@ -279,13 +280,13 @@ export class SortedTable {
     }
   }
 
-  /** The place of the last entry of a page before the bound; -1 if there is none. */
+  /** Returns the index of a page's last entry below the bound; -1 if there is none. */
   #before(pageAt: number, bound: Bound | undefined): number {
     const entries = this.#pages[pageAt]?.entries ?? [];
     return (bound === undefined ? entries.length : positionOf(entries, bound)) - 1;
   }
 
-  /** The entries as they are now, in pages. Later changes do not show. */
+  /** Returns a point-in-time view of the entries, in pages. Later changes do not affect it. */
   capture(): Iterable<CapturedPage<SortedKey>> {
     this.#captures += 1;
     return capturedPages(this.#pages.map(({ entries }) => entries));
@@ -312,7 +313,7 @@ function* capturedPages(
   }
 }
 
-/** The place of the first entry whose key is not below the bound. */
+/** Returns the index of the first entry whose key is not below the bound. */
 function positionOf(entries: readonly SortedEntry[], bound: Bound): number {
   let low = 0;
   let high = entries.length;
@@ -324,7 +325,7 @@ function positionOf(entries: readonly SortedEntry[], bound: Bound): number {
   return low;
 }
 
-/** One entry was added, replaced or removed. */
+/** The undo record for one entry that was added, replaced or removed. */
 class EntryChange implements Change {
   readonly #table: SortedTable;
   readonly #key: SortedKey;

@@ -2,21 +2,21 @@ import { addChange, Change, hashOfKey } from './digest.ts';
 import { lastHash, lastSize, notKept, sealed } from './json.ts';
 import { plainKeySize, Table, type StateKey } from './table.ts';
 
-/** A value of the state: it and everything in it is frozen. */
+/** A value in the state, which is deeply frozen. */
 export type Immutable<T> = T extends object
   ? { readonly [Name in keyof T]: Immutable<T[Name]> }
   : T;
 
 let tableIn: (map: StateMap<StateKey, unknown>) => Table;
 
-/** The storage of a map. */
+/** Returns the storage of a map. */
 export function tableOf(map: StateMap<StateKey, unknown>): Table {
   return tableIn(map);
 }
 
 /**
- * The large part of a state: a `Map` with up to millions of entries, which snapshots show without a
- * copy. Entries are in the order in which their keys were added, on every replica.
+ * A `Map` for the bulk of a state. It holds up to millions of entries, and is snapshotted without
+ * being copied. Entries are in insertion order, on every replica.
  *
  * Keys are text or numbers, and values are JSON. `set` freezes the value, so change an entry by
  * setting a new one: `jobs.set(id, { ...job, attempts: 1 })`.
@@ -42,7 +42,7 @@ export class StateMap<K extends StateKey, V> {
   }
 
   /**
-   * Adds an entry at the end, or replaces the value of the one that is there.
+   * Adds an entry at the end, or replaces the value of an existing one.
    *
    * @throws TypeError for a value that JSON cannot express
    */

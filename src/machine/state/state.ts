@@ -12,18 +12,18 @@ import type { SortedTable } from './sorted-table.ts';
 import { StateMap, tableOf } from './state-map.ts';
 import { Table } from './table.ts';
 
-/** A property of the state that is no map. */
+/** A property of the state that is not a map. */
 interface Value {
   readonly name: string;
-  /** As of the end of the last command. */
+  /** The committed value. */
   value: unknown;
   size: number;
   heapBytes: number;
-  /** What the present command has assigned, and then what is kept of it; else `value`. */
+  /** The uncommitted value that the current command assigned, which `check` seals; else `value`. */
   next: unknown;
   nextSize: number;
   nextHeapBytes: number;
-  /** The JSON of the first value, which snapshots leave out; null if `state` does not name it. */
+  /** The JSON of the initial value, which snapshots omit; null if `state` lacks the property. */
   readonly first: string | undefined | null;
 }
 
@@ -32,13 +32,13 @@ interface MapField {
   readonly kind: MapKind;
   readonly name: string;
   readonly table: Table | SortedTable;
-  /** Whether it has no entries at first. */
+  /** Whether it is empty in the initial state. */
   readonly isEmptyAtFirst: boolean;
 }
 
 const KINDS: Readonly<Record<MapKind, string>> = { map: 'a StateMap', sorted: 'a SortedMap' };
 
-/** The tables of the effects that are not acknowledged, and of what is known about them. */
+/** The tables of unacknowledged effects, and of their dates and failed attempts. */
 export interface EffectTables {
   readonly effects: Table;
   readonly effectNotes: Table;
@@ -52,31 +52,31 @@ interface Contents extends EffectTables {
   readonly fields: Fields;
   readonly values: readonly Value[];
   readonly maps: readonly MapField[];
-  /** The properties that `state` does not name, and that have contents. */
+  /** The properties that have a value, but are missing from what `state` returns. */
   readonly unknown: readonly string[];
-  /** The size of what `state` first returns. */
+  /** The size of the initial state. */
   readonly firstBytes: number;
   readonly firstHeapBytes: number;
 }
 
-/** Reads a snapshot, while the state stays as it is. */
+/** Reads a snapshot without changing the current state. */
 export interface StateReader {
   /** @throws HoldfastError as `SnapshotReader` does */
   push(chunk: Uint8Array): void;
-  /** The returned function puts what was read in place. @throws HoldfastError as `push` does */
+  /** Returns a function that installs the snapshot. @throws HoldfastError as `push` does */
   finish(): () => void;
 }
 
 /**
- * The state that `apply` changes, with all that is needed to take a command back and to save and
- * restore snapshots.
+ * The state that `apply` changes, with support for rolling back a command, and for saving and
+ * restoring snapshots.
  */
 export class State<S extends object> {
   readonly #create: () => S;
   readonly #journal = new Journal();
   #contents: Contents;
 
-  /** @throws HoldfastError `invalid-argument` if `create` returns no state */
+  /** @throws HoldfastError `invalid-argument` if `create` returns an invalid state */
   constructor(create: () => S) {
     this.#create = create;
     this.#contents = this.#contentsOf(firstState(create), noEffects());
@@ -87,25 +87,25 @@ export class State<S extends object> {
     return this.#contents.fields as S;
   }
 
-  /** Effects that are not acknowledged, by their ids. */
+  /** The unacknowledged effects, by id. */
   get effects(): Table {
     return this.#contents.effects;
   }
 
-  /** An `EffectNote` for each of them, from level 4 on. */
+  /** An `EffectNote` for each unacknowledged effect, from level 4 on. */
   get effectNotes(): Table {
     return this.#contents.effectNotes;
   }
 
-  /** The properties that a snapshot brought, and that `state` does not name. */
+  /** The properties that came from a snapshot, but are missing from what `state` returns. */
   get unknownProperties(): readonly string[] {
     return this.#contents.unknown;
   }
 
   /**
-   * About how large a snapshot would be, with the changes that `check` has seen. As in a snapshot,
-   * properties that a newer version of the code adds do not count until they change: replicas with
-   * either version have to count the same.
+   * The approximate size of a snapshot, including the changes that `check` has seen. As in a
+   * snapshot, properties that a newer version of the code adds do not count until they change,
+   * because replicas with either version must compute the same size.
    */
   get bytes(): number {
     const { effects, values, maps, firstBytes } = this.#contents;
@@ -124,7 +124,7 @@ export class State<S extends object> {
     return Math.max(0, bytes);
   }
 
-  /** A command begins. */
+  /** Begins a command. */
   begin(): void {
     this.#journal.begin();
     keepDecoded(Infinity);
@@ -135,14 +135,15 @@ export class State<S extends object> {
     this.#journal.assertOpen();
   }
 
-  /** It has ended. Until `commit` or `rollBack`, only further commands may change the state. */
+  /** Ends a command. Until `commit` or `rollBack`, only further commands may change the state. */
   end(): void {
     this.#journal.end();
     keepDecoded(0);
   }
 
   /**
-   * To be called after each command, before `commit`.
+   * Seals and measures the assigned properties. Call it after each command, before `commit`.
+   *
    * @throws TypeError for a value that JSON cannot express; then call `rollBack`
    */
   check(): void {
@@ -170,7 +171,7 @@ export class State<S extends object> {
     this.#journal.commit();
   }
 
-  /** Everything is as it was at `begin`. */
+  /** Undoes all uncommitted changes. */
   rollBack(): void {
     for (const one of this.#contents.values) {
       one.next = one.value;
@@ -180,7 +181,7 @@ export class State<S extends object> {
     this.#journal.rollBack();
   }
 
-  /** The state as it is now, encoded as it is read. */
+  /** Captures the current state, and encodes it lazily as it is read. */
   snapshot(): Generator<Uint8Array, undefined> {
     return writeSnapshot(this.#capture());
   }
@@ -219,7 +220,7 @@ export class State<S extends object> {
         }
         const map = mapIn(fields[name]);
         if (map?.kind !== kind) throw mismatch(name, KINDS[kind]);
-        // The entries that it has at first may have been removed since.
+        // Entries of the initial state may have been removed before the snapshot.
         if (!begun.has(name)) map.table.clear();
         begun.add(name);
         return map.table;
@@ -234,7 +235,7 @@ export class State<S extends object> {
     };
   }
 
-  /** The returned function gives the state its first contents again. */
+  /** Returns a function that resets the state to its initial contents. */
   first(): () => void {
     return this.#replaceBy(firstState(this.#create), noEffects());
   }
@@ -256,7 +257,7 @@ export class State<S extends object> {
     let firstBytes = 0;
     let firstHeapBytes = 0;
     for (const table of Object.values(effects) as Table[]) table.bind(this.#journal);
-    // Sorted, so that the order in which `state` names them does not matter.
+    // Sorted, so that the order of properties in `state` does not matter.
     for (const name of Object.keys(fields).toSorted()) {
       const field = fields[name];
       const map = mapIn(field);
@@ -283,7 +284,7 @@ export class State<S extends object> {
       values.push(one);
       this.#define(fields, one);
     }
-    // What snapshots leave out, such as properties named by symbols, cannot change.
+    // Freeze what snapshots omit, such as properties named by symbols.
     Object.freeze(fields);
     const unknown = Object.keys(fields).filter(
       (name) => !Object.hasOwn(first, name) && fields[name] !== undefined,
@@ -292,8 +293,8 @@ export class State<S extends object> {
   }
 
   /**
-   * An assignment outside of a command throws, as a change of a StateMap does: only this replica
-   * would have it, or another one at another place of the log.
+   * Defines a property whose assignment throws outside of a command, as a change of a StateMap
+   * does. Other replicas would lack such a change, or make it at a different log position.
    */
   #define(fields: Fields, one: Value): void {
     const journal = this.#journal;
@@ -328,7 +329,7 @@ export function mapIn(
   return undefined;
 }
 
-/** A copy of a sealed object, whose properties cannot be redefined. */
+/** Copies an object if it is sealed, since its properties could not be redefined. */
 function unsealed(fields: Fields): Fields {
   if (!Object.isSealed(fields)) return fields;
   const prototype = Object.getPrototypeOf(fields) as object | null;
@@ -340,7 +341,7 @@ function sizeOf(value: unknown): number {
   return value === undefined ? 0 : lastSize();
 }
 
-/** Two nodes in one process, or a node after a restore, would share what is in it. */
+/** The error for a reused object: two nodes in one process, or a restored state, would share it. */
 function notNew(what: string): HoldfastError {
   return new HoldfastError('invalid-argument', `state: each call must return ${what} of its own`);
 }

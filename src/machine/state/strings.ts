@@ -1,21 +1,21 @@
 /**
- * Keeps strings of the state from taking more heap than their length suggests. In V8 a slice keeps
- * the whole string alive that it was cut from, and a concatenation keeps a node for each piece.
+ * Keeps strings in the state from taking more heap than their length suggests. In V8 a slice keeps
+ * its whole source string alive, and a concatenation keeps a node for each piece.
  */
 
 /** V8 copies shorter slices and concatenations by itself. */
 const SHARED_LENGTH = 13;
-/** A slice of a shorter source keeps too little alive to pay for a copy. */
+/** A slice of a shorter source retains too little memory to justify a copy. */
 const LONG_SOURCE = 256;
 
 let longestSource = 0;
 
-/** A command of this length begins. */
+/** Called when a command of this length begins. */
 export function resetSources(length: number): void {
   longestSource = length;
 }
 
-/** The command has read something of this length, which it may cut strings from. */
+/** Records that the command has read a value of this length, from which it may slice strings. */
 export function noteSource(length: number): void {
   if (length > longestSource) longestSource = length;
 }
@@ -33,5 +33,5 @@ export function compactString(text: string): string {
   return text;
 }
 
-/** Takes the character, so that the compiler does not drop the read. */
+/** Stores the character, so that the compiler does not optimize the read away. */
 const flattened = { character: 0 };

@@ -6,21 +6,18 @@ import { compactString, noteSource } from './strings.ts';
 export type StateKey = string | number;
 
 const PAGE_BITS = 8;
-/** The most entries of a page. A change after a cut copies one page. */
+/** Maximum number of entries in a page. A change after a `capture` copies one page. */
 const PAGE = 1 << PAGE_BITS;
-/** A page with at most this many entries is merged with a neighbour that has room. */
+/** A page with at most this many entries is merged with a neighbour that has space. */
 const SPARSE = PAGE / 4;
 const MERGED = PAGE / 2;
-/** With more entries, the index has many small maps. */
+/** Above this number of entries, the index is sharded into many small maps. */
 const SINGLE_MAP = 4096;
 const MAPS = 256;
-/** The last characters of a key that its hash depends on. */
+/** Number of trailing characters of a key that are hashed. */
 const HASHED = 16;
 
-/**
- * Entries in the order in which they were added. A removed entry leaves a hole: its key is
- * undefined.
- */
+/** Entries in insertion order. A removed entry leaves a hole, whose key is undefined. */
 interface Page {
   readonly id: number;
   keys: (StateKey | undefined)[];
@@ -28,30 +25,32 @@ interface Page {
   /** The size of each entry in a snapshot. */
   sizes: number[];
   entries: number;
-  /** The number of cuts before these arrays were made. Later cuts share them. */
+  /** The table's capture count when these arrays were created. Later captures share the arrays. */
   captures: number;
 }
 
-/** The arrays of a page at the moment of a cut. */
+/** The arrays of a page at the time of a `capture`. */
 export interface CapturedPage<K = StateKey> {
   /** Undefined where an entry was removed. */
   readonly keys: readonly (K | undefined)[];
-  /** As they are stored: for `JSON.stringify` or `readValue`. */
+  /** The values in their stored form, for `JSON.stringify` or `readValue`. */
   readonly values: readonly unknown[];
   readonly sizes: readonly number[];
 }
 
 /**
- * Keys with values, in the order in which the keys were added: the storage of a `StateMap`.
+ * Keys with values, in insertion order: the storage of a `StateMap`.
  *
- * A cut shows the entries as they are at its moment. It copies only the list of pages, and each
- * page is copied when it next changes.
+ * Pages are copy-on-write. `capture` takes a point-in-time view by copying only the list of pages,
+ * and each page is copied when it next changes.
  *
- * Between `begin` and `commit` of the journal no entry moves, so that an iteration can go on while
- * entries are added and removed. Sparse pages are merged afterwards.
+ * Between `begin` and `commit` of the journal no entry moves, so that an iteration can continue
+ * while entries are added and removed. Sparse pages are merged afterwards.
  */
 export class Table {
-  /** The place of each key: the page's id and the place within the page. */
+  /**
+   * The index: maps each key to its slot, which combines the page id and the offset in the page.
+   */
   #slots: Map<StateKey, number>[] = [new Map()];
   /** All pages by their ids. */
   #pages: (Page | undefined)[] = [];
@@ -66,7 +65,7 @@ export class Table {
   /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
   #journal: Journal | undefined = undefined;
 
-  /** Records changes in this journal from now on, and refuses them outside of commands. */
+  /** Records changes in this journal from now on, and rejects changes outside of commands. */
   bind(journal: Journal): void {
     this.#journal = journal;
   }
@@ -75,12 +74,12 @@ export class Table {
     return this.#size;
   }
 
-  /** About how large the entries are in a snapshot. */
+  /** The approximate size of the entries in a snapshot. */
   get bytes(): number {
     return this.#bytes;
   }
 
-  /** An upper estimate, also of values that are outside of the heap in this process. */
+  /** An upper estimate of heap usage, including values that this process stores off-heap. */
   get heapBytes(): number {
     return this.#heap.bytes + ENTRY_BYTES * this.#size;
   }
@@ -94,7 +93,7 @@ export class Table {
     return slot === undefined ? undefined : valueAt(this.#pageAt(slot), slot & (PAGE - 1));
   }
 
-  /** `size` is that of key and value in a snapshot. Returns the value as it is stored. */
+  /** `size` is the size of key and value in a snapshot. Returns the value in its stored form. */
   set(key: StateKey, given: unknown, size: number): unknown {
     const value = storedValue(given, size, this);
     const slot = this.#slotsOf(key).get(key);
@@ -128,7 +127,7 @@ export class Table {
     this.replace(new Table().#contents());
   }
 
-  /** Each key with its value, in order. Entries that are added meanwhile follow, as in a `Map`. */
+  /** Yields the entries in order, including those added during the iteration, as a `Map` does. */
   entries(): Generator<[StateKey, unknown], undefined> {
     return this.#each(entryAt);
   }
@@ -138,7 +137,7 @@ export class Table {
     return this.#each(keyAt);
   }
 
-  /** Like `entries`, for those behind a key. Returns undefined if the table lacks the key. */
+  /** Like `entries`, starting after a key. Returns undefined if the table lacks the key. */
   entriesAfter(key: StateKey): Generator<[StateKey, unknown], undefined> | undefined {
     const slot = this.#slotsOf(key).get(key);
     if (slot === undefined) return undefined;
@@ -158,19 +157,21 @@ export class Table {
         if (order !== this.#order) break;
       }
       if (order === this.#order) continue;
-      // The table was cleared: what follows was added since.
+      // The table was cleared: restart with the entries that were added since.
       order = this.#order;
       i = -1;
     }
   }
 
-  /** The entries as they are now. Later changes do not show. */
+  /** Returns a point-in-time view of the entries. Later changes do not affect it. */
   capture(): readonly CapturedPage[] {
     this.#captures += 1;
     return this.#order.map(({ keys, values, sizes }) => ({ keys, values, sizes }));
   }
 
-  /** Puts an entry at a place, or a hole if `key` is undefined, and counts what changes. */
+  /**
+   * Writes an entry to a slot, or a hole if `key` is undefined, and updates the index and sizes.
+   */
   #put(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
     const page = this.#pageAt(slot);
     if (page.captures !== this.#captures) this.#copy(page);
@@ -201,12 +202,14 @@ export class Table {
     page.sizes[at] = size;
   }
 
-  /** Puts back what a command changed. */
+  /** Restores a slot during a rollback. */
   putBack(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
     this.#put(slot, key, value, size);
   }
 
-  /** The arrays belong to a cut from now on, and the page goes on with copies. */
+  /**
+   * Copy-on-write: leaves the arrays to the captures that share them, and gives the page copies.
+   */
   #copy(page: Page): void {
     page.keys = page.keys.slice();
     page.values = page.values.slice();
@@ -218,7 +221,7 @@ export class Table {
     return this.#pages[slot >>> PAGE_BITS]!;
   }
 
-  /** The page that takes the next entry. */
+  /** Returns the page for the next new entry, adding one if the last page is full. */
   #lastPage(): Page {
     const last = this.#order[this.#order.length - 1];
     if (last !== undefined && last.keys.length < PAGE) return last;
@@ -230,8 +233,8 @@ export class Table {
   }
 
   /**
-   * A map of a million keys takes hundreds of milliseconds to grow, in one step. Many small ones
-   * grow one at a time.
+   * Returns the index shard of a key. A single map of a million keys takes hundreds of milliseconds
+   * to grow, in one step. Small shards grow one at a time.
    */
   #slotsOf(key: StateKey): Map<StateKey, number> {
     const slots = this.#slots;
@@ -268,7 +271,7 @@ export class Table {
     return one !== undefined && next !== undefined && one.entries + next.entries <= MERGED;
   }
 
-  /** Moves the entries of a page and the next one together. */
+  /** Merges a page with the next one. */
   #merge(at: number): void {
     const page = this.#order[at]!;
     const parts = [page, this.#order[at + 1]!].map(({ keys, values, sizes }) => {
@@ -345,7 +348,7 @@ interface Contents {
   readonly heap: HeapMeter;
 }
 
-/** One entry was added, replaced or removed. */
+/** The undo record for one entry that was added, replaced or removed. */
 class EntryChange implements Change {
   readonly #table: Table;
   readonly #place: number;
@@ -353,7 +356,7 @@ class EntryChange implements Change {
   readonly #value: unknown;
   readonly #size: number;
 
-  /** Takes what was at the place before. */
+  /** Takes the slot's previous contents. */
   constructor(table: Table, slot: number, key: StateKey | undefined, value: unknown, size: number) {
     this.#table = table;
     this.#place = slot;
@@ -381,14 +384,14 @@ class Clearing implements Change {
   }
 }
 
-/** About how many bytes of JSON a key of a `StateMap` takes. */
+/** The approximate size of a `StateMap` key in JSON. */
 export function plainKeySize(key: StateKey): number {
   return String(key).length;
 }
 
 /**
- * Spreads keys over the maps of an index. The last characters usually differ most. A value that is
- * no key is accepted, since looking it up has to do the same on every replica: find nothing.
+ * Spreads keys over the index shards. The last characters usually differ most. An invalid key is
+ * accepted, since looking it up must have the same result on every replica: nothing is found.
  */
 function hashOf(key: unknown): number {
   if (typeof key === 'number') return key & (MAPS - 1);

@@ -1,16 +1,16 @@
-/** A change that can be taken back. */
+/** A change that can be rolled back. */
 export interface Change {
   undo(): void;
 }
 
-/** Something that puts itself in order between two commands. */
+/** A structure that compacts itself between two commands. */
 export interface Untidy {
   tidy(): void;
 }
 
 /**
- * The changes of the command that is being applied. If it throws, they are taken back, the last one
- * first.
+ * The undo log of the command that is being applied. If the command throws, its changes are rolled
+ * back in reverse order.
  */
 export class Journal {
   readonly #changes: Change[] = [];
@@ -21,7 +21,7 @@ export class Journal {
     this.#isOpen = true;
   }
 
-  /** No changes until the next command begins. Those that were made can still be taken back. */
+  /** Forbids changes until the next command begins. Earlier changes can still be rolled back. */
   end(): void {
     this.#isOpen = false;
   }
@@ -45,7 +45,7 @@ export class Journal {
     this.#untidy.push(one);
   }
 
-  /** The command's changes stay. */
+  /** Keeps the command's changes. */
   commit(): void {
     this.#changes.length = 0;
     this.#tidy();
