@@ -1,3 +1,3 @@
-/** Speaks etcd's v3 API, so that its clients can use a node as they are. */
+/** Implements etcd's v3 API, so that unmodified etcd clients can use a node. */
 export { EtcdApiServer } from './server.ts';
 export type { EtcdNode, Visit } from './node/index.ts';

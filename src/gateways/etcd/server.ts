@@ -1,4 +1,4 @@
-/** Answers etcd's clients: gRPC on connections that speak HTTP/2, and JSON in other requests. */
+/** Serves etcd clients: gRPC on HTTP/2 connections, and JSON in other requests. */
 import type { Socket } from 'node:net';
 import { MIB } from '../../base/index.ts';
 import type { HttpExchange } from '../../connections/index.ts';
@@ -69,19 +69,21 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
   ),
 );
 
-/** A message may be so much longer than a command, so that the node says which limit it exceeds. */
+/**
+ * A message may exceed `maxCommandBytes` by this much, so that the node reports the exceeded limit.
+ */
 const MESSAGE_MARGIN_BYTES = MIB / 2;
-/** Base64 adds a third, and the names of fields take the rest. */
+/** Base64 adds a third, and field names take the rest. */
 const JSON_BYTES_PER_BYTE = 1.5;
-/** How long a node that stops waits for the answers to calls under way. */
+/** How long a stopping node waits for calls in flight to finish. */
 const LAST_RESPONSES_MS = 1_000;
-/** After this code clients open the stream again, with a new token. */
+/** On this code clients reopen the stream, with a new token. */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
   message: 'etcdserver: the auth token of this stream has expired',
 };
 
-/** Where etcd's clients come in. It outlives its node, which may be absent at any time. */
+/** The entry point for etcd clients. It outlives its node, which may be absent at any time. */
 export class EtcdApiServer {
   readonly #http2 = new GrpcServer({
     welcome: (socket) => this.#welcome(socket, protobufFormat),
@@ -125,12 +127,12 @@ export class EtcdApiServer {
     return [...aliasesOf(own), ...ofStatus, ...this.#calls.metrics()];
   }
 
-  /** Takes over an open connection, whose next bytes are those of HTTP/2. */
+  /** Takes over an open connection whose next bytes are HTTP/2. */
   serveHttp2(socket: Socket, others: RequestsOf): void {
     this.#http2.serve(socket, others);
   }
 
-  /** Whether a path is one of the API in JSON. */
+  /** Whether a path belongs to the JSON API. */
   owns(path: string): boolean {
     return isJsonPath(path);
   }
@@ -145,8 +147,8 @@ export class EtcdApiServer {
   }
 
   /**
-   * The node will stop. Its clients should go elsewhere, and new ones get no greeting. Resolves
-   * when all calls have their answers, or have waited for long.
+   * The node is about to stop. Its clients get GOAWAY, and new ones get no greeting. Resolves when
+   * all calls have finished, or after `LAST_RESPONSES_MS`.
    */
   async stopping(): Promise<void> {
     this.#isStopping = true;
@@ -158,7 +160,7 @@ export class EtcdApiServer {
     cancelTimer?.();
   }
 
-  /** The node is gone. Clients are sent away, and wait for their greeting until `started`. */
+  /** The node is gone. Clients get GOAWAY, and new ones wait for their greeting until `started`. */
   close(): void {
     void this.#http2.close();
     this.#served?.own.close();
@@ -202,11 +204,11 @@ interface Served extends SharedByClients {
   readonly leaders: LeaderWatch;
   readonly bootstrap: BootstrapWait;
   readonly readiness: Readiness;
-  /** Calls that go on until somebody ends them. */
+  /** The open streaming calls, which never end by themselves. */
   readonly streams: Set<Call>;
 }
 
-/** Refuses all calls of a connection. */
+/** Rejects all calls of a connection. */
 function rejecting(status: Status): Peer {
   return { isRejected: true, begin: (call) => reject(call, status), closed: () => undefined };
 }
@@ -254,7 +256,9 @@ function unknown(path: string): Status {
   return { code: StatusCode.unimplemented, message: `unknown ${what}service ${service}` };
 }
 
-/** A node that has yet to apply the new level sends its clients to another one. */
+/**
+ * If the cluster has the level but this node has not applied it, `noLeader` makes clients move on.
+ */
 function tooEarly(node: EtcdNode): Status {
   const { leader, level } = node.status();
   const hasRisen = level !== undefined && level.level >= NEEDED_LEVEL;

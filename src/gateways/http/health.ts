@@ -1,4 +1,4 @@
-/** Answers probes: whether the process lives, and whether the node can serve clients. */
+/** Liveness and readiness probes. */
 import type { Check } from './http-node.ts';
 import { json, text, type Reply } from './reply.ts';
 import type { Call } from './route.ts';
@@ -7,17 +7,19 @@ const SEEKS_CLUSTER = 'it waits for its founding peers, or to be added to a clus
 /** The conditions that depend on other members. */
 const OF_THE_CLUSTER: readonly string[] = ['leader', 'log'];
 
-/** The node that is asked; undefined before it takes part in its cluster. */
+/** The probed node; undefined before it takes part in its cluster. */
 type Asked = Pick<Call, 'node' | 'preparing'>;
 
-/** The process answers, so it lives. A restart would not help a node that waits for others. */
+/**
+ * Always succeeds while the process responds. A restart would not help a node that waits for peers.
+ */
 export function livez(): Reply {
   return text(200, 'ok');
 }
 
 /**
- * As Kubernetes does, `verbose` lists all conditions, and `exclude` leaves one out: without a
- * leader, a node can still answer local reads.
+ * As in Kubernetes, `verbose` lists all checks, and `exclude` skips one. For example, a node
+ * without a leader can still serve local reads.
  */
 export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
   const excluded = query.getAll('exclude');
@@ -31,9 +33,9 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
 }
 
 /**
- * The response of etcd's `/health`, for probes that exist already. With `serializable=true` it is
- * about this member alone, so that a lost majority makes no liveness probe fail. A quarantine does
- * not either: a restart would end it, and the node would serve the data that differ.
+ * The response of etcd's `/health`, for existing probes. With `serializable=true` it checks this
+ * member alone, so that a lost quorum does not fail a liveness probe. Neither does a quarantine: a
+ * restart would end it, and the node would serve its diverged data.
  */
 export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
   const all = asked.node?.health?.() ?? checksOf(asked);

@@ -28,7 +28,7 @@ const STATUS_OF_CUT: Readonly<Partial<Record<CutCause, number>>> = {
   protocol: 400,
 };
 
-/** A connection of HTTP/1.1, as the tracker sees it. Its requests are handled one at a time. */
+/** An HTTP/1.1 connection, as the tracker sees it. Its requests are handled one at a time. */
 export class HttpConnection implements ProtocolHandler {
   protocol: 'http' | 'json' = 'http';
   readonly idleMs: number = KEEP_ALIVE_MS;
@@ -57,7 +57,7 @@ export class HttpConnection implements ProtocolHandler {
     return this.#socket.bytesRead - this.#socket.readableLength;
   }
 
-  /** Incomplete headers. Bodies count themselves. */
+  /** The size of incomplete headers. Bodies do their own accounting. */
   get inputBytes(): number {
     if (this.#arriving !== undefined) return 0;
     return Math.min(this.#parsedBytes - this.#markBytes, MAX_HEADER_BYTES);
@@ -69,7 +69,7 @@ export class HttpConnection implements ProtocolHandler {
     const newBytes = this.#parsedBytes - this.#markBytes;
     const { request, body } = this.#arriving ?? {};
     if (request?.complete === false && body?.isBetweenMessages === false && this.#open.size <= 1) {
-      // Further bytes extend no deadline, so a body that was rejected cannot go on for ever.
+      // Further bytes do not extend the deadline, so a rejected body cannot go on forever.
       return { phase: 'body', step, progressBytes: Math.min(newBytes, 2 * body.maxBytes) };
     }
     if (this.#open.size > 0) return { phase: 'busy', step };
@@ -77,8 +77,8 @@ export class HttpConnection implements ProtocolHandler {
   }
 
   /**
-   * The headers of a request have arrived. It is handled once all earlier responses have
-   * left, so a client that does not read makes the node build no further ones.
+   * Called when a request's headers have arrived. The request is handled once all earlier responses
+   * are sent, so a client that does not read cannot make the node build more.
    */
   begin(request: IncomingMessage, response: ServerResponse, handler: RequestHandler): void {
     if (this.#open.size >= MAX_OPEN_REQUESTS) {
@@ -95,7 +95,8 @@ export class HttpConnection implements ProtocolHandler {
     this.#arriving = { request, body };
     this.#markBytes = this.#parsedBytes;
     this.#open.add(response);
-    // A loop over the request would close the connection when it ends early, and lose the response.
+    // Leaving a `for await` over the request early would close the connection and lose the
+    // response.
     request.on('data', (chunk: Buffer) => body.add(chunk)).on('error', () => body.discard());
     request.on('end', () => {
       body.end();

@@ -1,10 +1,10 @@
-/** What the HTTP server needs of the node that it belongs to. */
+/** The interface that the HTTP server needs from its node. */
 import type { Socket } from 'node:net';
 import type { NamedMachine, Registry } from '../../client/index.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 
-/** The status of one member, or why it did not answer. */
+/** The status of one member, or why it did not respond. */
 export interface MemberReport {
   readonly id: string;
   readonly address: string;
@@ -12,19 +12,19 @@ export interface MemberReport {
   readonly problem?: string;
 }
 
-/** One condition of a node that can serve clients. */
+/** One readiness check. */
 export interface Check {
   /** One word, such as `leader`. */
   readonly name: string;
-  /** Why the condition does not hold, as a text for people; undefined when it does. */
+  /** A human-readable reason why the check fails; undefined when it passes. */
   readonly fault: string | undefined;
 }
 
-/** Who uses the live page. */
+/** A user of the live page. */
 export interface PageUser {
   /** The id of the login with which the registry is used; see `HttpLogins`. */
   readonly login: number;
-  /** The token that has proven the login; undefined for others. */
+  /** The token that authenticated the request; undefined for other credentials. */
   readonly token?: string | undefined;
   readonly host: string;
   /** The names in the certificate, if there is one. */
@@ -37,7 +37,7 @@ export interface KeyRange {
   readonly end: string | undefined;
 }
 
-/** What to show to a login. The registry judges each call by itself. */
+/** What to show to a login. The registry still authorizes each call. */
 export interface LoginAccess {
   /** The name of the user; undefined for guests and nodes. */
   readonly user: string | undefined;
@@ -46,7 +46,7 @@ export interface LoginAccess {
   readonly seesLocks: readonly KeyRange[];
 }
 
-/** What a request says to prove who sends it. `name` is that of the user, or the id of a token. */
+/** The credential of a request. `name` is the user's name, or the token's id. */
 export type Secret =
   | { readonly way: 'password'; readonly name: string; readonly password: string }
   | {
@@ -57,22 +57,22 @@ export type Secret =
       readonly text: string;
     };
 
-/** Tells as whom requests act. Logins are numbers. */
+/** Authenticates requests. A login is identified by a number. */
 export interface HttpLogins {
-  /** Everybody has all rights. */
+  /** Access is open: every client has all permissions. */
   readonly isOpen: boolean;
-  /** The revision of the last change of rights; 0 before the first. */
+  /** The revision of the last permission change; 0 before the first. */
   readonly changedAt: number;
-  /** Resolves once the node knows the permissions, which takes a leader after some restarts. */
+  /** Resolves once the node knows the permissions, which requires a leader after some restarts. */
   whenReady(): Promise<void>;
   byCertificate(socket: Socket): number;
   /** Rejects with `not-logged-in` or `overloaded`. */
   bySecret(secret: Secret, host: string): Promise<number>;
-  /** The cookie for a token that the login of a password has created. It ends with both. */
+  /** The cookie for a token that was created by a password login. It ends when either ends. */
   cookieFor(login: number, token: string, host: string): string;
   /** Resolves to the token in a cookie, or to any other text. Rejects with `not-logged-in`. */
   tokenInCookie(cookie: string, host: string): Promise<string>;
-  /** Notes a request whose token or cookie cannot be read, for the audit log. */
+  /** Records a request with an unreadable token or cookie in the audit log. */
   rejected(way: 'token', host: string): void;
   /** Undefined for a login that has ended. */
   accessOf(login: number): LoginAccess | undefined;
@@ -104,9 +104,11 @@ export interface HttpNode {
   readonly registry?: Registry;
   /** Absent where `registry` is, like the next two. */
   readonly logins?: HttpLogins;
-  /** The registry with the rights of this user, who is named in the log and the audit file. */
+  /** The registry with the permissions of this user, who is named in the log and the audit file. */
   registryOf?(user: PageUser): PageRegistry;
-  /** The same as the leader sees it, which alone knows how long sessions have left. */
+  /**
+   * Like `registryOf`, but reads from the leader, which alone knows the sessions' remaining TTLs.
+   */
   throughLeader?(user: PageUser): Registry;
   /** Ends what `registryOf` and `throughLeader` have opened. */
   close?(): void;

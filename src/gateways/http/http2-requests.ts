@@ -1,4 +1,4 @@
-/** Lets the routes serve the streams of HTTP/2 as they serve the requests of HTTP/1.1. */
+/** Adapts HTTP/2 streams to the same routes as HTTP/1.1 requests. */
 import type { HttpRequest, HttpResponse } from '../../connections/index.ts';
 import {
   encodeHeaders,
@@ -11,16 +11,16 @@ import { MAX_OPEN_REQUESTS, REQUEST_HEAP_BYTES, type RequestHandler } from './re
 import { SAFE_HEADERS } from './reply.ts';
 import { RequestBody } from './request-body.ts';
 
-/** What a client may send before the node has read it. */
+/** The flow control window: how much a client may send before the node reads it. */
 const WINDOW_BYTES = 256 * 1024;
 
-/** Returns what takes the requests of one connection. */
+/** Returns the stream handler for one connection. */
 export function http2Requests(
   connection: Connection,
   handler: RequestHandler,
 ): (stream: Stream) => StreamHandler {
   const { tracked } = connection;
-  /** Requests count until their work is done, so cancelling them makes no room for more. */
+  /** Requests count until their work is done, so cancelling them frees no capacity. */
   let open = 0;
   return (stream) => {
     if (open >= MAX_OPEN_REQUESTS) {

@@ -1,4 +1,4 @@
-/** Answers HTTP requests about a node: probes, metrics, and the live page. */
+/** Serves a node over HTTP: probes, metrics, and the live page. */
 export { rejectRequests } from '../http2/index.ts';
 export { HttpApiServer, type HttpApiOptions } from './server.ts';
 export type { MountedApi } from './mounted-api.ts';

@@ -9,7 +9,7 @@ export interface PageFile {
   readonly policy: string;
 }
 
-/** The live page of a cluster, which asks the node that served it for its data. */
+/** The live page of a cluster. It fetches its data from the node that served it. */
 export function livePage(): PageFile {
   const html = `<!doctype html>
 <html lang="en">

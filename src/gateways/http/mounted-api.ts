@@ -8,10 +8,10 @@ export interface MountedApi {
   owns(path: string): boolean;
   readonly maxBodyBytes: number;
   /**
-   * May respond in pieces, and for as long as it likes. Its connections count as clients. Resolves
+   * May stream its response for as long as it likes. Its connections count as clients. Resolves
    * when the body was handled. If it rejects, it has not begun a response.
    */
   handle(path: string, exchange: HttpExchange): Promise<void>;
-  /** Takes over a connection of HTTP/2, and passes all that is no gRPC on to `others`. */
+  /** Takes over an HTTP/2 connection, and passes the requests that are not gRPC to `others`. */
   serveHttp2(socket: Socket, others: RequestsOf): void;
 }

@@ -6,15 +6,15 @@ import type { HostAndPort } from '../../wire/index.ts';
 export interface OwnPort {
   /** `host:port`, with the port that the system chose for port 0. */
   readonly address: string;
-  /** Accepts nothing more, and soon ends what is still open. */
+  /** Stops accepting, and closes the open connections shortly afterwards. */
   close(): void;
 }
 
 const CLOSE_MS = 500;
 
 /**
- * Hands every connection to `serve`. With an authority the port asks for a client certificate, and
- * takes connections without one, too, since probes have none.
+ * Passes every connection to `serve`. With a CA the port requests a client certificate, but also
+ * accepts connections without one, since probes have none.
  *
  * @throws HoldfastError `address-in-use`, `invalid-argument`
  */
@@ -29,7 +29,7 @@ export async function openPort(
     tracker,
     isHttp: true,
     tls,
-    // Without an authority of its own, Node.js trusts the certificates of all public ones.
+    // Without a configured CA, Node.js would trust the certificates of all public CAs.
     requestCert: tls?.ca !== undefined,
     protocols: ['h2', 'http/1.1'],
     accepted: ({ socket }) => serve(socket),

@@ -1,7 +1,7 @@
 import type { Socket } from 'node:net';
 import type { PacedWork } from '../../connections/index.ts';
 
-/** Parsing so much takes a few milliseconds, even if it is all tiny requests or chunks. */
+/** Parsing this much takes a few milliseconds, even if it is all tiny requests or chunks. */
 const SLICE_BYTES = 16 * 1024;
 
 /** The HTTP server sets this flag while its client does not read, and must get no data then. */
@@ -10,11 +10,11 @@ function mayRead(socket: Socket): boolean {
 }
 
 /**
- * Feeds the HTTP server of Node.js in slices, as the turn of the event loop allows. By itself the
- * server parses up to 2 MB of every socket in one turn. A listener for `readable` makes it take
- * its input from `data` events, which only `read` then causes.
+ * Feeds Node.js's HTTP server in slices, as the time budget of each event loop iteration allows. By
+ * itself the server parses up to 2 MB per socket in one iteration. A `readable` listener makes it
+ * take its input from `data` events, which only `read` then triggers.
  *
- * Call this after the server has got the socket.
+ * Call this after the server has received the socket.
  */
 export function readPaced(socket: Socket, work: PacedWork): void {
   let isQueued = false;

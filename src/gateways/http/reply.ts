@@ -1,4 +1,4 @@
-/** Answers to HTTP requests, and how they are written. */
+/** HTTP responses, and how they are written. */
 import type { HttpResponse } from '../../connections/index.ts';
 
 export interface Reply {
@@ -29,7 +29,7 @@ export class HttpError extends Error {
   }
 }
 
-/** Nothing that this server sends is a script or a page of another site, or may be shown in one. */
+/** Security headers: no other site may load a response as a script, or embed it in a page. */
 export const SAFE_HEADERS: Readonly<Record<string, string>> = {
   'cache-control': 'no-store',
   'x-content-type-options': 'nosniff',

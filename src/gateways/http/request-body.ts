@@ -3,9 +3,9 @@ import type { BodyPart, HttpBody, TrackedConnection } from '../../connections/in
 import { parseBoundedJson } from '../../protocol/index.ts';
 import { HttpError } from './reply.ts';
 
-/** Longest body of a request of the page: a value of the greatest usual length in hexadecimal. */
+/** The body limit for the page's requests. It fits the longest usual value in hexadecimal. */
 export const MAX_BODY_BYTES: number = 4 * 1024 * 1024;
-/** Each chunk costs a call of JavaScript. Beyond this number, chunks must not be tiny. */
+/** Each chunk costs a JavaScript call. Beyond this number, chunks must not be tiny. */
 const FREE_CHUNKS = 8192;
 const MIN_CHUNK_BYTES = 128;
 /** The bodies of the page have a few fields. */
@@ -22,7 +22,7 @@ export class RequestBody implements HttpBody {
   /** What has arrived since the last message of a stream, dropped chunks included. */
   #chunks = 0;
   #chunkBytes = 0;
-  /** So much of the buffer was returned by `next`. */
+  /** The part of the buffer that `next` has returned. */
   #returnedBytes = 0;
   #isStream = false;
   #state: 'open' | 'complete' | 'too-long' | 'dropped' = 'open';
@@ -33,7 +33,7 @@ export class RequestBody implements HttpBody {
     this.maxBytes = maxBytes;
   }
 
-  /** The client owes nothing, although the body may go on. */
+  /** No partial message is pending, although the body may continue. */
   get isBetweenMessages(): boolean {
     return this.#isStream && this.#state === 'open' && this.#length === 0;
   }
@@ -94,7 +94,7 @@ export class RequestBody implements HttpBody {
     this.#wake?.();
   }
 
-  /** Frees the memory. What still arrives is dropped. */
+  /** Frees the memory. Later chunks are dropped. */
   discard(why: 'too-long' | 'dropped' = 'dropped'): void {
     if (this.#state !== 'too-long') this.#state = why;
     this.#replace(EMPTY);

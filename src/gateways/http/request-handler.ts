@@ -10,9 +10,9 @@ export interface Exchange extends HttpExchange {
   readonly body: RequestBody;
 }
 
-/** The server, as a connection in either version of HTTP needs it. */
+/** The server's interface for HTTP/1.1 and HTTP/2 connections. */
 export interface RequestHandler {
   maxBodyBytes(request: HttpRequest): number;
-  /** Resolves when the request makes no more work. It does not reject. */
+  /** Resolves when all work for the request is done. It does not reject. */
   handle(exchange: Exchange): Promise<void>;
 }

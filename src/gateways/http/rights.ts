@@ -1,4 +1,4 @@
-/** The one place that decides which request may do what. */
+/** Decides which HTTP request may do what. No other module does. */
 import { isIP } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { HttpRequest } from '../../connections/index.ts';
@@ -7,27 +7,28 @@ import { HttpError } from './reply.ts';
 
 /**
  * What a request does:
- * - `probe`: asks whether the node lives and can serve, and which version it is;
- * - `metrics`: reads figures, which name members of the cluster but no keys;
+ *
+ * - `probe`: checks liveness, readiness or the version;
+ * - `metrics`: reads metrics, which name members of the cluster but no keys;
  * - `enter`: logs in or out;
- * - `cluster`: reads figures and addresses of all members, which takes any login;
- * - `view`: reads keys, locks or sessions, with the rights of its login;
+ * - `cluster`: reads the status and addresses of all members, which requires any login;
+ * - `view`: reads keys, locks or sessions, with the permissions of its login;
  * - `change`: changes the registry, likewise;
- * - `guest`: calls the guest API, which knows the rights of its clients. Browsers may do so only
- *   where they may use the live page without a login.
+ * - `guest`: calls the mounted API, which authorizes its clients itself. Browsers may do so only
+ *   from where they may use the live page without a login.
  */
 export type Right = 'probe' | 'metrics' | 'enter' | 'cluster' | 'view' | 'change' | 'guest';
 
-/** Headers that proxies add. Their requests come from this machine, and their users may not. */
+/** Headers that proxies add. A proxy may be on this machine while its users are not. */
 const OF_PROXIES = /^(?:forwarded|via|x-(?:forwarded|envoy|original)-.*|x-(?:real|client)-ip)$/;
 
-/** Whether a request may go on without a login, as far as the place counts that it comes from. */
+/** Whether a request may proceed without a login, based on where it comes from. */
 export type Trust = 'trusted' | 'stranger';
 
 /**
- * Throws `HttpError` when the request may not do this. Probes and metrics are open to everybody who
- * reaches the port. All else needs a client certificate of the cluster's authority, or has to come
- * from this machine, or is a stranger's: with TLS such a one may log in.
+ * Throws `HttpError` when the request may not do this. Probes and metrics are open to any client
+ * that reaches the port. Everything else requires a client certificate of the cluster's CA, or a
+ * request from this machine. Any other request is untrusted: over TLS it may still log in.
  *
  * @param names host names of this node, without ports
  */
@@ -72,10 +73,10 @@ function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
 }
 
 /**
- * A page of another site could have its own name point to this machine, and would then be allowed
- * to read the answers (DNS rebinding). Its requests carry that name. Proxies on this machine often
- * pass on the name or address by which they were called. With a certificate this is not needed,
- * since browsers compare the node's own with the name.
+ * Prevents DNS rebinding: another site could point its own name at this machine, and its pages
+ * could then read the responses. Such requests carry that name in `Host`. Proxies on this machine
+ * often pass on the name or address by which they were called. With a certificate the check is not
+ * needed, since browsers match the node's certificate against the name.
  */
 function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
   const host = hostIn(`http://${headers.host ?? ''}`) ?? '';
@@ -86,7 +87,7 @@ function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
   throw new HttpError(421, `this node is not called by the Host of this request; use ${known}`);
 }
 
-/** A node that listens on all addresses says so in its log, and users open what it says. */
+/** A node that listens on all interfaces logs such an address, and users open the logged URL. */
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
 /** A page of another site could send requests with the certificate of the browser's user. */
@@ -109,7 +110,7 @@ function hostIn(url: string): string | undefined {
   return plainName(new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
 }
 
-/** Case and a dot at the end make no difference in names. */
+/** Host names ignore case and a trailing dot. */
 function plainName(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
 }

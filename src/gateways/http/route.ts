@@ -6,15 +6,15 @@ import type { Right } from './rights.ts';
 import type { Principal } from './auth/principal.ts';
 import type { LiveData } from './ui/live-data.ts';
 
-/** One request, on its way to its route. */
+/** One request, as a route's handler receives it. */
 export interface Call {
   /** Undefined until the node takes part in its cluster. */
   readonly node: HttpNode | undefined;
-  /** What a node does that has found its cluster and does not take part yet. */
+  /** What the node is doing after it has found its cluster, but before it takes part. */
   readonly preparing: string | undefined;
   readonly etcdVersion: string | undefined;
   readonly live: LiveData | undefined;
-  /** Undefined for probes, for metrics, and while `live` is. */
+  /** Undefined for probes and metrics, and while `live` is undefined. */
   readonly principal: Principal | undefined;
   readonly query: URLSearchParams;
   readonly request: HttpRequest;

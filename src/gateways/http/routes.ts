@@ -1,4 +1,4 @@
-/** All routes: what each may do, and what answers it. */
+/** All routes, each with its required permission and its handler. */
 import { formatMetrics, METRICS_CONTENT_TYPE } from '../../metrics/index.ts';
 import { health, livez, readyz } from './health.ts';
 import { livePage, type PageFile } from './live-page.ts';
@@ -35,7 +35,7 @@ export const ROUTES: Routes = new Map<string, Route>([
   ...UI_ROUTES,
 ]);
 
-/** Which routes there are: all; without the live page; or only what clients of etcd ask for. */
+/** Which routes are enabled: all, all but the live page, or only those that etcd clients use. */
 export type Shown = 'page' | 'programs' | 'etcd';
 
 const SHOWN: Readonly<Record<Shown, Routes>> = {
@@ -51,7 +51,7 @@ function metrics({ node }: Call): Reply {
 
 let file: PageFile | undefined;
 
-/** The page itself holds no data, so everybody may have it. */
+/** The page itself holds no data, so it requires no login. */
 function page(): Reply {
   file ??= livePage();
   const headers = { 'content-security-policy': file.policy };

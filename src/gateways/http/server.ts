@@ -32,14 +32,14 @@ export interface HttpApiOptions {
 const HTTP2_LIMITS = { maxStreams: MAX_OPEN_REQUESTS, maxHeaderBytes: 16 * 1024 } as const;
 
 /**
- * Answers HTTP requests about one node, from the moment the process listens. Connections come from
- * the node's own port (`serve`), or from another one (`listen`).
+ * Serves the HTTP requests for one node, from the moment the process listens. `serve` receives the
+ * connections, from the node's own port or from a separate one.
  */
 export class HttpApiServer implements RequestHandler {
   readonly #options: HttpApiOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, HttpConnection>();
-  /** A guest API keeps the connections of HTTP/2 itself. */
+  /** Unused with a mounted API, which keeps the HTTP/2 connections itself. */
   readonly #http2 = new Connections(HTTP2_LIMITS);
   #isClosed = false;
   /** Undefined until the node takes part in its cluster. */
@@ -63,7 +63,7 @@ export class HttpApiServer implements RequestHandler {
     });
   }
 
-  /** `preparing` says what the node does before it is `started`. */
+  /** `preparing` describes what the node is doing before `started` is called. */
   starting(preparing: () => string | undefined): void {
     this.#preparing = preparing;
   }
@@ -121,7 +121,7 @@ export class HttpApiServer implements RequestHandler {
     });
   }
 
-  /** Undefined if the guest API answers. */
+  /** Returns undefined if the mounted API responds. */
   async #reply(exchange: Exchange): Promise<Reply | undefined> {
     const { request, body } = exchange;
     let principal: Principal | undefined;
@@ -132,7 +132,7 @@ export class HttpApiServer implements RequestHandler {
         demandRight(request, 'guest', names);
         const connection = this.#connections.get(request.socket);
         if (connection !== undefined) connection.protocol = 'json';
-        // The guest API sends the rejection, if there is one, in its own form.
+        // The mounted API sends any rejection in its own format.
         connectionOf(request.socket).admit();
         await mounted.handle(path, exchange);
         return undefined;
@@ -167,7 +167,7 @@ export class HttpApiServer implements RequestHandler {
 
 const NEED_LOGIN: ReadonlySet<Right> = new Set(['cluster', 'view', 'change']);
 
-/** A proxy may send the whole address, and `OPTIONS *` asks about the server. */
+/** A proxy may send an absolute URL, and `OPTIONS *` refers to the whole server. */
 function targetOf({ url = '/', method }: HttpRequest): {
   readonly path: string;
   readonly query: URLSearchParams;
@@ -201,7 +201,7 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
 
 function statusOf(error: unknown, principal: Principal | undefined): number {
   if (error instanceof HttpError) return error.status;
-  // A guest may be somebody who has the right.
+  // An anonymous user may have the permission after logging in.
   if (error instanceof HoldfastError && error.code === 'denied' && principal?.isKnown === false) {
     return 401;
   }

@@ -25,41 +25,43 @@ import type { Rejection, Request } from './request.ts';
 import { encodeSettings } from './settings.ts';
 import { Stream, type StreamHandler, type StreamOwner } from './stream.ts';
 
-/** Answers the requests of one connection. */
+/** Serves the requests of one connection. */
 export interface ConnectionHandler {
   stream(stream: Stream): StreamHandler;
   /** Called once, after all streams were closed. */
   closed(): void;
 }
 
-/** Returns what takes the requests of a connection. */
+/** Returns the stream handler for a connection. */
 export type RequestsOf = (connection: Connection) => ConnectionHandler['stream'];
 
 export interface ConnectionLimits {
-  /** Open at once. */
+  /** The maximum number of concurrent streams. */
   readonly maxStreams: number;
   /** The size of one request's headers, counted as in RFC 9113, 6.5.2. */
   readonly maxHeaderBytes: number;
 }
 
 const NOTHING = new Uint8Array(0);
-/** The connection's window is opened again after so many bytes: only those of streams limit. */
+/**
+ * The connection's window is refilled after this many bytes, so only stream windows limit input.
+ */
 const WINDOW_STEP_BYTES = 2 ** 30;
-/** While more waits in the socket, nothing is read: each frame of the client may cause another. */
+/** Reading pauses while more output is queued, since each client frame may cause a reply frame. */
 const PAUSE_BYTES = 1024 * 1024;
-/** A client that sends nothing for this long, not even the reply to a ping, is gone. */
+/** A client that sends nothing for this long, not even a ping reply, is considered dead. */
 const IDLE_MS = 50_000;
-/** The heap that a stream with its call, a piece of waiting data and a stream's number take. */
+/** The heap sizes of a stream with its call, of a piece of queued data, and of a stream id. */
 const STREAM_HEAP_BYTES = 2048;
 const PIECE_HEAP_BYTES = 256;
 const NUMBER_HEAP_BYTES = 32;
-/** Why a stream is not served, and how the client is told. */
+/** The RST_STREAM error code for each reason to reject a stream. */
 const REJECTIONS = {
   malformed: 'protocol',
   'too-large': 'enhanceYourCalm',
   crowded: 'refusedStream',
 } as const;
-/** Its answer shows that the client has read that the connection ends. */
+/** The reply to this ping shows that the client has read the GOAWAY. */
 const LAST_PING = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1);
 const ALIVE_PING = new Uint8Array(8);
 
@@ -87,9 +89,9 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   #dataBytes = 0;
   /** The cost of the frames that arrived together and were not counted yet. */
   #uncounted = 0;
-  /** Further frames wait for a later turn. */
+  /** Further frames wait for a later iteration of the event loop. */
   #waitsForTurn = false;
-  /** `leaving`: no new streams are wanted. `last`: none are taken. */
+  /** `leaving`: the first GOAWAY was sent. `last`: no new streams are accepted. */
   #state: 'open' | 'leaving' | 'last' | 'over' = 'open';
   #isHeld = false;
 
@@ -137,8 +139,8 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   /**
-   * The oldest stream that waits for its client sets the deadline. Data of a stream that has not
-   * ended may wait for ever: that is how the consumer of a watch slows it down.
+   * The oldest stream that waits for its client sets the deadline. Output of a stream that has not
+   * ended may wait forever: that is how the consumer of a watch applies backpressure.
    */
   activity(): Activity {
     const incoming = this.#incoming;
@@ -156,7 +158,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     return { phase: 'idle', step: incoming.frameCount };
   }
 
-  /** The number of waiting bytes has changed. */
+  /** Called when the number of buffered bytes has changed. */
   count(keptBytes = 0): void {
     this.#keptBytes += keptBytes;
     if (keptBytes < 0) this.tracked.measure();
@@ -187,7 +189,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     return false;
   }
 
-  /** Asks for a sign of life. */
+  /** Sends a ping as a liveness check. */
   probe(): void {
     this.writer.write(FrameType.ping, 0, 0, ALIVE_PING);
   }
@@ -209,19 +211,19 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#drained();
   }
 
-  /** Ends the connection once all streams have ended, and tells the client to use another one. */
+  /** Sends GOAWAY, and closes the connection once all streams have ended. */
   close(): void {
     if (this.#state !== 'open') return;
     if (!this.writer.isOpen) return this.#end();
     this.#state = 'leaving';
-    // New streams may be on their way, so the last one is named when the client knows.
+    // New streams may be in flight, so a second GOAWAY names the last one after the ping reply.
     this.#goAway(MAX_WINDOW, ErrorCode.none);
     this.writer.write(FrameType.ping, 0, 0, LAST_PING);
-    // The server may close the socket in this turn.
+    // The server may close the socket in this event loop iteration.
     this.writer.flush();
   }
 
-  /** Ends the connection because of what the client has done. */
+  /** Closes the connection after a protocol error of the client. */
   #fail({ code, message }: ConnectionError): void {
     if (this.#state === 'over') return;
     const { host } = this.tracked;
@@ -265,7 +267,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (stream.isHalfClosed) return stream.reset('streamClosed');
     stream.window -= size;
     if (stream.window < 0) return stream.reset('flowControl');
-    // Padding is read at once.
+    // Padding is consumed at once, so return its share of the window.
     if (size > bytes.length && !isLast) stream.allow(size - bytes.length);
     this.#dataBytes += bytes.length;
     stream.take(bytes, isLast);
@@ -276,7 +278,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#cutShort.delete(id);
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
-    // Nothing follows.
+    // The client sends nothing more after a reset.
     stream.isHalfClosed = true;
     stream.close();
   }
@@ -315,7 +317,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     else if (!this.outflow.allowOn(stream, bytes)) stream.reset('flowControl');
   }
 
-  /** @param chunk undefined to go on with the frames that had to wait */
+  /** @param chunk undefined to continue with the deferred frames */
   #receive(chunk: Uint8Array | undefined): void {
     try {
       if (chunk === undefined) this.#incoming.resume();
@@ -335,7 +337,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#socket.resume();
   }
 
-  /** The socket has taken what was written. */
+  /** The socket has drained. */
   #drained(): void {
     this.#readOn();
     this.outflow.resume();
@@ -346,7 +348,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     return this.#streams.size >= this.#limits.maxStreams ? 'crowded' : undefined;
   }
 
-  /** More headers on a stream: the client has nothing more to say there. */
+  /** Handles a second header block on a stream. These are trailers, and must end the stream. */
   #trailers(id: number, isLast: boolean): void {
     const stream = this.#streams.get(id);
     if (stream === undefined) return this.#late(id, isLast);
@@ -393,7 +395,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.#state === 'last' && this.#streams.size === 0) this.#end();
   }
 
-  /** Closes the socket. What still arrives is read, or the client might not get the last frames. */
+  /** Closes the socket. Input is still read, or the client might not receive the last frames. */
   #end(): void {
     this.#state = 'over';
     this.#incoming.end();

@@ -23,7 +23,7 @@ export class Connections {
     });
   }
 
-  /** Ends all connections, each once its streams have ended. Resolves when that is so. */
+  /** Closes each connection once its streams have ended. Resolves when all are closed. */
   close(): Promise<void> {
     for (const connection of this.#open) connection.close();
     if (this.#open.size === 0) return Promise.resolve();

@@ -8,10 +8,10 @@ import {
   MAX_WINDOW,
 } from './protocol.ts';
 
-/** Data that has to wait. */
+/** Queued data. */
 interface Waiting {
   readonly bytes: Uint8Array;
-  /** Up to here it has left. */
+  /** The bytes before this offset were sent. */
   at: number;
   readonly sent: (() => void) | undefined;
 }
@@ -21,7 +21,7 @@ export interface Sender {
   readonly id: number;
   /** What the client has allowed beyond the initial window, less what was sent. */
   credit: number;
-  /** Empty unless something could not leave at once. */
+  /** The data that could not be sent at once. */
   readonly waiting: Waiting[];
   /** The headers that end the stream, once they are known. They may be empty. */
   last: Uint8Array | undefined;
@@ -29,30 +29,30 @@ export interface Sender {
   hasSentAll(): void;
 }
 
-/** Lets the data of all streams pass as the windows of the client and the socket allow. */
+/** Sends the data of all streams as the client's windows and the socket allow. */
 export class FlowControl {
   readonly #writer: FrameWriter;
   /** The connection's window. */
   #window = INITIAL_WINDOW;
   #initialWindow = INITIAL_WINDOW;
-  /** Streams with waiting data, in the order of their next turn. */
+  /** A round-robin queue of the streams with queued data. */
   readonly #ready = new Set<Sender>();
-  /** Those whose own window is closed. */
+  /** The streams whose own window is closed. */
   readonly #stalled = new Set<Sender>();
   /** The windows of all streams have changed. */
   #hasNewWindow = false;
-  /** The data of all streams that waits. */
+  /** The size of the queued data of all streams. */
   waitingBytes = 0;
-  /** The number of pieces that wait. */
+  /** The number of queued pieces. */
   waitingPieces = 0;
-  /** Bytes that have left after they had to wait. */
+  /** The total of queued bytes that were sent. */
   releasedBytes = 0;
 
   constructor(writer: FrameWriter) {
     this.#writer = writer;
   }
 
-  /** `sent` is called once all bytes have left. */
+  /** `sent` is called once all bytes are written. */
   send(stream: Sender, bytes: Uint8Array, sent: (() => void) | undefined): void {
     const { length } = bytes;
     const hasCapacity =
@@ -76,13 +76,13 @@ export class FlowControl {
     this.resume();
   }
 
-  /** Sends the last headers behind all data. */
+  /** Sends the last headers after all data. */
   end(stream: Sender, headers: Uint8Array): void {
     stream.last = headers;
     if (stream.waiting.length === 0) this.#end(stream, headers);
   }
 
-  /** Forgets what waits. */
+  /** Discards the stream's queued data. */
   drop(stream: Sender): void {
     if (stream.waiting.length === 0) return;
     for (const { bytes, at } of stream.waiting) {
@@ -94,13 +94,13 @@ export class FlowControl {
     this.#stalled.delete(stream);
   }
 
-  /** The client takes more data on the connection. Call `resume` afterwards, here and below. */
+  /** Extends the connection's window. Call `resume` after this and the next two methods. */
   allow(bytes: number): void {
     this.#window += bytes;
     if (this.#window > MAX_WINDOW) throw new ConnectionError('flowControl', 'a window too large');
   }
 
-  /** The client takes more data on a stream. Returns false if its window is too large then. */
+  /** Extends a stream's window. Returns false if it overflows. */
   allowOn(stream: Sender, bytes: number): boolean {
     stream.credit += bytes;
     if (this.#stalled.delete(stream)) this.#ready.add(stream);
@@ -113,7 +113,7 @@ export class FlowControl {
     this.#hasNewWindow = true;
   }
 
-  /** Sends what can leave now, a frame of each stream in turn. */
+  /** Sends as much as the windows allow, one frame per stream, round-robin. */
   resume(): void {
     if (this.#hasNewWindow) this.#wakeAll();
     for (const stream of this.#ready) {

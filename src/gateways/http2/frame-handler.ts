@@ -6,28 +6,28 @@ import { ConnectionError, Flag, FrameType, MAX_WINDOW, PREFACE } from './protoco
 import { RequestReader, type Rejection, type Request } from './request.ts';
 import { readInitialWindow } from './settings.ts';
 
-/** What the client's frames mean. Everything may throw `ConnectionError`. */
+/** Receives the client's validated frames. Every method may throw `ConnectionError`. */
 export interface FrameReceiver {
   /** `isLast`: the client sends nothing more on this stream. */
   headers(stream: number, request: Request | Rejection, isLast: boolean): void;
-  /** `size`: what it takes of the windows, padding included. `bytes` is valid during the call. */
+  /** `size`: the flow-controlled length, padding included. `bytes` is valid during the call. */
   data(stream: number, bytes: Uint8Array, size: number, isLast: boolean): void;
   reset(stream: number): void;
-  /** `initialWindow` is undefined if it stays. */
+  /** `initialWindow` is undefined if it is unchanged. */
   settings(initialWindow: number | undefined): void;
   ping(payload: Uint8Array): void;
-  /** The client has answered a ping. */
+  /** The client has acknowledged a ping. */
   pong(payload: Uint8Array): void;
   goAway(): void;
-  /** The client takes more data, on one stream or, for 0, on the connection. */
+  /** A WINDOW_UPDATE for one stream or, with 0, for the connection. */
   allow(stream: number, bytes: number): void;
-  /** A frame has taken as much work as so many small ones. Returns whether to read the next. */
+  /** Reports a frame's cost, in units of small frames. Returns whether to read the next. */
   worked(cost: number): boolean;
 }
 
 const PING_BYTES = 8;
 const PRIORITY_BYTES = 5;
-/** Decoding so many bytes of headers or settings may take as long as handling a small frame. */
+/** Decoding this many bytes of headers or settings may take as long as handling a small frame. */
 const PARSED_BYTES_PER_COST = 128;
 /** The same for data, which is only copied. */
 const COPIED_BYTES_PER_COST = 2048;
@@ -41,7 +41,7 @@ export class FrameHandler {
   /** The part of the preface that has to follow. */
   #preface = PREFACE;
   #hasSettings = false;
-  /** Headers that go on in the next frame. */
+  /** A header block that continues in the next frame. */
   #block: HeaderBlock | undefined = undefined;
   #isOver = false;
   /** Complete frames so far. */
@@ -53,7 +53,7 @@ export class FrameHandler {
     this.#requests = new RequestReader(maxHeaderBytes);
   }
 
-  /** Whether the client owes the beginning of the connection, or the rest of a header block. */
+  /** Whether the connection preface or the rest of a header block is still missing. */
   get lacksHeaders(): boolean {
     return !this.#hasSettings || this.#block !== undefined;
   }
@@ -92,7 +92,7 @@ export class FrameHandler {
     }
   }
 
-  /** Ignores what follows. */
+  /** Ignores all further input. */
   end(): void {
     this.#isOver = true;
   }
@@ -189,7 +189,7 @@ export class FrameHandler {
 
   #ping(): void {
     this.#demand(PING_BYTES, 'connection');
-    // It may leave in a later turn.
+    // Copy the payload, since the reply may be sent in a later event loop iteration.
     const payload = new Uint8Array(this.#payload());
     if ((this.#frames.flags & Flag.ack) === 0) this.#receiver.ping(payload);
     else this.#receiver.pong(payload);

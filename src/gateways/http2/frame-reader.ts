@@ -4,7 +4,7 @@ import { ConnectionError, FRAME_HEADER_BYTES, MAX_PAYLOAD_BYTES, MAX_WINDOW } fr
 const NOTHING = new Uint8Array(0);
 
 /**
- * Cuts what arrives into frames. After `next` has returned true, the fields describe the frame, and
+ * Splits the input into frames. After `next` has returned true, the fields describe the frame, and
  * its payload is in `bytes` from `start` to before `end`.
  */
 export class FrameReader {
@@ -16,7 +16,7 @@ export class FrameReader {
   end = 0;
   #chunk: Uint8Array = NOTHING;
   #at = 0;
-  /** The beginning of a frame whose rest has not arrived, with room for as much as is known. */
+  /** The start of an incomplete frame, in a buffer of the length that is known so far. */
   #partial: Uint8Array | undefined = undefined;
   #filled = 0;
 
@@ -25,7 +25,7 @@ export class FrameReader {
     return this.#chunk.length + (this.#partial?.length ?? 0);
   }
 
-  /** All frames of the chunk before have to be read by now. */
+  /** All frames of the previous chunk must have been read. */
   push(chunk: Uint8Array): void {
     this.#chunk = chunk;
     this.#at = 0;
@@ -64,7 +64,7 @@ export class FrameReader {
     return true;
   }
 
-  /** Returns whether it is full. */
+  /** Returns whether `partial` is full. */
   #fill(partial: Uint8Array): boolean {
     const end = Math.min(this.#at + partial.length - this.#filled, this.#chunk.length);
     partial.set(this.#chunk.subarray(this.#at, end), this.#filled);

@@ -6,20 +6,20 @@ const MIN_MEMORY_BYTES = 512;
 const MAX_MEMORY_BYTES = 32 * 1024;
 /** Longer payloads are not copied. */
 const COPY_BELOW_BYTES = 2048;
-/** More data has to wait, so that pings and other streams get ahead of it. */
+/** Above this, DATA frames are held back, so that pings and other streams can overtake them. */
 const FULL_BYTES = 128 * 1024;
-/** HPACK's update of the size of the table to 0. */
+/** An HPACK dynamic table size update to 0. */
 const NO_TABLE = Uint8Array.of(0x20);
 
-/** Gathers the frames of one turn, which leave together. None leaves before `open`. */
+/** Batches the frames of one event loop iteration into one write. Sends nothing before `open`. */
 export class FrameWriter {
   readonly #socket: Socket;
   readonly #drained: () => void;
-  /** Frames of the last turns and this one. */
+  /** The buffer for frames. The part from `#from` to `#to` is not flushed yet. */
   #memory: Uint8Array = Buffer.allocUnsafeSlow(MIN_MEMORY_BYTES);
   #from = 0;
   #to = 0;
-  /** What comes before the frames in `#memory` from `#from` on. */
+  /** The unflushed pieces that precede that part of `#memory`. */
   #pieces: Uint8Array[] = [];
   #bytes = 0;
   #sent: (() => void)[] = [];
@@ -30,7 +30,7 @@ export class FrameWriter {
   #hasSentHeaders = false;
   readonly #flushNow = (): void => this.flush();
 
-  /** @param drained called when the outlet is no longer full */
+  /** @param drained called when the writer is no longer full */
   constructor(socket: Socket, drained: () => void) {
     this.#socket = socket;
     this.#drained = drained;
@@ -50,12 +50,12 @@ export class FrameWriter {
     this.#schedule();
   }
 
-  /** Data has to wait. */
+  /** Whether DATA frames have to wait. */
   get isFull(): boolean {
     return this.#isBlocked || this.#bytes >= FULL_BYTES;
   }
 
-  /** What was written, and has not left yet. */
+  /** The bytes that were written, but not sent yet. */
   get waitingBytes(): number {
     return this.#bytes + this.#socket.writableLength;
   }
@@ -120,7 +120,7 @@ export class FrameWriter {
     this.#sent.push(sent);
   }
 
-  /** Closes the socket behind what was written. */
+  /** Flushes, and then closes the socket. */
   end(): void {
     this.flush();
     this.#isOver = true;
@@ -151,7 +151,7 @@ export class FrameWriter {
     this.#from = this.#to;
   }
 
-  /** Writes at once what this turn has gathered. */
+  /** Writes the batched frames to the socket at once. */
   flush(): void {
     this.#isScheduled = false;
     if (!this.#isOpen) return;

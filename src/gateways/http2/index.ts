@@ -1,4 +1,4 @@
-/** HTTP/2 for servers (RFC 9113). Knows nothing of what the requests are about. */
+/** Server-side HTTP/2 (RFC 9113), independent of the APIs that use it. */
 export type { Connection, ConnectionHandler, RequestsOf } from './connection.ts';
 export { Connections } from './connections.ts';
 export { encodeHeaders } from './hpack/index.ts';

@@ -1,4 +1,4 @@
-/** Numbers of HTTP/2, which are big-endian. */
+/** Big-endian integers, as HTTP/2 uses them. */
 
 export function uint32(value: number): Uint8Array {
   return Uint8Array.of(value >>> 24, value >>> 16, value >>> 8, value);

@@ -1,4 +1,4 @@
-/** The numbers of HTTP/2 (RFC 9113), and the error that ends a connection. */
+/** The constants of HTTP/2 (RFC 9113), and the error that ends a connection. */
 
 export const FrameType = {
   data: 0,
@@ -15,7 +15,7 @@ export const FrameType = {
 
 export const Flag = {
   endStream: 1,
-  /** Marks the answer to settings or a ping. */
+  /** Marks the acknowledgement of SETTINGS or PING. */
   ack: 1,
   endHeaders: 4,
   padded: 8,
@@ -40,11 +40,11 @@ export const ErrorCode = {
   refusedStream: 7,
   cancel: 8,
   compression: 9,
-  /** The other side makes too much work, or takes too much memory. */
+  /** The peer causes too much work, or uses too much memory. */
   enhanceYourCalm: 11,
 } as const;
 
-/** What every client sends first. */
+/** The connection preface, which every client sends first. */
 export const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 export const FRAME_HEADER_BYTES = 9;
 /** The longest payload of a frame, in both directions: the least that every side has to accept. */

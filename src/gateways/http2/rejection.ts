@@ -7,8 +7,8 @@ const LIMITS = { maxStreams: 16, maxHeaderBytes: 16 * 1024 } as const;
 const FORBIDDEN = encodeHeaders({ ':status': '403', 'content-type': 'text/plain; charset=utf-8' });
 
 /**
- * Responds to the requests of a tracked connection with 403 and a text, and then ends it. A client
- * that waits for the greeting gets none, so it turns to another server.
+ * Responds to the requests of a tracked connection with 403 and a text, and then closes it. A
+ * client that waits for the server's SETTINGS gets none, so it moves on to another server.
  */
 export function rejectRequests(socket: Socket, text: string): Connection {
   return new Connection(socket, LIMITS, (connection) => ({

@@ -1,7 +1,7 @@
 import { bytesToByteString } from '../../base/index.ts';
 import { HeaderDecoder, type HeaderField } from './hpack/index.ts';
 
-/** What the headers of a stream ask for. */
+/** A request, as the headers of its stream describe it. */
 export interface Request {
   readonly method: string;
   readonly path: string;
@@ -10,7 +10,7 @@ export interface Request {
    * joined by commas, cookies by semicolons. Values are byte strings.
    */
   readonly headers: Readonly<Record<string, string>>;
-  /** The length of the body; undefined if the headers do not tell it. */
+  /** The length of the body; undefined without `content-length`. */
   readonly length: number | undefined;
   /** The size of the headers, counted as in RFC 9113, 6.5.2. */
   readonly headerBytes: number;
@@ -24,10 +24,10 @@ const COLON = 0x3a;
 const MAX_KNOWN = 32;
 const MAX_KNOWN_BYTES = 512;
 
-/** Reads the requests of one connection. Clients send few different ones, but many times. */
+/** Decodes and caches the requests of one connection. Clients repeat a few header blocks often. */
 export class RequestReader {
   readonly #decoder: HeaderDecoder;
-  /** By their blocks, which mean the same until the decoder's table changes. */
+  /** The cache, by header block. It is valid until the decoder's table changes. */
   readonly #known = new Map<string, Request>();
   #version = 0;
   /** The size of the headers in `#known`: a short block can stand for long ones. */

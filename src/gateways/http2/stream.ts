@@ -6,9 +6,9 @@ import { uint32 } from './numbers.ts';
 
 const NOTHING = new Uint8Array(0);
 
-/** What a stream brings. */
+/** Receives the incoming data and the end of a stream. */
 export interface StreamHandler {
-  /** The client owes a request, or the rest of one. By default it does until it has sent all. */
+  /** Whether a request, or the rest of one, is still due. By default true until the half-close. */
   readonly awaitsData?: boolean;
   /** `bytes` is a view, and valid during this call only. Nothing follows the last. */
   data(bytes: Uint8Array, isLast: boolean): void;
@@ -23,14 +23,14 @@ export const IGNORED: StreamHandler = { data: () => undefined, closed: () => und
 export interface StreamOwner {
   readonly writer: FrameWriter;
   readonly outflow: FlowControl;
-  /** More or less waits. `keptBytes`: the change of what handlers keep. */
+  /** Reports a change of buffered bytes. `keptBytes` is the change in what handlers retain. */
   count(keptBytes?: number): void;
   closed(stream: Stream): void;
 }
 
 /**
- * A request of a client and the answer to it: `respond`, any number of `send`, then `end`. Nothing
- * here throws, and it has no effect once the stream has ended.
+ * A client's request and its response: `respond`, any number of `send`, then `end`. No method
+ * throws, and none has an effect once the stream has ended.
  */
 export class Stream implements Sender {
   readonly id: number;
@@ -62,7 +62,7 @@ export class Stream implements Sender {
     return this.#isClosed || this.last !== undefined;
   }
 
-  /** Nothing but the client keeps this stream from ending. */
+  /** The stream would end if the client read its response. */
   get awaitsReading(): boolean {
     return this.hasEnded || (this.isEnding && this.waiting.length > 0);
   }
@@ -78,8 +78,8 @@ export class Stream implements Sender {
   }
 
   /**
-   * `sent` is called once the client's windows and the socket have let all of it pass. The bytes
-   * must not change any more.
+   * `sent` is called once flow control and the socket have let all bytes pass. The bytes must not
+   * change any more.
    */
   send(bytes: Uint8Array, sent?: () => void): void {
     if (this.hasEnded) return;
@@ -87,26 +87,26 @@ export class Stream implements Sender {
     if (this.waiting.length > 0) this.#owner.count();
   }
 
-  /** @param headers behind the data, or the only ones; none by default */
+  /** @param headers the trailers, or the only headers of the response; none by default */
   end(headers: Uint8Array = NOTHING): void {
     if (!this.hasEnded) this.#owner.outflow.end(this, headers);
   }
 
-  /** Ends the stream at once. What waits is not sent. */
+  /** Ends the stream at once. Queued data is dropped. */
   reset(code: keyof typeof ErrorCode): void {
     if (this.#isClosed) return;
     this.#owner.writer.write(FrameType.reset, 0, this.id, uint32(ErrorCode[code]));
     this.close();
   }
 
-  /** Lets the client send so much more. */
+  /** Extends the client's window by this many bytes. */
   allow(bytes: number): void {
     if (this.#isClosed || this.isHalfClosed) return;
     this.window += bytes;
     this.#owner.writer.write(FrameType.windowUpdate, 0, this.id, uint32(bytes));
   }
 
-  /** The handler keeps so many bytes until the rest of a message has come. */
+  /** Reports how many bytes the handler retains until the rest of a message arrives. */
   keep(bytes: number): void {
     if (bytes === this.#keptBytes || this.#isClosed) return;
     const change = bytes - this.#keptBytes;
@@ -115,12 +115,12 @@ export class Stream implements Sender {
   }
 
   hasSentAll(): void {
-    // The client need not go on with a request that is answered.
+    // The client need not finish a request whose response is complete.
     if (this.isHalfClosed) this.close();
     else this.reset('none');
   }
 
-  /** For the connection, as all below: the stream has opened. */
+  /** The stream has opened. Only the connection calls this and the following methods. */
   begin(handler: StreamHandler): void {
     this.handler = handler;
     if (this.#isClosed) handler.closed();

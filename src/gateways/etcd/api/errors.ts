@@ -1,4 +1,4 @@
-/** Errors as etcd's clients know them. They compare the texts, so each has to be etcd's own. */
+/** etcd's errors. Its clients compare the message texts, so each must match etcd's exactly. */
 import {
   HoldfastError,
   MalformedBytesError,
@@ -58,7 +58,7 @@ export function etcdError(fault: EtcdFault): StatusError {
   return new StatusError(StatusCode[code], `etcdserver: ${text}`);
 }
 
-/** What these codes mean wherever they occur. A call that knows better throws its own error. */
+/** The default etcd error for each Holdfast error code. A method may throw a more specific one. */
 const FAULTS: Readonly<Partial<Record<ErrorCode, EtcdFault>>> = {
   'too-large': 'requestTooLarge',
   'not-found': 'keyNotFound',
@@ -83,7 +83,7 @@ const FAULTS: Readonly<Partial<Record<ErrorCode, EtcdFault>>> = {
   'not-logged-in': 'invalidToken',
 };
 
-/** The status with which a call ends that threw `error`. */
+/** Converts an error thrown by a method to the gRPC status of its call. */
 export function statusOf(error: unknown): Status {
   if (error instanceof StatusError) return error;
   if (error instanceof MalformedBytesError) {
@@ -93,7 +93,7 @@ export function statusOf(error: unknown): Status {
   if (!(error instanceof HoldfastError)) {
     return { code: StatusCode.unknown, message: messageOf(error) };
   }
-  // The client may only believe that a write has failed when it certainly has.
+  // Report a definite failure only if the write was certainly not applied.
   const fault = error.outcome === 'unknown' ? 'timeout' : FAULTS[error.code];
   if (fault !== undefined) return etcdError(fault);
   const code = error.code.startsWith('invalid-')
@@ -102,7 +102,9 @@ export function statusOf(error: unknown): Status {
   return { code, message: `etcdserver: ${error.message}` };
 }
 
-/** Why a watch has ended, as Go writes errors: its clients log in anew for one of these texts. */
+/**
+ * A watch's cancel reason, formatted like a Go error. Clients match it to decide to log in again.
+ */
 export function reasonOf({ code, message }: Status): string {
   const [name = 'unknown'] = Object.entries(StatusCode).find(([, known]) => known === code) ?? [];
   return `rpc error: code = ${name[0]!.toUpperCase()}${name.slice(1)} desc = ${message}`;

@@ -5,23 +5,23 @@ import { codec, type MessageName } from './messages.ts';
 const ITEMS_PER_OPERATION = 32;
 const MIN_REQUEST_ITEMS = 32_768;
 
-/** One way to write the messages. */
+/** A message encoding: protobuf or JSON. */
 export interface MessageFormat {
-  /** Reads a request. Throws `StatusError` or `MalformedBytesError`. */
+  /** Decodes a request. Throws `StatusError` or `MalformedBytesError`. */
   decode(name: MessageName, bytes: Uint8Array, maxItems?: number): unknown;
   encode(name: MessageName, draft: object): Uint8Array;
-  /** Prepares a long message in steps. Its chunks are encoded as they are taken. */
+  /** Prepares a long message in steps. Its chunks are encoded lazily. */
   encodeInChunks(name: MessageName, draft: object): Iterator<undefined, Chunks, undefined>;
   /**
-   * Joins two encoded messages, of which each has the fields that the other lacks. `other` may be
-   * the first piece of one.
+   * Merges two encoded messages that have disjoint fields. `other` may be just the first piece of a
+   * message.
    */
   join(one: Uint8Array, other: Uint8Array): Uint8Array;
-  /** Joins encoded messages that have nothing but one list, the same. Returns pieces of one. */
+  /** Merges encoded messages whose only field is the same list. Returns one message in pieces. */
   joinLists(messages: readonly Uint8Array[]): readonly Uint8Array[];
 }
 
-/** The most values in one request. It never keeps a transaction from reaching its own limit. */
+/** The maximum number of values in one request. Any transaction within `maxTxnOps` fits. */
 export function maxRequestItems(maxTxnOps = 0): number {
   return Math.max(MIN_REQUEST_ITEMS, ITEMS_PER_OPERATION * maxTxnOps);
 }

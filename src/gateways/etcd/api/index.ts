@@ -1,4 +1,4 @@
-/** The vocabulary of etcd's API: messages, lease ids and errors. */
+/** The messages, lease ids and errors of etcd's API. */
 export { etcdError, reasonOf, statusOf } from './errors.ts';
 export { maxRequestItems, protobufFormat, type MessageFormat } from './formats.ts';
 export { leaseIdOf, leaseNumber, positiveId } from './lease-numbers.ts';

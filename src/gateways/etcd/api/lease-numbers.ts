@@ -1,4 +1,4 @@
-/** Lease ids: signed numbers of 64 bits for etcd's clients, text in the registry. */
+/** Converts lease ids: signed 64-bit integers for etcd's clients, text in the registry. */
 import type { LeaseId } from '../../../registry/schema/index.ts';
 
 const BITS = 64;
@@ -12,7 +12,7 @@ export function leaseNumber(lease: LeaseId): bigint {
   return BigInt.asIntN(BITS, BigInt(`0x${lease}`));
 }
 
-/** Makes a number from 2^62 to below 2^63 of the first eight bytes. */
+/** Derives an integer in [2^62, 2^63) from the first eight bytes. */
 export function positiveId(bytes: Buffer): bigint {
   return (bytes.readBigUInt64LE() >> 2n) | (1n << 62n);
 }

@@ -1,11 +1,11 @@
-/** The messages of etcd's v3 API, with the names and numbers that its clients know. */
+/** The messages of etcd's v3 API, with etcd's field names and numbers. */
 import {
   MessageCodec,
   type Draft as DraftIn,
   type Message as MessageIn,
 } from '../protobuf/index.ts';
 
-/** See `MessageTable`. Ids of leases are `long`, since clients choose any. */
+/** See `MessageTable`. Lease ids are `long`, since clients may choose any 64-bit value. */
 const MESSAGES = {
   ResponseHeader: {
     cluster_id: '1 long',
@@ -13,7 +13,7 @@ const MESSAGES = {
     revision: '3 int',
     raft_term: '4 int',
   },
-  /** The answer to several requests: nothing but a header. */
+  /** A response with only a header, shared by several methods. */
   HeaderResponse: { header: '1 ResponseHeader' },
   EmptyRequest: {},
   KeyValue: {
@@ -137,7 +137,7 @@ const MESSAGES = {
     isLearner: '5 bool',
   },
   MemberListRequest: { linearizable: '1 bool' },
-  /** The answer to all requests about members. */
+  /** The response of all member methods. */
   MembersResponse: { header: '1 ResponseHeader', members: '2 Member*' },
 
   MemberAddRequest: { peerURLs: '1 string*', isLearner: '2 bool' },

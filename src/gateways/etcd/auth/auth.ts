@@ -1,4 +1,4 @@
-/** etcd's service Auth, on the users and roles of the registry. */
+/** etcd's Auth service, backed by the registry's users and roles. */
 import { randomBytes } from 'node:crypto';
 import { HoldfastError } from '../../../base/index.ts';
 import { ROOT, type RightsRecords } from '../../../registry/schema/index.ts';
@@ -37,7 +37,8 @@ async function authenticate(
     } catch (error) {
       const code = error instanceof HoldfastError ? error.code : undefined;
       if (code === 'not-logged-in') throw etcdError('authFailed');
-      // Many clients may start at once. Few passwords may wait, and clients do not ask again.
+      // Retry here: many clients may start at once, the password queue is short, and clients do not
+      // retry.
       if (code !== 'overloaded' || machineClock.now() > endsAtMs) throw error;
       await new Promise<void>((resolve) => alarms.set(PAUSE_MS, resolve));
     }

@@ -1,11 +1,11 @@
-/** The permissions of etcd's roles, which are rights on keys here. */
+/** Converts between the permissions of etcd's roles and the registry's grants on keys. */
 import { bytesToByteString, byteStringToBytes } from '../../../base/index.ts';
 import type { Grant, KeyRange, Verb } from '../../../registry/schema/index.ts';
 import type { Draft } from '../api/index.ts';
 
-/** By the numbers of etcd's types: read, write, both. */
+/** Indexed by etcd's permission type: read, write, both. */
 const VERBS: readonly (readonly Verb[])[] = [['read'], ['write'], ['read', 'write']];
-/** As a key it stands for the first one, as an end for none. */
+/** As a start key it means the first key. As a range end it means no upper bound. */
 const ZERO = '\0';
 
 /** Undefined for a type that etcd does not have. */
@@ -24,7 +24,7 @@ export function isSameRange(one: KeyRange, other: KeyRange): boolean {
   return one.start === other.start && one.end === other.end;
 }
 
-/** etcd knows only keys that are read and written; undefined for other rights. */
+/** Returns undefined for grants that etcd cannot express: it only has read and write on keys. */
 export function permissionOf({ kind, verbs, start, end }: Grant): Draft<'Permission'> | undefined {
   const both = verbs.filter((verb) => verb !== 'lock');
   const permType = VERBS.findIndex((known) => known.join() === both.join());

@@ -1,4 +1,4 @@
-/** Reads who may do what, and changes it for one of its admins. */
+/** Reads users, roles and permissions, and changes them on behalf of an admin. */
 import { byteStringToUtf8, decodingFault, HoldfastError } from '../../../base/index.ts';
 import {
   findNamed,
@@ -16,12 +16,12 @@ import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
-/** A change that was made for the rights as they were read. */
+/** A permission change, without the revision that it is conditional on. */
 export type Change = WithoutAt<RightsCommand>;
 
 const ANY_TIME = 0 as Revision;
 
-/** @param all also the rights of others, which only admins may see */
+/** @param all also the permissions of other users, which only admins may see */
 export function readRights(
   { calls }: Client,
   all: boolean,
@@ -31,9 +31,9 @@ export function readRights(
 }
 
 /**
- * Reads the rights of the client's own user if they are enough, else all.
+ * Reads the permissions of the client's own user if they are enough, and otherwise those of all.
  *
- * @param isEnough gets the client's own user; undefined if it has not logged in
+ * @param isEnough receives the client's own user; undefined if it has not logged in
  */
 export async function readOwnOrAll(
   client: Client,
@@ -46,7 +46,7 @@ export async function readOwnOrAll(
 }
 
 /**
- * Makes a change for the rights as they are, and makes it anew if somebody else was faster.
+ * Reads the permissions, computes a change and applies it. Retries after a concurrent change.
  *
  * @param make returns undefined if there is nothing to change
  */
@@ -68,7 +68,7 @@ export async function changeRights(
   }
 }
 
-/** Sends a change for which it does not matter what else has changed. */
+/** Proposes a change unconditionally, regardless of concurrent changes. */
 export function changeAnyTime(
   client: Client,
   change: Change,
@@ -86,9 +86,9 @@ function sendChange(
 }
 
 /**
- * Clients send the bytes that they were given, and all bytes that are not UTF-8 decode alike.
+ * Clients send raw bytes, and all invalid UTF-8 decodes to the same replacement character.
  *
- * @throws StatusError for a new name or password that was not decoded as it was meant
+ * @throws StatusError for a new name or password that was not decoded losslessly
  */
 export function checkDecoded(what: 'name' | 'password', text: string): void {
   const fault = decodingFault(text);
@@ -124,7 +124,7 @@ export function roleNamed(rights: RightsRecords, name: string): Role {
   return role;
 }
 
-/** In the order of etcd's answers. */
+/** Returns the names, sorted as in etcd's responses. */
 export function namesOf(records: Iterable<Role | User>): readonly string[] {
   const names = Array.from(records, ({ name }) => name);
   return names.toSorted((one, other) => (one < other ? -1 : 1)).map(byteStringToUtf8);

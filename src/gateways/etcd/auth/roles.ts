@@ -1,4 +1,4 @@
-/** The methods of etcd's service Auth that are about roles. */
+/** The role methods of etcd's Auth service. */
 import { utf8ToByteString } from '../../../base/index.ts';
 import {
   ROOT,
@@ -93,7 +93,7 @@ function grant(
   const verbs = verbsOf(perm?.permType ?? 0);
   if (perm === undefined || verbs === undefined) throw etcdError('permissionMissing');
   const range = rangeOf(perm.key, perm.range_end);
-  // That role has all rights.
+  // The root role already has all permissions.
   if (name === ROOT.name) return changeRights(client, () => undefined, timeoutMs);
   return changeKeys(client, name, timeoutMs, (grants) => {
     const same = grants.find((one) => isSameRange(one, range));
@@ -116,7 +116,7 @@ function revoke(
   });
 }
 
-/** Changes the rights of a role on keys, and leaves all others. */
+/** Changes a role's grants on keys, and keeps its other grants. */
 function changeKeys(
   client: Client,
   name: string,

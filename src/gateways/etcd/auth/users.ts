@@ -1,4 +1,4 @@
-/** The methods of etcd's service Auth that are about users. */
+/** The user methods of etcd's Auth service. */
 import { byteStringToUtf8, utf8ToByteString } from '../../../base/index.ts';
 import {
   isOwnName,
@@ -29,7 +29,7 @@ import {
   type Change,
 } from './rights.ts';
 
-/** Without this user, with the role of the same name, access cannot be closed. */
+/** `AuthEnable` requires this user, with the role of the same name. */
 const ROOT_USER = 'root';
 
 export const USERS: Service = {
@@ -42,7 +42,7 @@ export const USERS: Service = {
   UserRevokeRole: unary('AuthUserRevokeRoleRequest', 'HeaderResponse', revokeRole),
 };
 
-/** As with etcd, the common name in a client's certificate is that of its user. */
+/** As in etcd, a client certificate whose common name is the user's name logs in as that user. */
 async function add(
   client: Client,
   { name, password, options, hashedPassword }: Message<'AuthUserAddRequest'>,
@@ -88,7 +88,9 @@ async function addInSteps(
   return { header: client.headers.at(revision) };
 }
 
-/** It is empty, too, where a client sends `hashedPassword`. Nodes cannot check those of etcd. */
+/**
+ * The password is also empty if a client sends `hashedPassword`. Nodes cannot verify etcd's hashes.
+ */
 function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
   checkDecoded('password', password);
   if (password !== '') return node.logins.hashPassword(password);
@@ -96,7 +98,7 @@ function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
   throw new StatusError(StatusCode.invalidArgument, rule);
 }
 
-/** Whether a certificate with this name stands for somebody already. */
+/** Whether a certificate with this name is already mapped to a user. */
 function isTaken(name: string, { logins }: RightsRecords): boolean {
   const names = [...logins.values()].flatMap(({ way }) =>
     way.type === 'certificate' ? [[way.name, way] as const] : [],

@@ -1,4 +1,4 @@
-/** etcd's service Cluster. Its members are the nodes, each under a number made of its id. */
+/** etcd's Cluster service. Each node is a member, with a numeric id derived from its node id. */
 import type { MemberStatus } from '../../../protocol/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
@@ -18,7 +18,7 @@ async function memberList(
   { linearizable }: Message<'MemberListRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'MembersResponse'>> {
-  // The members that this node knows now are those of the time of the call, or later ones.
+  // After a linearizable read, this node's membership is at least as new as the call.
   if (linearizable) {
     await client.calls.query('stats', { type: 'stats' }, 'linearizable', timeoutMs);
   }
@@ -63,7 +63,7 @@ async function memberPromote(
   return members(client);
 }
 
-/** Clients of etcd do not name a member before it starts. Nodes have their names from then on. */
+/** etcd's `MemberAdd` has no member name, but Holdfast needs the name when a node is added. */
 function memberAdd(): Promise<never> {
   return reject('a new member needs a name: use `holdfast member add NAME=HOST:PORT`');
 }

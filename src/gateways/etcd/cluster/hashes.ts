@@ -1,5 +1,5 @@
 /**
- * Hashes by which operators compare nodes. Equal hashes at the same revision say that the nodes
+ * Hashes by which operators compare nodes. Equal hashes at the same revision mean that the nodes
  * have the same keys with the same values and revisions.
  */
 import { createHash, type Hash } from 'node:crypto';
@@ -22,7 +22,7 @@ export async function hash(
   return { header, hash: found };
 }
 
-/** Hashes this node's own state. A node that lags behind lacks the revision, and refuses. */
+/** Hashes this node's local state. A lagging node lacks the revision, and rejects the call. */
 export async function hashKv(
   client: Client,
   { revision: wanted }: Message<'HashKVRequest'>,

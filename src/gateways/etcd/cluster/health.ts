@@ -1,4 +1,4 @@
-/** The standard health service of gRPC, which load balancers and orchestrators ask. */
+/** The standard gRPC health service, for load balancers and orchestrators. */
 import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
@@ -13,7 +13,7 @@ export const HEALTH: Service = {
   Watch: serverStreaming('HealthCheckRequest', 'HealthCheckResponse', watch),
 };
 
-/** The whole node is asked for by no name. Its services have no health of their own. */
+/** The empty service name stands for the whole node. Single services have no health status. */
 function statusOf({ node }: Client, { service }: Message<'HealthCheckRequest'>): number {
   if (service !== '') return STATUS.unknownService;
   const { leader, unhealthy } = node.status();

@@ -1,4 +1,4 @@
-/** etcd's service Maintenance. */
+/** etcd's Maintenance service. */
 import type { StatusReport } from '../../../protocol/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
@@ -53,15 +53,16 @@ export function sizesOf(
 }
 
 /**
- * The state has one limit for its heap and one for all of it. The quota is the size at which data
- * like the present ones reach the nearer limit, so size by quota says how full the state is.
+ * The state has one limit for its heap and one for its total memory. The quota is the size at which
+ * data like the current data reaches the nearer limit, so size divided by quota shows how full the
+ * state is.
  */
 function quotaFor(dbSize: number, { state }: StatusReport): number {
   if (state === undefined) return 0;
   return Math.round(state.limitBytes * (state.usedBytes === 0 ? 1 : dbSize / state.usedBytes));
 }
 
-/** A node raises the alarm for as long as it is true. To clear it changes nothing. */
+/** The alarm is raised exactly while the state is full. Clearing it has no effect. */
 async function alarm(
   client: Client,
   { action }: Message<'AlarmRequest'>,
@@ -80,13 +81,13 @@ function isFull({ state }: StatusReport): boolean {
   return state !== undefined && state.usedBytes >= state.limitBytes;
 }
 
-/** Nodes keep their files in order by themselves. */
+/** A no-op, since nodes maintain their files themselves. */
 async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
   await demandOperator(client);
   return { header: client.headers.at() };
 }
 
-/** Only those may read the level of the log who may operate the node. */
+/** Checks the power `operate` by reading the log level, which requires it. */
 function demandOperator({ calls }: Client): Promise<void> {
   return calls.operate({ type: 'examine', diagnostic: { type: 'logLevel', level: undefined } });
 }

@@ -1,4 +1,4 @@
-/** Sends backups to clients of etcd. `holdfast snapshot restore` reads them, etcd does not. */
+/** Sends backups to etcd clients. `holdfast snapshot restore` can read them, but etcd cannot. */
 import { HoldfastError } from '../../../base/index.ts';
 import { encodeBackup, sealBackup, type BackupOrigin } from '../../../protocol/index.ts';
 import { dateNow } from '../../../system/index.ts';
@@ -7,7 +7,7 @@ import type { BackupNews, Client, NodeCalls } from '../node/index.ts';
 import type { Send } from '../services/index.ts';
 
 const START_TIMEOUT_MS = 10_000;
-/** Some clients take no message above 4 MiB. */
+/** Some clients reject messages above 4 MiB. */
 const BLOB_BYTES = 1024 * 1024;
 
 export async function snapshot(
@@ -36,7 +36,7 @@ export async function snapshot(
   }
 }
 
-/** A backup that the node sends as fast as its pieces are taken. */
+/** A backup stream with backpressure: the node sends chunks as fast as they are consumed. */
 class Backup {
   readonly #arrived: (BackupNews | Error)[] = [];
   readonly #request: ReturnType<NodeCalls['backup']>;

@@ -1,4 +1,4 @@
-/** etcd's service Election. A leader is whoever has the oldest key of its queue. */
+/** etcd's Election service. The candidate with the oldest key in the queue is the leader. */
 import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { changed } from '../locks/changes.ts';
@@ -18,7 +18,7 @@ export const ELECTION: Service = {
 
 const notLeader = (): Error => failure('election: not leader');
 
-/** etcd gives its own errors of elections no code. */
+/** etcd returns its election errors with the code `Unknown`. */
 function failure(message: string): StatusError {
   return new StatusError(StatusCode.unknown, message);
 }
@@ -71,7 +71,7 @@ async function observe(
   gone: AbortSignal,
 ): Promise<void> {
   let sentRevision = 0;
-  // After a change, this node has what the watch has told.
+  // After a watch event a local read suffices, since this node has applied that change.
   for (let serializable = false; !gone.aborted; serializable = true) {
     const { kvs, header } = await readRange(client, { ...oldest(name), serializable });
     const [kv] = kvs;

@@ -1,18 +1,18 @@
-/** The seam between the transport and the services: what one call is, whatever carries it. */
+/** The interface between the transports and the services: one call, over gRPC or JSON. */
 import type { Socket } from 'node:net';
 import type { Status } from './status.ts';
 
-/** A call, as whoever answers it sees it. Nothing here throws, even if the client is gone. */
+/** A call, as its handler sees it. No method throws, even if the client is gone. */
 export interface Call {
   /** For example `/etcdserverpb.KV/Range`. */
   readonly path: string;
   /** The headers of the call, with lowercase names. */
   readonly metadata: Readonly<Record<string, string>>;
-  /** How long the client waits; undefined if it does not say it. */
+  /** The client's timeout; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
   /**
-   * Runs the parsing of a message of this length, now or in a later turn of the event loop. It is
-   * dropped if the connection ends before.
+   * Runs the parsing of a message of this length, now or in a later event loop iteration. The work
+   * is dropped if the connection ends first.
    */
   pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T>;
   /** The client may send any number of messages, so no deadline runs between them. */
@@ -20,15 +20,15 @@ export interface Call {
   /** Counts memory that stays in use until the call ends. */
   retain(bytes: number): void;
   /**
-   * Sends a message, which may consist of several pieces. `sent` is called once the client's
-   * windows have let all of it pass.
+   * Sends a message, which may consist of several pieces. `sent` is called once flow control has
+   * let all of it pass.
    */
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void;
   /**
    * Begins the call's only message, whose bytes follow by `sendPiece`. The client has to read them
-   * within the deadline for responses.
+   * within the response deadline.
    *
-   * @param length as `encodeInChunks` of the call's format has found it
+   * @param length the length from `encodeInChunks` of the call's format
    */
   beginMessage(length: number | undefined): void;
   sendPiece(piece: Uint8Array, sent?: () => void): void;
@@ -36,22 +36,22 @@ export interface Call {
   end(status: Status): void;
 }
 
-/** What a call brings. */
+/** Receives the incoming messages and events of a call. */
 export interface CallHandler {
   /** The next message waits until the promise is fulfilled, which must not reject. */
   message(message: Uint8Array): Promise<void> | void;
-  /** The client has sent its last message. It may still wait for answers. */
+  /** The client has sent its last message. It may still wait for responses. */
   halfClosed(): void;
   /** Called once, however the call ended. */
   closed(): void;
 }
 
-/** Answers the calls of one connection. */
+/** Serves the calls of one connection. */
 export interface Peer {
-  /** All calls of this connection are refused, so it is closed after the first. */
+  /** All calls of this connection are rejected, so it is closed after the first. */
   readonly isRejected?: boolean;
   begin(call: Call): CallHandler;
-  /** The connection is gone. All its calls have ended before. */
+  /** The connection is gone. All its calls have already ended. */
   closed(): void;
 }
 

@@ -16,23 +16,25 @@ import { LargeMessages } from './large-messages.ts';
 import { StreamCall, type CallOwner } from './stream-call.ts';
 
 const LIMITS = {
-  /** Clients wait, without a word, while they have more. Each watch of jetcd is one. */
+  /** Clients silently queue streams beyond this limit. jetcd uses one stream per watch. */
   maxStreams: 16_384,
   maxHeaderBytes: 16 * 1024,
 } as const;
-/** Cancelled calls of one connection that still make work. Beyond, it is not read. */
+/**
+ * The limit for one connection's cancelled calls that are still running. Above it, reading pauses.
+ */
 const MAX_ORPHANS = 1000;
 const REVIEW_MS = 100;
 /** A client that tries its endpoints one by one goes on to the next when the connection ends. */
 const MAX_GREETING_WAIT_MS = 5_000;
 
 /**
- * A client of gRPC spreads its calls over all servers that have greeted it with their settings, and
- * repeats no write that has failed. So the greeting is the promise to serve.
+ * A gRPC client balances its calls over all servers that have sent it their SETTINGS frame (the
+ * greeting), and does not retry failed writes. So the greeting is a promise to serve.
  *
  * - `open`: new clients are greeted.
- * - `pending`: they wait for the greeting. Calls that arrive all the same are served.
- * - `closed`: in addition, clients are sent away, and their calls are rejected as not processed.
+ * - `pending`: new clients wait for the greeting. Calls that arrive anyway are served.
+ * - `closed`: clients also get GOAWAY, and their calls are rejected as not processed.
  */
 export type Availability = 'open' | 'pending' | 'closed';
 
@@ -40,15 +42,15 @@ export type Availability = 'open' | 'pending' | 'closed';
 export interface CallServer {
   readonly welcome: Welcome;
   maxMessageBytes(): number;
-  /** Is polled while there are connections. */
+  /** Polled while there are connections. */
   availability(): Availability;
   /**
-   * Is asked for each call, so it has to be cheap, and may lag behind `availability`.
+   * Checked for each call, so it has to be cheap, and may lag behind `availability`.
    *
    * @param isNew the client has not been admitted yet
    */
   isClosed(isNew: boolean): boolean;
-  /** The clients were sent away. Their endless streams would keep the connections open. */
+  /** Called after GOAWAY, to end the long-lived streams that would keep connections open. */
   endStreams(): void;
 }
 
@@ -56,7 +58,7 @@ export interface CallServer {
 type Kind = 'silent' | 'client' | 'other';
 type File = (calls: Calls, kind: Kind) => void;
 
-/** All connections of one node. */
+/** Serves gRPC on all HTTP/2 connections of one node. */
 export class GrpcServer {
   readonly #server: CallServer;
   readonly #connections = new Connections(LIMITS);
@@ -68,7 +70,7 @@ export class GrpcServer {
     this.#server = server;
   }
 
-  /** Takes over an open connection that begins with HTTP/2. `others` gets what is no gRPC. */
+  /** Takes over an open HTTP/2 connection. `others` gets the requests that are not gRPC. */
   serve(socket: Socket, others: RequestsOf): void {
     this.#connections.serve(socket, (connection) => {
       const calls = new Calls(connection, this.#server, others(connection), (one, kind) =>
@@ -80,7 +82,7 @@ export class GrpcServer {
     });
   }
 
-  /** Ends all connections, each once its calls have ended. Resolves when that is so. */
+  /** Closes each connection once its calls have ended. Resolves when all are closed. */
   close(): Promise<void> {
     const closed = this.#connections.close();
     this.#server.endStreams();
@@ -146,7 +148,7 @@ class Calls implements ConnectionHandler, CallOwner {
     return this.#server.maxMessageBytes();
   }
 
-  /** Greets the client, and counts it. A connection that only sends probes is no client. */
+  /** Greets the client and counts it. A connection that only sends probes is not counted. */
   admit(): Peer {
     if (this.#peer !== undefined) return this.#peer;
     this.#file(this, 'client');
@@ -164,7 +166,7 @@ class Calls implements ConnectionHandler, CallOwner {
       return this.#others(stream);
     }
     if (this.#server.isClosed(this.#peer === undefined)) {
-      // Clients send such a call again by themselves, and choose another server after `close`.
+      // Clients retry such a call automatically, and choose another server after `close`.
       this.connection.close();
       stream.reset('refusedStream');
       return IGNORED;

@@ -1,4 +1,4 @@
-/** What gRPC writes into the headers and trailers of HTTP/2. */
+/** gRPC's use of HTTP/2 headers and trailers. */
 import { encodeHeaders } from '../../http2/index.ts';
 import { OK, type Status } from './status.ts';
 
@@ -18,17 +18,17 @@ export function timeoutOf(header: string | undefined): number | undefined {
   return digits === undefined ? undefined : Math.ceil(Number(digits) * UNIT_MS[unit]!);
 }
 
-/** Encoded, each takes up to nine bytes, and all headers have to fit into one frame. */
+/** An escaped character takes up to nine bytes, and all headers have to fit into one frame. */
 const MAX_MESSAGE_CHARS = 1_500;
 const COMMON = { ':status': '200', 'content-type': 'application/grpc' } as const;
-/** Before the first message. */
+/** The response headers, sent before the first message. */
 export const RESPONSE: Uint8Array = encodeHeaders(COMMON);
 const SUCCESS = encodeHeaders(trailersOf(OK));
 
 /**
- * The headers that end a call.
+ * The trailers that end a call.
  *
- * @param areOnly there was no message before
+ * @param areOnly no message was sent, so this is a trailers-only response
  */
 export function lastHeaders(status: Status, areOnly: boolean): Uint8Array {
   if (areOnly) return encodeHeaders({ ...COMMON, ...trailersOf(status) });

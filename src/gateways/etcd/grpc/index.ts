@@ -1,4 +1,6 @@
-/** gRPC: calls with messages, metadata and a status. Knows nothing of what they are about. */
+/**
+ * The gRPC layer: calls with messages, metadata and a status. It is independent of etcd's services.
+ */
 export type { Call, CallHandler, Peer, Welcome } from './call.ts';
 export { GrpcServer, type Availability } from './grpc-server.ts';
 export { OK, StatusCode, StatusError, type Status } from './status.ts';

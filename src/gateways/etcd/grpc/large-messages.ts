@@ -1,4 +1,4 @@
-/** Large messages of one connection that may be on their way at once, in bytes. */
+/** The total size of the large messages that one connection may have in flight. */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 interface Admission {
@@ -7,15 +7,17 @@ interface Admission {
 }
 
 /**
- * Lets the large messages of one connection come one after another, as far as they would take too
- * much memory together. Every message that has its turn can arrive whole, so none waits for ever.
+ * Admission control for the large messages of one connection: they are queued if they would take
+ * too much memory together. Every admitted message can arrive whole, so there is no deadlock.
  */
 export class LargeMessages {
   readonly #waiting = new Set<Admission>();
   readonly #coming = new Set<Admission>();
   #bytes = 0;
 
-  /** Calls `begin` when the message may come. Call what is returned when it has, or will not. */
+  /**
+   * Calls `begin` on admission. Call the returned function once the message is complete or aborted.
+   */
   ask(bytes: number, begin: () => void): () => void {
     const admission: Admission = { bytes, begin };
     this.#waiting.add(admission);

@@ -1,4 +1,4 @@
-/** Messages in the body of a call: a byte 0, the length in four bytes, and the message. */
+/** gRPC's message framing: a zero byte, a 4-byte length, and the message. */
 import { StatusCode, StatusError } from './status.ts';
 
 const HEADER_BYTES = 5;
@@ -13,9 +13,9 @@ export function frameMessage(message: Uint8Array): Uint8Array {
 }
 
 /**
- * Puts the header before the first piece of a message of this length.
+ * Prepends the header to the first piece of a message of this length.
  *
- * @throws StatusError for a message that no header can announce
+ * @throws StatusError if the length does not fit into the header
  */
 export function frameFirstPiece(first: Uint8Array, length: number): Uint8Array {
   if (length > MAX_MESSAGE_BYTES) {
@@ -29,17 +29,17 @@ export function frameFirstPiece(first: Uint8Array, length: number): Uint8Array {
   return frame;
 }
 
-/** Separates the body of a call into its messages. */
+/** Splits the body of a call into its messages. */
 export class MessageReader {
   readonly #maxBytes: number;
-  /** What was not returned yet is from `#start` to `#end`. */
+  /** The unread bytes are from `#start` to `#end`. */
   #bytes: Uint8Array = NOTHING;
   #start = 0;
   #end = 0;
-  /** `#bytes` has room behind `#end`, and belongs to this reader. */
+  /** `#bytes` belongs to this reader, which may append after `#end`. */
   #isOwn = false;
 
-  /** @param maxBytes of one message */
+  /** @param maxBytes the size limit of one message */
   constructor(maxBytes: number) {
     this.#maxBytes = maxBytes;
   }
@@ -83,7 +83,7 @@ export class MessageReader {
     if (from <= this.#end) this.#check();
     const to = from + this.#length;
     if (to > this.#end) {
-      // The little that is left would keep the whole chunk in memory.
+      // Copy the short remainder, which would keep the whole chunk in memory.
       if (!this.#isOwn && this.#start < this.#end) this.#move(0);
       return undefined;
     }
@@ -117,10 +117,10 @@ export class MessageReader {
     throw new StatusError(StatusCode.resourceExhausted, text);
   }
 
-  /** Copies what waits to memory with room for more. What was returned before stays as it is. */
+  /** Copies the unread bytes to a buffer with spare capacity. Returned messages stay valid. */
   #move(added: number): void {
     const length = this.waitingBytes;
-    // Never much more than was sent, whatever length the message has told.
+    // Never allocate much more than has arrived, whatever length the header claims.
     const spareBytes = Math.max(
       added,
       Math.min(this.missingBytes, Math.max(length, MIN_SPARE_BYTES)),

@@ -1,4 +1,4 @@
-/** The codes with which calls of gRPC end. */
+/** gRPC status codes. */
 export const StatusCode = {
   ok: 0,
   unknown: 2,

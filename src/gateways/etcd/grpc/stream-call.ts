@@ -7,7 +7,7 @@ import type { LargeMessages } from './large-messages.ts';
 import { frameFirstPiece, frameMessage, MessageReader } from './messages.ts';
 import { StatusCode, StatusError, type Status } from './status.ts';
 
-/** What a client may send on a stream before the node has read it. */
+/** The flow control window of a stream: how much a client may send before the node reads it. */
 const WINDOW_BYTES = 65_535;
 
 /** What all calls of a connection share. */
@@ -15,7 +15,7 @@ export interface CallOwner {
   readonly tracked: TrackedConnection;
   readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages;
-  /** Calls that their clients have cancelled, and that still make work. */
+  /** Counts the calls that their clients have cancelled, but that are still running. */
   orphans(change: 1 | -1): void;
 }
 
@@ -31,13 +31,13 @@ export class StreamCall implements Call, StreamHandler {
   #hasResponded = false;
   #hasEnded = false;
   #isHalfClosed = false;
-  /** A message is with the handler. */
+  /** The handler is processing a message. */
   #isBusy = false;
   #isOrphan = false;
   /** The call cannot begin without a message. */
   #needsMessage = true;
   #retainedBytes = 0;
-  /** Ends the turn of a large message. */
+  /** Releases the admission of a large message. */
   #endAdmission: (() => void) | undefined = undefined;
 
   constructor(stream: Stream, owner: CallOwner, peer: Peer) {
@@ -115,7 +115,7 @@ export class StreamCall implements Call, StreamHandler {
     this.#handler.closed();
   }
 
-  /** Hands on the messages that are there, one after another. */
+  /** Passes the complete messages to the handler, one at a time. */
   #deliver(): void {
     while (!this.#isBusy && !this.#hasEnded) {
       const message = this.#next();
@@ -141,7 +141,9 @@ export class StreamCall implements Call, StreamHandler {
     this.#count();
   }
 
-  /** Lets the client go on if the rest of its window does not suffice for that. */
+  /**
+   * Extends the client's flow control window if it is low, or too small for the current message.
+   */
   #openWindow(): void {
     const { window } = this.#stream;
     const { hasBegun, missingBytes } = this.#reader;

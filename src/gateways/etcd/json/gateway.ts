@@ -1,4 +1,4 @@
-/** etcd's gateway for clients that speak JSON. */
+/** etcd's JSON gateway. */
 import type { Socket } from 'node:net';
 import { messageOf } from '../../../base/index.ts';
 import type { BodyPart, HttpBody, HttpExchange } from '../../../connections/index.ts';
@@ -11,18 +11,18 @@ import { ObjectSplitter } from './values.ts';
 
 const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a stream of JSON';
 
-/** Makes calls of gRPC from requests, whose connections belong to another server. */
+/** Converts HTTP requests to gRPC calls. The connections belong to the HTTP server. */
 export class JsonGateway {
   readonly #welcome: Welcome;
-  /** The clients that were let in, by their connections. */
+  /** The admitted clients, by socket. */
   readonly #connections = new Map<Socket, JsonConnection>();
 
-  /** @param welcome the calls of its peers have messages in JSON */
+  /** @param welcome returns a peer whose calls use JSON messages */
   constructor(welcome: Welcome) {
     this.#welcome = welcome;
   }
 
-  /** Rejects, before any response, if the beginning of the body is too long or breaks off. */
+  /** Rejects, before any response, if the first part of the body is too long or truncated. */
   async handle(path: string, exchange: HttpExchange): Promise<void> {
     const { request, body, response } = exchange;
     const method = jsonMethodAt(path);
@@ -45,7 +45,7 @@ export class JsonGateway {
 
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
-    // A connection outlives the node that admitted it, if that was the node of a replica.
+    // On a replica, a connection can outlive the node that admitted it.
     if (known !== undefined && known.peer.isRejected !== true) return known;
     const connection = new JsonConnection(this.#welcome(socket));
     if (connection.peer.isRejected === true) return connection;

@@ -1,4 +1,4 @@
-/** The statuses of HTTP for those of gRPC. */
+/** Maps gRPC status codes to HTTP status codes. */
 import { STATUS_CODES } from 'node:http';
 import { StatusCode, type Status } from '../grpc/index.ts';
 
@@ -20,12 +20,14 @@ export function httpStatusOf({ code }: Status): number {
   return HTTP_STATUS[code] ?? 500;
 }
 
-/** The body with which a call ends that was refused. Releases of etcd name the text differently. */
+/**
+ * The body of an error response. The text appears twice, since etcd releases name it differently.
+ */
 export function errorBody({ code, message }: Status): Uint8Array {
   return Buffer.from(JSON.stringify({ error: message, message, code }));
 }
 
-/** The last message of a stream that did not end by itself. */
+/** The last message of a stream that ended with an error. */
 export function streamError(status: Status): Uint8Array {
   const code = httpStatusOf(status);
   const { code: grpc_code, message } = status;

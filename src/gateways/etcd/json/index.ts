@@ -1,4 +1,4 @@
-/** The API in JSON over HTTP/1.1, with the same methods as over gRPC. */
+/** etcd's API in JSON over HTTP, with the same methods as over gRPC. */
 export { JsonGateway } from './gateway.ts';
 export { jsonCodec } from './json-codec.ts';
 export { isJsonPath } from './paths.ts';

@@ -13,11 +13,11 @@ const HEADERS = { 'content-type': 'application/json' } as const;
 const BEFORE_MESSAGE = Buffer.from('{"result":');
 const AFTER_MESSAGE = Buffer.from('}\n');
 
-/** A request of HTTP as a call of gRPC. Messages are JSON. */
+/** Adapts an HTTP request with JSON messages to a gRPC call. */
 export class JsonCall implements Call {
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
-  /** Clients close the connection when they have waited enough. */
+  /** JSON clients send no timeout. They close the connection instead. */
   readonly timeoutMs: undefined;
   readonly #response: HttpResponse;
   readonly #connection: TrackedConnection;
@@ -39,10 +39,10 @@ export class JsonCall implements Call {
     return this.#connection.work.run(bytes, work);
   }
 
-  /** The body itself knows when the client is between two messages. */
+  /** A no-op: the request body tracks whether the client is between two messages. */
   allowSilence(): void {}
 
-  /** The connection counts the body until the response has ended. */
+  /** A no-op: the connection counts the body until the response has ended. */
   retain(): void {}
 
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
@@ -57,7 +57,7 @@ export class JsonCall implements Call {
       );
     }
     if (!this.#response.hasBegun) this.#response.begin(200, HEADERS, true);
-    // In one piece, since some clients take each piece for a message.
+    // Send one chunk, since some clients parse each chunk as a message.
     this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
   }
 
@@ -95,7 +95,7 @@ export function respond(
   response.end(body, sent);
 }
 
-/** Headers such as `Grpc-Metadata-hasleader` are metadata of gRPC. */
+/** Headers such as `Grpc-Metadata-hasleader` carry gRPC metadata. */
 function metadataIn(headers: HttpRequest['headers']): Readonly<Record<string, string>> {
   const texts: Record<string, string> = {};
   for (const [name, value] of Object.entries(headers)) {

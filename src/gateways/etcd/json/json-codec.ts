@@ -1,4 +1,4 @@
-/** Writes the messages of the API as JSON, in the way in which protobuf defines it. */
+/** Encodes and decodes the API's messages in protobuf's JSON mapping. */
 import { isUtf8 } from 'node:buffer';
 import { messageOf } from '../../../base/index.ts';
 import { parseBoundedJson } from '../../../protocol/index.ts';
@@ -16,7 +16,7 @@ import { ENUMERATIONS, ONE_OF, UNSIGNED } from './names.ts';
 import { bytesIn, wholeNumberIn } from './scalars.ts';
 import { TextParts } from './text-parts.ts';
 
-/** Messages within messages; deeper ones are refused. */
+/** The maximum nesting depth of messages. */
 const MAX_DEPTH = 100;
 /** Larger numbers mean "no limit". */
 const LARGEST = Number.MAX_SAFE_INTEGER;
@@ -27,7 +27,9 @@ const RANGES = {
   int64: [-(2n ** 63n), 2n ** 63n - 1n],
   uint64: [0n, 2n ** 64n - 1n],
 } as const;
-/** A list adds a level to each message. Some clients write the ids of leases as numbers. */
+/**
+ * Each message level can add an array level. Some clients write 64-bit lease ids as JSON numbers.
+ */
 const BOUNDS = {
   maxDepth: 2 * MAX_DEPTH + 2,
   keepsLongNumbers: true,
@@ -41,11 +43,11 @@ const COMMA = Buffer.from(',');
 const LIST_START = '['.charCodeAt(0);
 const LIST_END = Buffer.from(']}');
 
-/** How a field stands in JSON. */
+/** The JSON representation of a field. */
 interface JsonField {
   readonly plan: FieldPlan;
   readonly names: readonly string[] | undefined;
-  /** Numbers of 32 bits are numbers in JSON; those of 64 bits are strings. */
+  /** 32-bit integers are JSON numbers, and 64-bit integers are strings. */
   readonly numberType: keyof typeof RANGES;
 }
 
@@ -59,7 +61,7 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
   [...codec.plans.values()].map((plan) => [plan, jsonMessage(plan)]),
 );
 
-/** Throws for what is no such message. Unknown fields are skipped. */
+/** `decode` throws for an invalid message, and skips unknown fields. */
 export const jsonCodec: MessageFormat = {
   decode: (name, bytes, maxItems = maxRequestItems()) =>
     readMessage(planOf(name), parsed(bytes, maxItems), 1, new ItemCount(maxItems)),
@@ -132,7 +134,7 @@ function writeMessage(message: MessagePlan, draft: object, text: TextParts): voi
   text.add(before === '{' ? '{}' : '}');
 }
 
-/** The same text as `writeMessage` makes, a segment at a time. */
+/** Yields the same text as `writeMessage`, one segment at a time. */
 function* chunksOf(message: MessagePlan, draft: object): Generator<Uint8Array, void> {
   /** The messages that are open, each with the field that was written last. */
   const open: { readonly plan: MessagePlan; last?: FieldPlan }[] = [{ plan: message }];
@@ -164,7 +166,7 @@ function* chunksOf(message: MessagePlan, draft: object): Generator<Uint8Array, v
   yield Buffer.from(end());
 }
 
-/** What stands between the last value of a message and the next. */
+/** The JSON text between the previous value of a message and the next. */
 function beforeValue(last: FieldPlan | undefined, next: FieldPlan): string {
   if (last === next) return ',';
   const separator = last === undefined ? '{' : last.isRepeated ? '],' : ',';

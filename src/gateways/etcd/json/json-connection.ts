@@ -9,7 +9,7 @@ export class JsonConnection {
     this.peer = peer;
   }
 
-  /** Returns what has to be called when the call has ended. */
+  /** Returns a function to call when the call has ended. */
   add(call: CallHandler): () => void {
     this.#calls.add(call);
     return () => this.#end(call);
@@ -21,7 +21,7 @@ export class JsonConnection {
 
   /** Has to be called once the connection is gone. */
   closed(): void {
-    // Responses that wait behind another one never emit `close`.
+    // Pipelined responses that are still queued never emit `close`.
     for (const call of this.#calls) this.#end(call);
     this.peer.closed();
   }

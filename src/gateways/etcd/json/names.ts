@@ -1,4 +1,6 @@
-/** What the messages' table leaves out, since protobuf does not write it. */
+/**
+ * Type details that JSON needs. The message table omits them, since protobuf does not encode them.
+ */
 
 const ORDERS = ['NONE', 'ASCEND', 'DESCEND'];
 const SORT_TARGETS = ['KEY', 'VERSION', 'CREATE', 'MOD', 'VALUE'];
@@ -6,7 +8,7 @@ const RESULTS = ['EQUAL', 'GREATER', 'LESS', 'NOT_EQUAL'];
 const TARGETS = ['VERSION', 'CREATE', 'MOD', 'VALUE', 'LEASE'];
 const ALARMS = ['NONE', 'NOSPACE', 'CORRUPT'];
 
-/** The names of numbers, by message and field. */
+/** The names of enum values, by message and field. */
 export const ENUMERATIONS: Readonly<Record<string, readonly string[]>> = {
   'Event.type': ['PUT', 'DELETE'],
   'RangeRequest.sort_order': ORDERS,
@@ -22,7 +24,7 @@ export const ENUMERATIONS: Readonly<Record<string, readonly string[]>> = {
   'HealthCheckResponse.status': ['UNKNOWN', 'SERVING', 'NOT_SERVING', 'SERVICE_UNKNOWN'],
 };
 
-/** The numbers that are no enumerations, and have another type than int64. */
+/** The integer fields that are neither enums nor int64. */
 export const UNSIGNED: Readonly<Record<string, 'uint32' | 'uint64'>> = {
   'HashResponse.hash': 'uint32',
   'HashKVResponse.hash': 'uint32',
@@ -44,7 +46,7 @@ export const UNSIGNED: Readonly<Record<string, 'uint32' | 'uint64'>> = {
 };
 
 /**
- * Messages that have at most one of their fields. `Compare` may have several values, since its
- * `target` says which one counts.
+ * Messages whose fields form a `oneof`. `Compare` may have several values, since its `target`
+ * selects one.
  */
 export const ONE_OF: ReadonlySet<string> = new Set(['RequestOp', 'ResponseOp', 'WatchRequest']);

@@ -3,7 +3,7 @@
 export interface JsonMethod {
   /** The path of the method in gRPC. */
   readonly path: string;
-  /** Whether it answers with any number of messages. */
+  /** Whether the response is a stream of messages. */
   readonly isStream: boolean;
 }
 

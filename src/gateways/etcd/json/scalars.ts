@@ -1,13 +1,13 @@
-/** Reads bytes and whole numbers in the forms that the JSON mapping of proto3 allows. */
+/** Parses bytes and integers in the forms that proto3's JSON mapping allows. */
 
 const STANDARD = /^[A-Za-z0-9+/]*$/;
 const URL_SAFE = /^[A-Za-z0-9_-]*$/;
-/** The bounds keep the work small. No number of 64 bits needs more. */
+/** The length bounds keep parsing cheap. No 64-bit integer needs more digits. */
 const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
 
 /**
- * Takes either alphabet, with all of its padding or none, and with line breaks. Undefined for
- * anything else, of which `Buffer.from` would make some bytes.
+ * Decodes base64 in either alphabet, with full padding or none, and with line breaks. Returns
+ * undefined for invalid input, which `Buffer.from` would silently accept.
  */
 export function bytesIn(value: unknown): Buffer | undefined {
   if (typeof value !== 'string') return undefined;
@@ -18,7 +18,9 @@ export function bytesIn(value: unknown): Buffer | undefined {
   return STANDARD.test(digits) || URL_SAFE.test(digits) ? Buffer.from(digits, 'base64') : undefined;
 }
 
-/** Takes a number or a string, also with a fraction or an exponent, if its value is whole. */
+/**
+ * Accepts a number or a string, even with a fraction or an exponent, if its value is an integer.
+ */
 export function wholeNumberIn(value: unknown): bigint | undefined {
   if (typeof value !== 'string' && typeof value !== 'number') return undefined;
   const [, whole, fraction = '', exponent = '0'] = DECIMAL.exec(String(value)) ?? [];

@@ -4,9 +4,9 @@ const OPEN = 0x7b;
 const CLOSE = 0x7d;
 const BLANKS: ReadonlySet<number> = new Set(Buffer.from(' \t\r\n,'));
 
-/** Separates the objects in the body of a stream, one message each, as its parts arrive. */
+/** Splits a streamed request body into JSON objects, one per message, as its parts arrive. */
 export class ObjectSplitter {
-  /** So many bytes of the latest part were returned, or are blank. */
+  /** The number of consumed bytes of the latest part: returned or blank. */
   usedBytes = 0;
   /** The scan goes on here, counted from the first unused byte. */
   #scannedBytes = 0;
@@ -14,8 +14,8 @@ export class ObjectSplitter {
   #isInString = false;
 
   /**
-   * Returns the complete objects in a part, which begins with the unused bytes of the one before.
-   * What is no object is returned as it is, so that its reader says what is wrong with it.
+   * Yields the complete objects in a part, which begins with the unconsumed bytes of the previous
+   * one. Text that is not an object is yielded unchanged, so that the decoder reports the error.
    */
   *objectsIn(bytes: Buffer, isLast: boolean): Iterable<Buffer> {
     let begin = 0;

@@ -5,7 +5,7 @@ import { demandKey, keyRange } from './key-ranges.ts';
 const OPERATORS: readonly CompareOperator[] = ['equal', 'greater', 'less', 'notEqual'];
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
-/** Holds for no key, present or not. */
+/** False for every key, present or not. */
 const NEVER = { target: 'version', operator: 'less', operand: 0 } as const;
 const ALWAYS = { target: 'version', operator: 'less', operand: Number.MAX_SAFE_INTEGER } as const;
 
@@ -13,7 +13,7 @@ const ALWAYS = { target: 'version', operator: 'less', operand: Number.MAX_SAFE_I
 export function compareOf(compare: Message<'Compare'>): TxnCompare {
   demandKey(compare.key);
   const range = comparedRange(compare);
-  // Clients of the future may know more operators and targets. As in etcd, such a compare holds.
+  // Future clients may send other operators and targets. As in etcd, such a compare is true.
   const operator = OPERATORS[compare.result];
   const target = TARGETS[compare.target];
   if (operator === undefined || target === undefined) return { ...range, ...ALWAYS };
@@ -27,12 +27,12 @@ export function compareOf(compare: Message<'Compare'>): TxnCompare {
     modRevision: compare.mod_revision,
   }[target];
   if (operand >= 0) return { ...range, target, operator, operand };
-  // Clients ask so whether a lock that they have released is still theirs.
+  // Clients compare with a negative revision to check whether they still own a released lock.
   const holds = operator === 'greater' || operator === 'notEqual';
   return { ...range, ...(holds ? ALWAYS : NEVER) };
 }
 
-/** A single key is compared even if it is one that the registry reserves: it counts as absent. */
+/** A single key that the registry reserves can still be compared: it counts as absent. */
 function comparedRange({ key, range_end: end }: Message<'Compare'>): KeyRange {
   const range = keyRange(key, end);
   return range.end === range.start && end.length === 0 ? { start: '\0', end: '\0\0' } : range;

@@ -2,12 +2,12 @@ import { bytesToByteString } from '../../../base/index.ts';
 import { FIRST_CLIENT_KEY, type KeyRange } from '../../../registry/schema/index.ts';
 import { etcdError } from '../api/index.ts';
 
-/** The end of a range that has none. */
+/** The `range_end` of a range without an upper bound. */
 const TO_THE_LAST = '\0';
 
 /**
- * The keys that a request means: one without an `end`, else all from `key` to before `end`. The
- * registry's own keys are left out, so a range may become empty.
+ * The keys of a request: a single key without `end`, and otherwise all from `key` to before `end`.
+ * The registry's reserved keys are excluded, so a range may become empty.
  */
 export function keyRange(key: Uint8Array, end: Uint8Array): KeyRange {
   const first = bytesToByteString(key);

@@ -1,4 +1,4 @@
-/** etcd's service KV: reads and writes of keys. */
+/** etcd's KV service: reads and writes of keys. */
 import { bytesToByteString, finish, HoldfastError } from '../../../base/index.ts';
 import { indexTxnResult, TAKEOVER_LEVEL, type Revision } from '../../../registry/schema/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
@@ -10,7 +10,7 @@ import { range } from './read-range.ts';
 import { onlyRanges, readTogether } from './read-txn.ts';
 import { oldestKept, ofRevision } from './revisions.ts';
 
-/** A longer result of a transaction is read in steps, and counted until it is sent. */
+/** A longer transaction result is decoded in steps, and counts as backlog until it is sent. */
 const SHORT_RESULT_BYTES = 4096;
 const ONLY = { compare: [], failure: [] } as const;
 const NO_OP = {
@@ -86,11 +86,11 @@ export async function transact(
   if (!isShort) scope.count('backlogBytes', encoded.length);
   const steps = indexTxnResult(encoded);
   const result = isShort ? finish(steps) : await scope.run(steps);
-  // The result comes from the leader. This node knows the id of a lease once it has applied it.
-  // A node that lags would reject the client's read at once, so the node reads in its own name.
+  // The result comes from the leader, but this node knows a lease's id only once it has applied it.
+  // A lagging node would reject the client's read at once, so the node reads as itself.
   if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
     await client.own.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
-      // The write is applied. Other errors would tell the client that it is not.
+      // The write is applied. Any other error would imply to the client that it is not.
       throw etcdError('timeout');
     });
   }
@@ -128,7 +128,7 @@ async function compact(
     };
   }
   if (stats.compactRevision > 0 && revision <= oldestKept(stats)) throw etcdError('compacted');
-  // The registry can still read the revision that it is compacted to.
+  // Compact to one revision earlier, since `oldestKept` is `compactRevision + 1`.
   const before = (revision - 1) as Revision;
   if (before > stats.compactRevision) {
     await calls.propose('done', { type: 'compact', revision: before }, timeoutMs);

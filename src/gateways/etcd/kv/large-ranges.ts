@@ -1,6 +1,6 @@
 /**
- * Ranges of any size. Their responses refer to the records in the store, at one revision, and are
- * encoded from there a piece at a time. So their memory does not depend on the size of the values.
+ * Reads ranges of any size. The responses refer to the records in the store, at one revision, and
+ * are encoded from there piece by piece. So their memory does not depend on the size of the values.
  */
 import type { RangeQuery } from '../../../registry/schema/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
@@ -20,7 +20,7 @@ export interface LargeRanges {
   readonly responses: readonly Draft<'RangeResponse'>[];
 }
 
-/** Reads the state of this node. For a linearizable read, a query has to come first. */
+/** Reads this node's local state. For a linearizable read, run a linearizable query first. */
 export async function readLargeRanges(
   client: Client,
   requests: readonly Message<'RangeRequest'>[],
@@ -56,8 +56,8 @@ export async function readLargeRanges(
 }
 
 /**
- * The reader checks no permissions. So the client's own queries follow it: a client whose
- * permission ended while it waited for its turn must not see what was written since.
+ * The reader checks no permissions, so the client's own queries authorize it after it is opened. A
+ * client whose permission was revoked while it waited for admission must not see later writes.
  */
 async function openReader(
   client: Client,

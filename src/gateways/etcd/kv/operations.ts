@@ -1,4 +1,4 @@
-/** Turns the operations of transactions into the registry's, and their results back. */
+/** Translates etcd's transaction operations to the registry's, and the results back. */
 import { bytesToByteString } from '../../../base/index.ts';
 import {
   NO_LEASE,
@@ -16,19 +16,19 @@ import { demandKey, keyRange } from './key-ranges.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue, keyValues } from './records.ts';
 
-/** What the answers to operations need to know. */
+/** The context for building the responses of operations. */
 export interface Reading {
   readonly leases: LeaseNames;
-  /** The header of the next operation's answer. */
+  /** The header of the next operation's response. */
   readonly header: () => Draft<'ResponseHeader'>;
-  /** A key was changed: from here on, headers tell the new revision. */
+  /** Called when a key has changed. Later headers carry the new revision. */
   readonly changed: () => void;
 }
 
-/** One of etcd's operations, as the registry carries it out. */
+/** One etcd operation, translated to registry operations. */
 interface Translated {
   readonly ops: readonly TxnOp[];
-  /** Makes the answer from the results of `ops`. */
+  /** Builds the response from the results of `ops`. */
   readonly toResponse: (
     results: readonly IndexedOpResult[],
     reading: Reading,
@@ -92,7 +92,7 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
       }),
     };
   }
-  // The registry may also cut a range for its size. At earlier revisions, a count is a long scan.
+  // The registry may also truncate a range by size. At earlier revisions, a count is a long scan.
   const countsForFree = request.range_end.length > 0 && query.revision === 0;
   return {
     ops: leavesOut(query) || countsForFree ? [query, count] : [query],
@@ -147,7 +147,7 @@ function translateDeletion(request: Message<'DeleteRangeRequest'>): Translated {
   };
 }
 
-/** The results stand in the order of the operations, so each has the type of its own. */
+/** Results are in the order of their operations, so the type is known. */
 function resultOf<Type extends IndexedOpResult['type']>(
   type: Type,
   result: IndexedOpResult | undefined,

@@ -1,4 +1,4 @@
-/** Ranges as the registry returns them: a part at a time. */
+/** Reads ranges from the registry page by page. */
 import type {
   KeyRecord,
   RangeQuery,
@@ -8,7 +8,7 @@ import type {
 import type { Client } from '../node/index.ts';
 import { recordsIn } from './records.ts';
 
-/** Which state is read. */
+/** The consistency and timeout of a read. */
 export interface Moment {
   readonly consistency: 'linearizable' | 'local';
   readonly timeoutMs: number;
@@ -18,15 +18,15 @@ export interface Page {
   readonly records: readonly KeyRecord[];
   /** The range has more keys, whether or not the limit allows them. */
   readonly more: boolean;
-  /** At which the range was read. */
+  /** The revision at which the range was read. */
   readonly revision: Revision;
-  /** The latest one then. */
+  /** The registry's latest revision at that time. */
   readonly latest: Revision;
-  /** Asks for the next page, with the same limit. Undefined after the last one. */
+  /** The query for the next page, with the same limit. Undefined after the last page. */
   readonly rest: RangeQuery | undefined;
 }
 
-/** Reads the beginning of a range. Only a range in the order of its keys can be continued. */
+/** Reads the first page of a range. Only a range in key order can be continued. */
 export function readPage(
   { calls }: Client,
   query: RangeQuery,

@@ -1,4 +1,4 @@
-/** Turns range requests into queries of the registry. */
+/** Translates range requests to registry queries. */
 import type {
   RangeQuery,
   RangeSelection,
@@ -27,12 +27,12 @@ export function rangeQuery(request: Message<'RangeRequest'>): RangeQuery {
   };
 }
 
-/** The same keys, only counted, whatever the limit and the bounds of revisions say. */
+/** A query that counts all keys of the same range, ignoring the limit and the revision filters. */
 export function countQuery(query: RangeQuery, revision: Revision): RangeQuery {
   return { ...query, revision, limit: 0, select: { ...PLAIN, countOnly: true } };
 }
 
-/** All keys, in their order. */
+/** All keys, in key order. */
 const PLAIN: RangeSelection = {
   countOnly: false,
   sortBy: 'key',
@@ -43,7 +43,7 @@ const PLAIN: RangeSelection = {
   maxCreateRevision: 0 as Revision,
 };
 
-/** Undefined for all keys in their order, which the registry reads fastest. */
+/** Returns undefined for an unfiltered range in key order, which the registry reads fastest. */
 function selection(request: Message<'RangeRequest'>): RangeSelection | undefined {
   const sortBy = TARGETS[request.sort_target];
   const order = request.sort_order;
@@ -68,7 +68,7 @@ function bound(revision: number): Revision {
   return Math.max(0, revision) as Revision;
 }
 
-/** Whether the answer may lack keys of the range, so that these have to be counted apart. */
+/** Whether the result may omit keys of the range, so that a separate count is needed. */
 export function leavesOut({ limit, select }: RangeQuery): boolean {
   return limit > 0 || select !== undefined;
 }

@@ -14,8 +14,8 @@ const TIMEOUT_MS = 7_000;
 const PAGE_RECORDS = 250;
 
 /**
- * Sends the answer of `Range` in pieces, the last of which alone has a header and a count. Each is
- * read once the client has got the one before, so a large range takes no memory of the node.
+ * Streams the response of `Range` in pages. Only the last has a header and a count. Each page is
+ * read after the previous one was sent, so the node never buffers a large range.
  */
 export async function rangeStream(
   client: Client,

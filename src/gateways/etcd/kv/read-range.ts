@@ -58,7 +58,10 @@ function isWhole({ more, records }: Page, { limit }: RangeQuery): boolean {
   return !more || (limit > 0 && records.length === limit);
 }
 
-/** A query sorts only so many keys. If a bound is too long instead, the next query fails, too. */
+/**
+ * A query sorts only a limited number of keys. If the error came from an overlong range bound
+ * instead, the next query fails too.
+ */
 function unlessTooLarge(error: unknown): undefined {
   if (error instanceof HoldfastError && error.code === 'too-large') return undefined;
   throw error;

@@ -1,4 +1,4 @@
-/** Ranges of a transaction that does nothing else. They cost no entry in the log. */
+/** Serves transactions that only read ranges, without a log entry. */
 import type { Draft, Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { readLargeRanges, type LargeRanges } from './large-ranges.ts';
@@ -11,13 +11,13 @@ type RangeRequest = Message<'RangeRequest'>;
 const MAX_RECORDS = 2 * FEW_RECORDS;
 const MAX_BYTES = 1024 * 1024;
 
-/** The ranges of a transaction that has nothing else, and no condition. */
+/** Returns the ranges of an unconditional transaction that has no other operations. */
 export function onlyRanges({
   compare,
   success,
   failure,
 }: Message<'TxnRequest'>): readonly RangeRequest[] | undefined {
-  // The registry checks the other branch, too.
+  // A failure branch has to go to the registry, which validates it even if it is not taken.
   if (compare.length + failure.length > 0 || success.length === 0) return undefined;
   const ranges = success.flatMap(({ request_range: request }) => request ?? []);
   return ranges.length === success.length ? ranges : undefined;
@@ -39,7 +39,7 @@ export async function readTogether(
   };
 }
 
-/** Undefined if they return too much together. */
+/** Returns undefined if the combined result is too large. */
 async function readSmallRanges(
   client: Client,
   requests: readonly RangeRequest[],
@@ -51,7 +51,7 @@ async function readSmallRanges(
   for (const request of requests) {
     const isFirst = responses.length === 0;
     const fixed = {
-      // What the first range has read, this node has.
+      // After the first read this node has the revision, so the other reads can be local.
       serializable: serializable || !isFirst,
       revision: request.revision > 0 ? request.revision : revision,
     };

@@ -4,7 +4,7 @@ import type { Draft } from '../api/index.ts';
 import type { LeaseNames } from '../node/index.ts';
 import type { List } from '../protobuf/index.ts';
 
-/** A response with at most so many records is encoded at once. */
+/** A response with at most this many records is encoded in one step. */
 export const FEW_RECORDS = 64;
 
 /** A record as etcd's clients see it. */
@@ -29,13 +29,13 @@ export function keyValues(records: List<KeyRecord>, leases: LeaseNames): List<Dr
   return Array.from({ length }, (_, index) => keyValue(records.at(index)!, leases));
 }
 
-/** Converts a record whenever it is read, each time with the same result. */
+/** Converts each record lazily. Repeated reads return the same result. */
 export function keyValuesOnDemand(
   records: List<KeyRecord>,
   leases: LeaseNames,
   keysOnly: boolean,
 ): List<Draft<'KeyValue'>> {
-  // The node forgets the id that a client chose some time after the end of the lease.
+  // Cache the ids: the node forgets a client-chosen id some time after the lease has ended.
   const chosen = new Map<SessionId, bigint>();
   const stable = {
     of: (session: SessionId): bigint => {
@@ -48,7 +48,7 @@ export function keyValuesOnDemand(
   return { length: records.length, at: (index) => keyValue(records.at(index)!, stable, keysOnly) };
 }
 
-/** The records in an answer. */
+/** The records in a query result. */
 export function recordsIn(views: readonly KeyView[]): readonly KeyRecord[] {
   const records: KeyRecord[] = [];
   for (const { record } of views) if (record !== undefined) records.push(record);

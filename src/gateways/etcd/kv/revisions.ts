@@ -11,8 +11,8 @@ export function ofRevision(error: unknown): unknown {
 }
 
 /**
- * The oldest revision that the registry can read is one before the oldest that etcd could: there,
- * the revision to which history was compacted is still readable, and nothing before it.
+ * Throws `compacted` for a revision before `oldestKept`. The registry can read one revision more
+ * than etcd's clients may: in etcd, nothing before the compacted revision is readable.
  */
 export async function checkKept(
   client: Client,

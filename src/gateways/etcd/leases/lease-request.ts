@@ -7,7 +7,7 @@ import {
 } from '../../../registry/schema/index.ts';
 import { leaseIdOf } from '../api/index.ts';
 
-/** The labels of sessions that were opened as leases begin so; only these are listed. */
+/** The label prefix of sessions that were opened as leases. `LeaseLeases` lists only these. */
 export const LEASE_LABEL = 'etcd lease ';
 export const SECOND_MS = 1_000;
 const MIN_TTL_S = 2;

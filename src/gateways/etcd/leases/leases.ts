@@ -1,4 +1,4 @@
-/** etcd's service Lease. Its leases are sessions of the registry. */
+/** etcd's Lease service. Each lease is a session of the registry. */
 import { randomBytes } from 'node:crypto';
 import { byteStringToBytes } from '../../../base/index.ts';
 import type { SessionId } from '../../../registry/schema/index.ts';

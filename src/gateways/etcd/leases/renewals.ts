@@ -6,12 +6,12 @@ import type { StreamInlet, StreamSink } from '../services/index.ts';
 
 const TIMEOUT_MS = 5_000;
 const SECOND_MS = 1_000;
-/** A third of the shortest life of the leases that are renewed so. */
+/** The interval of `keepAlive`: a third of the shortest TTL of the leases that it renews. */
 const RENEWAL_MS = 20_000;
-/** Beyond this number, the stream is not read until the leader has answered. */
+/** With this many queued renewals, the stream is paused until the leader has responded. */
 const MAX_WAITING = 1_000;
 
-/** A stream of renewals. Those that arrive while the leader is asked go to it together. */
+/** A `LeaseKeepAlive` stream. Renewals that arrive during a request to the leader are batched. */
 export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
   readonly #client: Client;
   readonly #sink: StreamSink<Draft<'LeaseKeepAliveResponse'>>;
@@ -53,7 +53,7 @@ export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
 
   async #renew(ids: readonly bigint[]): Promise<void> {
     const { calls, headers } = this.#client;
-    // The answers must not seem newer than the leases that they are about.
+    // Take the header first, so that its revision is not newer than the lease states returned.
     const header = headers.at();
     const query = { type: 'leases', renew: true, areSessions: false } as const;
     const response = await calls.leaderQuery({ ...query, leases: ids.map(leaseIdOf) }, TIMEOUT_MS);

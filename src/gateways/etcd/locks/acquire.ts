@@ -15,27 +15,27 @@ import {
 } from './wait-queue.ts';
 import { sharePlace } from './shared-places.ts';
 
-/** The life of leases that clients leave to the node, from the end of the wait on. */
+/** The TTL of a lease that the node grants for a client. The node renews it until the wait ends. */
 const TTL_S = 60;
 
-/** What a client waits for. */
+/** A request for a lock or for leadership. */
 export interface Wanted {
   readonly name: Uint8Array;
-  /** 0n: the node grants one. */
+  /** With 0n, the node grants a lease. */
   readonly lease: bigint;
   readonly value: Uint8Array;
 }
 
-/** The client's place is the first of the queue. */
+/** The client's entry, once it is the first in the queue. */
 export interface Acquired extends Place {
   readonly lease: bigint;
   readonly header: Draft<'ResponseHeader'> | undefined;
 }
 
 /**
- * Waits until a lease is the first in a queue.
+ * Waits until the lease's entry is the first in a queue.
  *
- * @param lost what is thrown if the place vanishes meanwhile, as it does with its lease
+ * @param lost thrown if the entry is deleted meanwhile, for example when its lease expires
  */
 export async function acquire(
   client: Client,
@@ -49,7 +49,7 @@ export async function acquire(
   try {
     return await awaitWith(client, { ...wanted, lease }, lost, gone);
   } catch (error) {
-    // Nobody else knows this lease. Without an answer it ends by itself.
+    // No client knows this lease, so revoke it. If that fails, it expires.
     await client.tidyUp((own) => revoke(own, { ID: lease }, STEP_MS)).catch(() => undefined);
     throw error;
   } finally {
@@ -58,8 +58,8 @@ export async function acquire(
 }
 
 /**
- * Calls with the same lease share one place. The last of them at a node removes it when it gives
- * up. If that was a call at another node, this one takes a new place.
+ * Calls with the same lease share one queue entry. The last of them at a node removes the entry
+ * when it gives up. If a call at another node has removed it, this call enqueues again.
  */
 async function awaitWith(
   client: Client,
@@ -70,12 +70,12 @@ async function awaitWith(
   const sharing = sharePlace(client.node, placeKey(name, lease));
   try {
     while (!gone.aborted) {
-      // The result is needed even if the connection ends. Otherwise the place ends with its lease.
+      // The result is needed even if the connection ends, or the entry stays until its lease ends.
       const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
       sharing.took(taken);
       const { key, created, isFirst } = taken;
       const first = isFirst ? taken : await awaitFirst(client, name, taken, lost, gone);
-      // The answer would not reach a client that is gone.
+      // The response would not reach a client that is gone.
       if (first === undefined || gone.aborted) continue;
       sharing.leave();
       return { key, created, lease, header: first.header };
@@ -89,7 +89,7 @@ async function awaitWith(
   }
 }
 
-/** Resolves to undefined if another call with the same lease has removed the place. */
+/** Resolves to undefined if another call with the same lease has removed the queue entry. */
 async function awaitFirst(
   client: Client,
   name: Uint8Array,

@@ -12,8 +12,8 @@ interface Keys {
 const NO_END = new Uint8Array(0);
 
 /**
- * Resolves when one of these keys has changed after `revision`, or may have; or when `gone` is
- * aborted. Rejects if the node cannot tell.
+ * Resolves when one of these keys has changed or may have changed after `revision`, or when `gone`
+ * is aborted. Rejects if the watch fails.
  */
 export async function changed(
   calls: NodeCalls,

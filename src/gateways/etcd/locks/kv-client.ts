@@ -1,10 +1,10 @@
-/** Calls etcd's service KV as its clients do, who may leave out whatever has its default. */
+/** Calls etcd's KV service like a client: fields with default values may be omitted. */
 import { codec, type Draft, type Message, type MessageName } from '../api/index.ts';
 import { transact } from '../kv/kv.ts';
 import { range } from '../kv/read-range.ts';
 import { inScope, type Client } from '../node/index.ts';
 
-/** How long one step may take. The calls of which it is a part may wait for longer. */
+/** The timeout of one KV call. The whole lock or election call may wait longer. */
 export const STEP_MS = 7_000;
 
 export function readRange(

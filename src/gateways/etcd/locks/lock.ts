@@ -1,4 +1,4 @@
-/** etcd's service Lock. Its locks are keys, and know nothing of the registry's own locks. */
+/** etcd's Lock service. Its locks are plain keys, independent of the registry's own locks. */
 import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { deleteRange } from '../kv/kv.ts';

@@ -5,13 +5,13 @@ import type { Taken } from './wait-queue.ts';
 
 interface SharedPlace {
   calls: number;
-  /** What the call found that wrote the key last. */
+  /** The entry as seen by the call that wrote the key last. */
   latest: Taken | undefined;
 }
 
 export interface PlaceShare {
   took(taken: Taken): void;
-  /** Returns the place if this was the last call that waits for it. */
+  /** Returns the queue entry if this was the last call that waited for it. */
   leave(): Taken | undefined;
 }
 

@@ -1,7 +1,7 @@
 /**
  * The queues behind etcd's locks and elections: keys with a common prefix, each bound to a lease.
- * The oldest key is that of the lock's holder, or of the elected leader. Clients of etcd can keep
- * the same queues by themselves, so the names of the keys are etcd's own.
+ * The oldest key belongs to the lock holder, or to the elected leader. etcd clients can operate the
+ * same queues client-side, so the key names match etcd's.
  */
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
@@ -12,16 +12,16 @@ const [ASCENDING, DESCENDING] = [1, 2];
 const [EQUAL, GREATER] = [0, 1];
 const [CREATED, MODIFIED] = [1, 2];
 
-/** The key of one lease in a queue. */
+/** A queue entry: the key of one lease. */
 export interface Place {
   readonly key: Uint8Array;
   readonly created: number;
 }
 
-/** What a call finds when it takes a place. */
+/** The result of enqueueing. */
 export interface Taken extends Place {
   readonly isFirst: boolean;
-  /** The lease had the place before, so another call may rely on it. */
+  /** The lease already had this entry, so another call may rely on it. */
   readonly wasFound: boolean;
   /** The revision at which this call has written the key. */
   readonly written: number;
@@ -47,8 +47,8 @@ export function oldest(name: Uint8Array): Draft<'RangeRequest'> {
 }
 
 /**
- * Takes the last place, unless the lease has one already. The key is written in any case, so that a
- * call that gives up can tell whether another one relies on the place. See `giveUp`.
+ * Appends an entry, unless the lease already has one. The key is written in any case, so that a
+ * call that gives up can detect whether another call relies on the entry. See `giveUp`.
  */
 export async function takePlace(
   client: Client,
@@ -72,8 +72,9 @@ export async function takePlace(
 }
 
 /**
- * Deletes the key of a call that was given up, unless another call with the same lease has written
- * it since. A place that was found may be held by the call that took it, if it is the first.
+ * Deletes the key of an abandoned call, unless another call with the same lease has written it
+ * since. An entry that existed before and is first in the queue is kept, since the call that
+ * created it may hold the lock.
  */
 export async function giveUp(
   client: Client,
@@ -93,11 +94,11 @@ export async function giveUp(
   );
 }
 
-/** What stands before a place, as of the header's revision. */
+/** The predecessor of a queue entry, as of the header's revision. */
 export interface Ahead {
-  /** The place is gone. */
+  /** The entry itself is gone. */
   readonly isLost: boolean;
-  /** The key before it. */
+  /** The key of the predecessor; undefined if the entry is the first. */
   readonly next: Uint8Array | undefined;
   readonly header: Message<'ResponseHeader'> | undefined;
 }
@@ -115,7 +116,7 @@ export async function lookAhead(client: Client, name: Uint8Array, place: Place):
   return { isLost, next: kvs[1]?.key, header };
 }
 
-/** Changes the value of a place, and its lease unless that is 0. Undefined if it is gone. */
+/** Changes an entry's value, and its lease unless that is 0. Returns undefined if it is gone. */
 export async function changePlace(
   client: Client,
   { key, created }: Place,
@@ -129,7 +130,7 @@ export async function changePlace(
   return succeeded ? header : undefined;
 }
 
-/** Leaves the queue, if the lease still has this place. */
+/** Leaves the queue, if the lease still has this entry. */
 export async function leavePlace(
   client: Client,
   { key, created }: Place,

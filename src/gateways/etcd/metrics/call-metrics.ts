@@ -24,7 +24,7 @@ interface MethodCounts {
   readonly path: string;
   readonly labels: Labels;
   started: number;
-  /** By the codes with which calls have ended. */
+  /** The number of finished calls, by status code. */
   readonly handled: Map<number, number>;
   /** Undefined for streams. */
   readonly durations: Histogram | undefined;
@@ -48,7 +48,7 @@ export class CallMetrics {
     ),
   };
 
-  /** @param methods by their paths */
+  /** @param methods all methods, by path */
   constructor(methods: ReadonlyMap<string, UnaryMethod | StreamMethod>) {
     for (const [path, method] of methods) {
       const [, service = '', name = ''] = path.split('/');
@@ -62,7 +62,10 @@ export class CallMetrics {
     }
   }
 
-  /** Begins a call by `begin`. Unknown methods are not counted: clients choose their names. */
+  /**
+   * Starts a call with `begin`, and counts it. Unknown methods are not counted, since clients could
+   * create any number of labels.
+   */
   observe(call: Call, begin: (call: Call) => CallHandler): CallHandler {
     const counts = this.#methods.get(call.path);
     return counts === undefined
@@ -117,7 +120,7 @@ function typeOf(method: UnaryMethod | StreamMethod): string {
   return method.takesOneRequest === true ? 'server_stream' : 'bidi_stream';
 }
 
-/** Stands between a call and its handler, and counts what passes. */
+/** Wraps a call and its handler to count messages, status and duration. */
 class ObservedCall implements Call, CallHandler {
   readonly path: string;
   readonly metadata: Call['metadata'];

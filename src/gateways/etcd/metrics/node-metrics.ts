@@ -3,7 +3,7 @@ import { gauge, type Metric, type Sample } from '../../../metrics/index.ts';
 import { isLearner, sizesOf } from '../cluster/maintenance.ts';
 import { idOf, type EtcdNode } from '../node/index.ts';
 
-/** etcd's name, the node's own without its prefix, and etcd's name for the label `peer`. */
+/** etcd's metric name, Holdfast's name without its prefix, and etcd's name for the label `peer`. */
 const ALIASES: readonly (readonly [string, string, string?])[] = [
   ['etcd_server_has_leader', 'has_leader'],
   ['etcd_server_is_leader', 'is_leader'],
@@ -11,7 +11,7 @@ const ALIASES: readonly (readonly [string, string, string?])[] = [
   ['etcd_server_proposals_committed_total', 'commit_index'],
   ['etcd_server_proposals_applied_total', 'applied_index'],
   ['etcd_server_proposals_pending', 'pending_commands'],
-  // One write of the log store makes entries durable. There is no database beside it.
+  // One log store write makes entries durable. There is no separate backend database.
   ['etcd_disk_wal_fsync_duration_seconds', 'disk_write_seconds'],
   ['etcd_disk_backend_commit_duration_seconds', 'disk_write_seconds'],
   ['etcd_network_active_peers', 'peer_connected', 'Remote'],

@@ -1,6 +1,6 @@
 /**
- * Sessions in whose name clients write: by them the history of a key tells who has changed it. They
- * own nothing, so it does no harm when one ends.
+ * Author sessions, which attribute the writes of etcd clients in a key's history. They own nothing,
+ * so it does no harm when one ends.
  */
 import { utf8ToByteString } from '../../../base/index.ts';
 import {
@@ -19,12 +19,12 @@ const NO_METADATA = new Uint8Array(0);
 export const NO_SESSION = 0 as SessionId;
 
 type OpenSession = Extract<RegistryCommand, { type: 'openSession' }>;
-/** Opens a session with the rights of the client that writes. */
+/** Opens a session with the permissions of the writing client. */
 type Open = (command: OpenSession, timeoutMs: number) => Promise<SessionId>;
-/** Keeps sessions alive, whoever opened them. */
+/** Renews sessions, whichever client opened them. */
 type Renew = (sessions: readonly SessionId[], timeoutMs: number) => Promise<unknown>;
 
-/** Writes in the name of one client. */
+/** Holds the author session of one client. */
 export class Author {
   readonly #client: ClientInfo;
   readonly #writing: (author: Author) => void;
@@ -37,7 +37,7 @@ export class Author {
     this.#writing = writing;
   }
 
-  /** A promise only for the first write. `NO_SESSION` if none could be opened. */
+  /** Returns a promise only for the first write, and `NO_SESSION` if no session could be opened. */
   sessionFor(open: Open): SessionId | Promise<SessionId> {
     this.#wasUsed = true;
     this.#session ??= this.#begin(open);
@@ -47,19 +47,21 @@ export class Author {
   async #begin(open: Open): Promise<SessionId> {
     const metadata = encodeSessionMetadata({ client: this.#client, metadata: NO_METADATA });
     const command = { ttlMs: TTL_MS, label: LABEL, metadata, trapExits: true } as const;
-    // After a failure the write itself tells what is wrong, or does without.
+    // After a failure the write proceeds without a session, and reports its own errors.
     const opened = open({ type: 'openSession', ...command }, TIMEOUT_MS).catch(() => NO_SESSION);
     this.#session = await opened;
     this.#writing(this);
     return this.#session;
   }
 
-  /** The session was not open any more. */
+  /** Forgets a session that turned out to have ended. */
   lost(session: SessionId): void {
     if (this.#session === session) this.#session = undefined;
   }
 
-  /** Returns the session if the client has written since the last call. Otherwise it may end. */
+  /**
+   * Returns the session if the client has written since the last call. Otherwise lets it expire.
+   */
   sessionInUse(): SessionId | undefined {
     const session = this.#session;
     const wasUsed = this.#wasUsed;
@@ -117,7 +119,7 @@ export class Authors {
     for (const [key, author] of this.#shared) {
       if (!this.#writing.has(author)) this.#shared.delete(key);
     }
-    // Without an answer, clients open new sessions.
+    // If the renewal fails, clients open new sessions.
     if (sessions.length > 0) this.#renew(sessions, TIMEOUT_MS).catch(() => undefined);
     if (this.#writing.size > 0) this.#renewLater();
   }

@@ -2,12 +2,12 @@ import { alarms, machineClock } from '../../../system/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 20;
-/** From the start of the node. Shorter than the 5 s for which `etcdctl` waits. */
+/** Counted from the node's start. Shorter than the 5 s timeout of `etcdctl`. */
 const PATIENCE_MS = 4_000;
 
 /**
- * Lets calls wait while a new cluster elects its first leader and raises its level. etcd takes no
- * connections before that, so scripts begin to call at once.
+ * Holds calls while a new cluster elects its first leader and raises its level. etcd accepts no
+ * connections until it is ready, so scripts begin to call at once.
  */
 export class BootstrapWait {
   readonly #node: EtcdNode;

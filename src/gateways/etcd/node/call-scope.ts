@@ -5,7 +5,7 @@ import type { ClientConnection, RangeReader } from './etcd-node.ts';
 
 const LOST = 'etcdserver: the node could not keep the revision of this response: try again';
 
-/** What one call holds until its response is sent. Every wait rejects once the scope is closed. */
+/** The resources of one call until its response is sent. Closing the scope rejects every wait. */
 export class CallScope {
   readonly #connection: ClientConnection;
   readonly #releases: (() => void)[] = [];
@@ -17,7 +17,7 @@ export class CallScope {
     this.#connection = connection;
   }
 
-  /** Resolves once the budget for connections has capacity for a large response. */
+  /** Resolves once the connections' memory budget has capacity for a large response. */
   awaitAdmission(heapBytes: number): Promise<void> {
     return this.until((begin) => {
       const response = { heapBytes, begin: () => begin(), abort: () => this.close() };
@@ -25,20 +25,23 @@ export class CallScope {
     });
   }
 
-  /** Counts memory against the budget for connections, which may cut any of them. */
+  /** Charges memory to the connections' budget. Exceeding it may close any connection. */
   count(what: 'backlogBytes' | 'heapBytes', bytes: number): void {
     if (this.#isClosed) return;
     this.#keep(() => this.#connection.count(what, -bytes));
     this.#connection.count(what, bytes);
   }
 
-  /** Closes the reader with the scope. If it loses its revision before, the next step rejects. */
+  /**
+   * Closes the reader with the scope. If the reader loses its revision first, the next step
+   * rejects.
+   */
   use(reader: RangeReader): void {
     this.#reader = reader;
     this.#keep(() => reader.close());
   }
 
-  /** Runs work of a few milliseconds, now or when a turn of the event loop has time for it. */
+  /** Runs work of a few milliseconds, now or when an event loop iteration has time for it. */
   step<T>(work: () => T): Promise<T> {
     const checked = (): T => {
       if (this.#isClosed) throw ended();

@@ -7,19 +7,21 @@ import { NodeCalls } from './node-calls.ts';
 
 type Texts = Readonly<Record<string, string | readonly string[] | undefined>>;
 
-/** Users of one connection at a time. Proxies serve many. */
+/** The maximum number of concurrent logins on one connection. Proxies serve many users. */
 const MAX_CLIENTS = 100;
-/** Clients log in again now and then. A token that was forgotten is checked again. */
+/**
+ * The size of the token cache, since clients log in again at times. An evicted token is rechecked.
+ */
 const MAX_TOKENS = 100;
 const MAX_SOFTWARE_CHARS = 100;
-/** A login that nobody has. The node refuses whatever takes a right, as after the login's end. */
+/** An unused login id. As after a login's end, the node rejects all that requires a permission. */
 const ENDED = Number.MAX_SAFE_INTEGER;
 
-/** Everybody who calls over one connection: each call can have the token of another user. */
+/** The callers on one connection. Each call can carry the token of a different user. */
 export class Callers {
   readonly #visit: Visit;
   readonly #common: SharedByClients & Pick<Client, 'address' | 'connection'>;
-  /** By their logins; undefined for calls without a token. */
+  /** By login; undefined for calls without a token. */
   readonly #clients = new Map<number | undefined, Client>();
   readonly #logins = new Map<string, number>();
   #isClosed = false;
@@ -34,8 +36,8 @@ export class Callers {
   }
 
   /**
-   * Finds out who makes a call, by its token in `token` or `authorization`. A promise only for a
-   * token that is new here; it rejects if the node cannot find out.
+   * Authenticates a call by its token in `token` or `authorization`. Returns a promise only for an
+   * uncached token. It rejects if the node cannot verify the token.
    *
    * @param headers with lowercase names
    */
@@ -47,7 +49,7 @@ export class Callers {
     return login === undefined ? this.#enter(token, headers) : this.#clientFor(login, headers);
   }
 
-  /** The ms until the token of a call ends, unless its login ends first. */
+  /** The ms until a call's token expires. Its login may end earlier. */
   msLeft(headers: Texts): number {
     const token = tokenIn(headers);
     return token === undefined ? Infinity : this.#common.node.logins.msLeft(token);
@@ -76,7 +78,7 @@ export class Callers {
 
   #clientFor(login: number | undefined, headers: Texts): Client {
     const { logins } = this.#common.node;
-    // As with etcd, an invalid token is ignored while nobody has to log in.
+    // As in etcd, an invalid token is ignored while authentication is disabled.
     const isIgnored = login !== undefined && logins.isOpen && logins.hasEnded(login);
     const acting = isIgnored ? undefined : login;
     return this.#clients.get(acting) ?? this.#add(acting, headers);
@@ -87,7 +89,7 @@ export class Callers {
     const software = softwareIn(headers);
     const visit = this.#visit;
     const { address, authors, node } = this.#common;
-    // The users of certificates are known by their connections only.
+    // A user with a certificate is identified only by its connection.
     const isNamed = login !== undefined || visit.isGuest;
     const key = isNamed ? JSON.stringify([login, address, software]) : visit;
     const author = authors.find(key, { name: software, host: address, pid: 0 });
@@ -112,7 +114,7 @@ export class Callers {
         }
       },
     };
-    // Its token may have been checked for longer than the connection was there.
+    // The connection may have closed while the token was being verified.
     if (this.#isClosed) client.calls.close();
     else this.#clients.set(login, client);
     return client;
@@ -135,7 +137,7 @@ function tokenIn({ token, authorization }: Texts): string | undefined {
   return first.trim().replace(/^Bearer +/i, '') || undefined;
 }
 
-/** The first word of the header. Those behind it name the parts of the client's library. */
+/** Uses the first word of `user-agent`. The rest names components of the client's library. */
 function softwareIn({ 'user-agent': agent }: Texts): string {
   const [name = ''] = oneLine(textOf(agent) ?? '', MAX_SOFTWARE_CHARS).split(' ');
   return name === '' ? 'etcd client' : `etcd client ${name}`;

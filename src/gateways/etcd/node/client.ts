@@ -16,13 +16,13 @@ export interface SharedByClients {
 
 /** The client that makes a call, as the methods of this API need it. */
 export interface Client extends SharedByClients {
-  /** With the rights of this client. */
+  /** Calls with the permissions of this client. */
   readonly calls: NodeCalls;
   readonly connection: ClientConnection;
-  /** What it is, for example `etcd client grpc-go/1.60.1`. */
+  /** The client's software, for example `etcd client grpc-go/1.60.1`. */
   readonly software: string;
   /** Its IP address. */
   readonly address: string;
-  /** Does work in the client's name that goes on when the client is gone. */
+  /** Runs cleanup with the client's permissions, even after the client has disconnected. */
   tidyUp<T>(work: (client: Client) => Promise<T>): Promise<T>;
 }

@@ -1,4 +1,4 @@
-/** What the API needs of the node that it belongs to. */
+/** The interface that the etcd gateway needs from its node. */
 import type { Socket } from 'node:net';
 import type { TrackedConnection } from '../../../connections/index.ts';
 import type { OpenChannel, StatusReport } from '../../../protocol/index.ts';
@@ -13,7 +13,7 @@ import type {
   SessionId,
 } from '../../../registry/schema/index.ts';
 
-/** The level whose formats this API needs: puts that name their lease. */
+/** The lowest cluster level for this API, which needs puts that name their lease. */
 export const NEEDED_LEVEL = 3;
 
 export interface EtcdNode {
@@ -26,7 +26,7 @@ export interface EtcdNode {
   /** The revision of the last call of `Compact`; 0 without one, and below level 4. */
   takeoverRevision(): number;
   status(): StatusReport;
-  /** `outside`: the node is no member, or has stopped. `behind`: it has a log to apply. */
+  /** `outside`: the node is no member, or has stopped. `behind`: it is still applying its log. */
   condition(): 'outside' | 'behind' | 'leaderless' | 'current';
   readonly isQuarantined: boolean;
   /** The version of etcd that the node reports. */
@@ -34,18 +34,18 @@ export interface EtcdNode {
   limits(): { readonly maxTxnOps: number; readonly maxCommandBytes: number };
   /** The size of the state: keys, values and history. */
   stateBytes(): number;
-  /** The lease id of a session, which may have ended within history. */
+  /** The lease id of a session, even of an ended one that history still has. */
   shownLease(session: SessionId): LeaseId;
-  /** Whether the addresses of the members are for TLS. */
+  /** Whether the members' addresses use TLS. */
   readonly usesTls: boolean;
   /** Opens a reader for ranges at these revisions. Undefined during a long command. */
   openReader(revisions: readonly Revision[]): RangeReader | undefined;
-  /** So many bytes are sent to a watch before it has to confirm some. */
+  /** The bytes that are sent to a watch before it has to acknowledge some. */
   readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;
-  /** Opens a channel with the rights of the node itself. */
+  /** Opens a channel with the node's own permissions. */
   readonly openChannel: OpenChannel;
-  /** Takes the client at the other end of a socket, or returns why it does not. */
+  /** Admits the client on a socket, or returns the reason for rejecting it. */
   admit(socket: Socket): Visit | string;
 }
 
@@ -53,9 +53,9 @@ type Steps<T> = Iterator<undefined, T, undefined>;
 
 /** Reads ranges of any size from the node's store, in steps. It checks no permissions. */
 export interface RangeReader {
-  /** The latest revision when it was opened, which queries for revision 0 read. */
+  /** The latest revision when the reader was opened. Queries for revision 0 read this one. */
   readonly revision: Revision;
-  /** The node has dropped a revision. No step may be taken then, and no record be read. */
+  /** The node has dropped a needed revision. Steps and records must not be used any more. */
   readonly isLost: boolean;
   read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }>;
   count(query: RangeQuery): Steps<number>;
@@ -64,14 +64,14 @@ export interface RangeReader {
   close(): void;
 }
 
-/** Tells as whom clients act. Logins are numbers. */
+/** Authenticates clients. A login is identified by a number. */
 export interface EtcdLogins {
-  /** Everybody has all rights, so that nobody has to log in. */
+  /** Authentication is disabled: every client has all permissions. */
   readonly isOpen: boolean;
   /**
-   * Resolves to a token for a user with this password; for a wrong one to undefined while nobody
-   * has to log in. Otherwise rejects with `not-logged-in` for a wrong one, and with `overloaded`
-   * while many are being checked.
+   * Resolves to a token for a user with this password. A wrong password rejects with
+   * `not-logged-in`, or resolves to undefined while authentication is disabled. Rejects with
+   * `overloaded` while many passwords are being checked.
    *
    * @param host the IP address of the client
    */
@@ -83,13 +83,15 @@ export interface EtcdLogins {
   byToken(token: string, host: string): Promise<number>;
   /** Whether a login was removed, or has expired. */
   hasEnded(login: number): boolean;
-  /** The ms until a token from `passFor` ends; `Infinity` for other tokens. */
+  /** The ms until a token from `passFor` expires; `Infinity` for other tokens. */
   msLeft(token: string): number;
-  /** Resolves to what the cluster keeps of a new password. Rejects with `overloaded`. */
+  /**
+   * Resolves to the verifier that the cluster stores for a new password. Rejects with `overloaded`.
+   */
   hashPassword(password: string): Promise<LoginWay>;
 }
 
-/** The time and the memory that a node gives to the connection of a client. */
+/** The time and memory budgets of a client's connection. */
 export interface ClientConnection extends Pick<
   TrackedConnection,
   'awaitAdmission' | 'count' | 'maxResponseHeapBytes'
@@ -100,13 +102,13 @@ export interface ClientConnection extends Pick<
 /** A connection that was admitted. */
 export interface Visit {
   readonly connection: ClientConnection;
-  /** No certificate tells who the client is. */
+  /** The client has no certificate that identifies a user. */
   readonly isGuest: boolean;
   /**
-   * Returns what opens channels with the rights of a login.
+   * Returns a function that opens channels with the permissions of a login.
    *
-   * @param login undefined for the login of the client's certificate, or that of guests
-   * @param software what the client is, for the log
+   * @param login undefined for the login of the client's certificate, or the guest's
+   * @param software the client's software, for the log
    */
   channelsFor(login: number | undefined, software: string): OpenChannel;
 }

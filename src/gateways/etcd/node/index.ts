@@ -1,4 +1,4 @@
-/** The node behind the API: the calls that every client has, and what answers say of it. */
+/** The API's access to its node: each client's calls and identity, and the response headers. */
 export { Authors } from './authors.ts';
 export { CallScope, inScope } from './call-scope.ts';
 export { Callers } from './callers.ts';

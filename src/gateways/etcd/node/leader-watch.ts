@@ -2,12 +2,12 @@ import { alarms, machineClock } from '../../../system/index.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 500;
-/** After so many election timeouts, a new leader is unlikely to come soon. */
+/** After this many election timeouts, a new leader is unlikely to come soon. */
 const TIMEOUTS = 3;
-/** Where the cluster does not tell its own. */
+/** The default if the cluster reports no election timeout. */
 const ELECTION_TIMEOUT_MS = 1_000;
 
-/** Tells streams that depend on a leader when the node has known none for long. */
+/** Notifies streams that require a leader when the node has had none for a long time. */
 export class LeaderWatch {
   readonly #node: EtcdNode;
   readonly #listeners = new Set<() => void>();

@@ -1,4 +1,4 @@
-/** Sends requests to the node over a channel, and finds the call that each response belongs to. */
+/** Sends requests to the node over a channel, and matches the responses to their calls. */
 import {
   byteStringToUtf8,
   fieldsOf,
@@ -42,7 +42,7 @@ const GONE = 'the client is gone';
 type WithoutId<One> = One extends unknown ? Omit<One, 'id'> : never;
 /** A request before it has its id. */
 type Asked = WithoutId<Request>;
-/** What operators ask for. */
+/** An operator's request. */
 type Operation = Extract<Request, { type: 'member' | 'transfer' | 'examine' }>;
 type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
 type Read<Result> = (payload: Uint8Array) => Result;
@@ -53,7 +53,7 @@ export type WatchNews = Extract<Response, { type: 'watchStarted' | 'watchEvents'
 
 export interface WatchReceiver {
   news(news: WatchNews): void;
-  /** The watch was refused, or the node has gone. Nothing follows. */
+  /** The watch was rejected, or the node is gone. Nothing follows. */
   failed(error: Error): void;
 }
 
@@ -67,15 +67,15 @@ export interface BackupReceiver {
 
 /** A request with several responses. */
 export interface OpenRequest {
-  /** The client has got this many bytes of payload. */
+  /** Acknowledges that the client has received this many bytes of payload. */
   credit(bytes: number): void;
-  /** Nothing follows, not even its end. */
+  /** Cancels the request. The receiver gets nothing more, not even the final response. */
   cancel(): void;
 }
 
 /** An open watch. */
 export interface NodeWatch extends OpenRequest {
-  /** Asks for a mark once everything up to `revision` was sent. */
+  /** Requests a mark (progress notification) once everything up to `revision` was sent. */
   markAt(revision: number): void;
 }
 
@@ -87,16 +87,18 @@ interface Waiting {
 
 type Receiver = Waiting | WatchReceiver | BackupReceiver;
 
-/** Whose calls they are. */
+/** The identity behind the calls. */
 export interface Caller {
-  /** Nothing tells who the client is. */
+  /** The client has neither a token nor a user's certificate. */
   readonly isGuest: boolean;
   readonly author: Author | undefined;
 }
 
 const NODE_ITSELF: Caller = { isGuest: false, author: undefined };
 
-/** The calls of one client. Its writes are not sent again, as etcd's clients expect. */
+/**
+ * The calls of one client. As etcd clients expect, a write with an unknown outcome is not retried.
+ */
 export class NodeCalls {
   readonly #openChannel: OpenChannel;
   readonly #node: string;
@@ -105,23 +107,23 @@ export class NodeCalls {
   #channel: Channel | undefined = undefined;
   #lastId = 0;
   #isClosed = false;
-  /** Work for which `close` waits, and whether it does. */
+  /** The number of tasks that delay `close`, and whether `close` was called. */
   #holds = 0;
   #isLeaving = false;
 
-  /** @param node the id of the node, which the registry notes with each write */
+  /** @param node the node's id, which the registry records with each write */
   constructor(open: OpenChannel, node: string, caller: Caller = NODE_ITSELF) {
     this.#openChannel = open;
     this.#node = utf8ToByteString(node);
     this.#caller = caller;
   }
 
-  /** Nothing is under way. */
+  /** No call is in flight. */
   get isIdle(): boolean {
     return this.#waiting.size === 0 && this.#holds === 0;
   }
 
-  /** Rejects with the registry's refusal, if there is one. */
+  /** Rejects with the registry's error, if there is one. */
   propose<Type extends RegistryResult['type']>(
     type: Type,
     command: RegistryCommand,
@@ -139,7 +141,7 @@ export class NodeCalls {
     return this.#write(read, command, timeoutMs);
   }
 
-  /** Throws the refusal if there is one. */
+  /** Throws if the result is a registry error. */
   #decoded<Type extends RegistryResult['type']>(
     type: Type,
     command: RegistryCommand,
@@ -159,7 +161,7 @@ export class NodeCalls {
       : session.then((opened) => this.#propose(read, command, timeoutMs, opened));
   }
 
-  /** A user whose sessions are limited needs them for leases. History names the user anyway. */
+  /** A user with a session limit needs its sessions for leases. History names the user anyway. */
   readonly #openSession = async (
     command: RegistryCommand,
     timeoutMs: number,
@@ -170,7 +172,7 @@ export class NodeCalls {
     return (await this.propose('session', command, timeoutMs)).session;
   };
 
-  /** Writes of a user that come too soon wait, as long as the call has time. */
+  /** A rate-limited write is retried after the given delay, as long as the call has time left. */
   #propose<Result>(
     read: Read<Result>,
     command: RegistryCommand,
@@ -184,7 +186,7 @@ export class NodeCalls {
       this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
         if (!(error instanceof HoldfastError)) return undefined;
         if (error.code === 'session-expired' && session !== NO_SESSION) {
-          // That was either the author's session or a lease in the command.
+          // Either the author session or a lease in the command has expired. Retry to find out.
           return this.#propose(read, command, timeoutMs, NO_SESSION).then((result) => {
             this.#caller.author?.lost(session);
             return result;
@@ -222,12 +224,12 @@ export class NodeCalls {
     return this.#open({ type: 'watch', ...request }, to);
   }
 
-  /** Asks for a backup of the registry. */
+  /** Requests a backup of the registry. */
   backup(timeoutMs: number, to: BackupReceiver): OpenRequest {
     return this.#open({ type: 'backup', timeoutMs, consistency: 'linearizable' }, to);
   }
 
-  /** Has the node or the cluster do something that changes no key. */
+  /** Sends an operator's request to the node or the cluster. */
   async operate(request: WithoutId<Operation>): Promise<void> {
     await this.#call(request, () => undefined);
   }
@@ -247,7 +249,9 @@ export class NodeCalls {
     };
   }
 
-  /** Does work whose answers are needed even if the client goes meanwhile. */
+  /**
+   * Delays `close` until the work is done, so that its results arrive even if the client leaves.
+   */
   async holding<T>(work: () => Promise<T>): Promise<T> {
     this.#holds++;
     try {
@@ -258,7 +262,7 @@ export class NodeCalls {
     }
   }
 
-  /** Further calls are refused. */
+  /** Further calls are rejected. */
   close(): void {
     this.#isLeaving = true;
     if (this.#holds > 0) return;
@@ -268,9 +272,9 @@ export class NodeCalls {
   }
 
   /**
-   * Sends a request with one answer. Every call passes here, so there is one promise for it.
+   * Sends a request with one response. Every call passes here, so it creates only one promise.
    *
-   * @param again may take up a call that has failed
+   * @param again may retry a call that has failed
    */
   #call<Result>(
     request: Asked,
@@ -303,7 +307,7 @@ export class NodeCalls {
     }
     this.#channel ??= this.#openChannel({
       response: (response) => this.#received(response),
-      // The next call opens another channel: a node that is installed anew has another service.
+      // The next call opens a new channel, since a reinstalled node has a new service.
       closed: (reason) => this.#closed(reason),
     });
     this.#waiting.set(id, waiting);
@@ -311,7 +315,7 @@ export class NodeCalls {
     return id;
   }
 
-  /** The node answers each request only with what its receiver takes. */
+  /** The node sends each request only the response types that its receiver expects. */
   #received(response: Response): void {
     // Notices of a new leader belong to no request.
     const to = response.id === 0 ? undefined : this.#waiting.get(response.id);
@@ -330,7 +334,7 @@ export class NodeCalls {
     for (const [, one] of open) one.failed(error);
   }
 
-  /** Clients log in, or log in again, when they read that their name or token is missing. */
+  /** Clients log in, or log in again, on etcd's errors for a missing user or an invalid token. */
   #errorIn(response: Response & { type: 'error' }): Error {
     const { code, message, outcome } = response;
     const { isGuest } = this.#caller;
@@ -341,7 +345,7 @@ export class NodeCalls {
   }
 }
 
-/** Throws the refusal if there is one. */
+/** Throws if the result is a registry error. */
 function expected<Found extends { readonly type: string }, Type extends string>(
   type: Type,
   found: Found | RegistryError,

@@ -1,4 +1,4 @@
-/** Ids as numbers, and the header that most answers carry. */
+/** Numeric cluster and member ids, and the header that most responses carry. */
 import { createHash } from 'node:crypto';
 import { machineClock } from '../../../system/index.ts';
 import { positiveId } from '../api/lease-numbers.ts';
@@ -9,20 +9,20 @@ import type { EtcdNode } from './etcd-node.ts';
 const TERM_AGE_MS = 100;
 
 /**
- * A number for a text that names a cluster or a node: the same everywhere, positive, and of 16
- * hexadecimal digits, to which `etcdctl` would fill it up with spaces.
+ * Derives a numeric id from the name of a cluster or a node. It is deterministic and positive, and
+ * has 16 hexadecimal digits, since `etcdctl` would pad a shorter one with spaces.
  */
 export function idOf(name: string): bigint {
   return positiveId(createHash('sha256').update(name).digest());
 }
 
-/** Makes the headers of one node's answers. */
+/** Builds the headers of one node's responses. */
 export class Headers {
   readonly #node: EtcdNode;
   #ids: { readonly cluster_id: bigint; readonly member_id: bigint } | undefined = undefined;
   #term = 0;
   #readAtMs = -Infinity;
-  /** Most answers in a row have the same. */
+  /** Cached, since consecutive responses mostly have the same header. */
   #last: Draft<'ResponseHeader'> = {};
 
   constructor(node: EtcdNode) {

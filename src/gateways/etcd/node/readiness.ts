@@ -2,10 +2,10 @@ import { machineClock } from '../../../system/index.ts';
 import type { Availability } from '../grpc/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
-/** Shorter than the 5 s for which `etcdctl` waits. */
+/** Shorter than the 5 s timeout of `etcdctl`. */
 const PATIENCE_MS = 4_000;
 
-/** Decides whether clients of gRPC should send their calls to this node. */
+/** Decides whether gRPC clients should send their calls to this node. */
 export class Readiness {
   readonly #node: EtcdNode;
   #lateAtMs = machineClock.now() + PATIENCE_MS;
@@ -25,8 +25,8 @@ export class Readiness {
   }
 
   /**
-   * A lack of a leader counts only at first. Later the node is open without one, so that its status
-   * and its serializable reads are available.
+   * A missing leader matters only for `PATIENCE_MS` after starting or catching up. Then the node is
+   * open even without one, so that its status and its serializable reads are available.
    */
   #next(): Availability {
     const node = this.#node;

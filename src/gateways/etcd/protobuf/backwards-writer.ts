@@ -8,8 +8,8 @@ const halves = new DataView(new ArrayBuffer(8));
 const utf8 = new TextEncoder();
 
 /**
- * Writes from the end to the beginning. So the length of a message is known once it stands there,
- * and nothing is measured or copied before.
+ * Writes from the end to the beginning. A message is written before its length prefix, so nothing
+ * has to be measured or copied in advance.
  */
 export class BackwardsWriter {
   #bytes: Uint8Array;
@@ -26,7 +26,7 @@ export class BackwardsWriter {
     return this.#bytes.length - this.#start;
   }
 
-  /** A whole number; a negative one takes ten bytes. */
+  /** Writes a varint. A negative one takes ten bytes. */
   int(value: number): void {
     if (value < 0 || !Number.isSafeInteger(value)) return this.long(BigInt(Math.trunc(value)));
     let groups = 1;
@@ -40,7 +40,7 @@ export class BackwardsWriter {
     this.#bytes[at] = rest;
   }
 
-  /** Without arithmetic of `bigint`, which is slow: each header has two of these. */
+  /** Avoids `bigint` arithmetic, which is slow: each response header has two such values. */
   long(value: bigint): void {
     halves.setBigInt64(0, value);
     let high = halves.getUint32(0);

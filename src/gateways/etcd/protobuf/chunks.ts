@@ -12,12 +12,14 @@ export interface Chunks {
   readonly chunks: Iterator<Uint8Array, void>;
 }
 
-/** Measures the message in steps, since each length precedes its content. It must not change. */
+/**
+ * Measures the message in steps, since each length precedes its content. The draft must not change.
+ */
 export function* protobufChunks(
   plan: MessagePlan,
   draft: object,
 ): Generator<undefined, Chunks, undefined> {
-  /** The whole message, and then the long ones in it in the order in which they open. */
+  /** The lengths of the whole message, and of its long nested messages in order of appearance. */
   const messages = [{ length: 0 }];
   const open = [...messages];
   for (const segment of segmentsOf(plan, draft)) {

@@ -12,12 +12,12 @@ import {
 } from './message-table.ts';
 import { FieldReader, WireType } from './reader.ts';
 
-/** Messages within messages; deeper ones are refused. */
+/** The maximum nesting depth of messages. */
 const MAX_DEPTH = 100;
 
 /** Encodes and decodes the messages of a table. */
 export class MessageCodec<Table extends MessageTable> {
-  /** For codecs of other forms. */
+  /** Exposed for codecs of other formats. */
   readonly plans: ReadonlyMap<string, MessagePlan>;
 
   constructor(table: Table) {
@@ -112,7 +112,7 @@ function writeMessage(plan: MessagePlan, draft: object, writer: BackwardsWriter)
   }
 }
 
-/** Whether a value that is not repeated need not be written. */
+/** Whether a non-repeated field has its default value, and can be omitted. */
 export function isDefault({ type }: FieldPlan, value: unknown): boolean {
   if (typeof type !== 'string') return false;
   return type === 'bytes' ? (value as Uint8Array).length === 0 : !value;

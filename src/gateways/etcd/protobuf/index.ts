@@ -1,4 +1,4 @@
-/** Reads and writes the messages of protobuf, as a table describes them. */
+/** A table-driven protobuf codec. */
 export { isDefault, MessageCodec } from './codec.ts';
 export type { Draft, FieldPlan, List, Message, MessagePlan } from './message-table.ts';
 export { ItemCount } from './item-count.ts';

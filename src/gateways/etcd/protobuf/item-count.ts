@@ -1,6 +1,8 @@
 import { MalformedBytesError } from '../../../base/index.ts';
 
-/** Counts the values in one message, at all depths. Two bytes of it can become a whole object. */
+/**
+ * Limits the values in one message, at all depths, since two bytes can decode to a whole object.
+ */
 export class ItemCount {
   readonly #max: number;
   #count = 0;

@@ -1,4 +1,4 @@
-/** Messages of protobuf, described by a table, and the types of their fields. */
+/** Describes protobuf messages by a table, and derives the types of their fields. */
 
 /**
  * For each message its fields by name, each as `'NUMBER TYPE'`, with a `*` behind the type if it is
@@ -6,13 +6,13 @@
  */
 export type MessageTable = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
-/** The types of fields that are no messages. */
+/** The scalar field types. */
 export interface Scalars {
   readonly bytes: Uint8Array;
   readonly string: string;
-  /** Any number or enumeration. Beyond 2^53 only about exact. */
+  /** Any integer or enum. Not exact beyond 2^53. */
   readonly int: number;
-  /** A signed number of 64 bits, always exact. */
+  /** A signed 64-bit integer, always exact. */
   readonly long: bigint;
   readonly bool: boolean;
 }

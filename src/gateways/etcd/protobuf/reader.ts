@@ -27,7 +27,7 @@ export class FieldReader {
     return this.#at < this.#end;
   }
 
-  /** A signed number of 64 bits; beyond 2^53 only about exact. */
+  /** Reads a signed 64-bit varint, clamped to the safe integers. */
   int(): number {
     let value = 0;
     let factor = 1;
@@ -40,7 +40,7 @@ export class FieldReader {
     }
     this.#at = start;
     const exact = Number(this.long());
-    // Clients write the largest number of 64 bits for "no limit".
+    // Clients send the largest 64-bit integer for "no limit".
     return Math.max(-LARGEST, Math.min(exact, LARGEST));
   }
 
@@ -64,7 +64,7 @@ export class FieldReader {
     return utf8.decode(this.bytes());
   }
 
-  /** The same bytes as a part of its own. */
+  /** Returns a reader for the next length-delimited value. */
   part(): FieldReader {
     const length = this.#length();
     return new FieldReader(this.#bytes, this.#at - length, this.#at);
@@ -78,7 +78,7 @@ export class FieldReader {
     else throw new MalformedBytesError(`a field has the unknown wire type ${wireType}`);
   }
 
-  /** Reads a length, and passes so many bytes. */
+  /** Reads a length, and skips that many bytes. */
   #length(): number {
     const length = this.int();
     this.#pass(length);

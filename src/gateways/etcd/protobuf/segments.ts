@@ -1,11 +1,11 @@
-/** Divides a long message into segments that are quick to encode, in any format. */
+/** Splits a long message into segments that are quick to encode, in any format. */
 import { isDefault } from './codec.ts';
 import type { FieldPlan, List, MessagePlan } from './message-table.ts';
 import { fieldBytes } from './sizes.ts';
 
-/** A message with more items in its lists is long. A segment has at most so many. */
+/** A message with more list items than this is long. A segment has at most this many. */
 const MAX_ITEMS = 256;
-/** A segment ends with the value by which it reaches this length. */
+/** A segment ends as soon as it reaches this length. */
 const SEGMENT_BYTES = 128 * 1024;
 
 export type Segment =
@@ -14,7 +14,7 @@ export type Segment =
   /** The next value of a field is a long message, whose segments follow until `close`. */
   | { readonly type: 'open' | 'close'; readonly field: FieldPlan };
 
-/** The number of items in all lists of a message. Lists that are no arrays are not entered. */
+/** The number of items in all lists of a message. Lazy lists are not traversed. */
 export function itemsIn(plan: MessagePlan, draft: object): number {
   const values = draft as Readonly<Record<string, unknown>>;
   let items = 0;
@@ -24,7 +24,7 @@ export function itemsIn(plan: MessagePlan, draft: object): number {
     if (!isRepeated) {
       if (typeof type !== 'string') items += itemsIn(type, value as object);
     } else if (!Array.isArray(value)) {
-      // Its items are made on demand, since they are many or large.
+      // A lazy list counts as long, since its items are many or large.
       items += MAX_ITEMS + 1;
     } else {
       items += value.length;

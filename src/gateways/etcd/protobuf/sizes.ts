@@ -1,4 +1,4 @@
-/** The lengths of encoded fields, for a message that is written from its beginning. */
+/** Computes the lengths of encoded fields, for a message that is written front to back. */
 import { isDefault } from './codec.ts';
 import type { FieldPlan, List, MessagePlan } from './message-table.ts';
 

@@ -1,4 +1,4 @@
-/** Carries out a call by its method: reads its messages, and writes the answers. */
+/** Runs a call's method: decodes the requests, and encodes the responses. */
 import { SMALL_MESSAGE_BYTES } from '../../../connections/index.ts';
 import { alarms, machineClock } from '../../../system/index.ts';
 import { codec, maxRequestItems, statusOf, type MessageFormat } from '../api/index.ts';
@@ -8,10 +8,10 @@ import { isLong } from '../protobuf/index.ts';
 import { sendInPieces } from './long-response.ts';
 import type { StreamMethod, UnaryMethod } from './method.ts';
 
-/** A unary method takes at most so long, whatever its client allows. */
+/** The longest timeout of a unary method, whatever its client allows. */
 const TIMEOUT_MS = 7_000;
 
-/** The client has said how long it waits, and has stopped by now. */
+/** The client's own deadline has passed. */
 const TOO_LATE: Status = {
   code: StatusCode.deadlineExceeded,
   message: 'context deadline exceeded',
@@ -28,13 +28,13 @@ export function reject(call: Call, status: Status): CallHandler {
   return DEAF;
 }
 
-/** A call, and how its messages are written. */
+/** A call and its message format. */
 export interface AnyCall {
   readonly call: Call;
   readonly format: MessageFormat;
 }
 
-/** What arrives before `ready` is fulfilled has to wait. */
+/** Starts the handler once `ready` is fulfilled. Messages that arrive earlier wait. */
 export function later<T>(
   call: Call,
   ready: Promise<T>,
@@ -64,7 +64,7 @@ export function handlerFor(
     : streaming(client, method, any);
 }
 
-/** Answers a call of one message with one. */
+/** Handles a unary call: one request, one response. */
 class UnaryHandler implements CallHandler {
   readonly #client: Client;
   readonly #method: UnaryMethod;
@@ -112,7 +112,7 @@ class UnaryHandler implements CallHandler {
   }
 
   halfClosed(): void {
-    // After an answer this changes nothing.
+    // This has no effect after a response.
     this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
   }
 

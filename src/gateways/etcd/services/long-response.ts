@@ -1,12 +1,12 @@
-/** Sends a long response in pieces, each of which is encoded once the one before has left. */
+/** Sends a long response in pieces. Each is encoded after the previous one was sent. */
 import { codec, type MessageFormat, type MessageName } from '../api/index.ts';
 import type { Call } from '../grpc/index.ts';
 import type { CallScope } from '../node/index.ts';
 import { itemsIn } from '../protobuf/index.ts';
 
-/** A piece ends with the chunk by which it reaches this length. */
+/** A piece ends as soon as it reaches this length. */
 const PIECE_BYTES = 32 * 1024;
-/** The heap of an item of a list, such as a lease or a key. */
+/** The heap size of a list item, such as a lease or a key. */
 const ITEM_HEAP_BYTES = 100;
 
 export async function sendInPieces(

@@ -1,4 +1,4 @@
-/** How a method of the API is described, for every way in which clients can call it. */
+/** The description of an API method, independent of gRPC or JSON. */
 import type { Draft, Message, MessageFormat, MessageName } from '../api/index.ts';
 import type { Status } from '../grpc/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
@@ -25,22 +25,22 @@ export function unary<Request extends MessageName, Response extends MessageName>
   return { type: 'unary', request, response, handle: handler };
 }
 
-/** What goes to the client of a stream. */
+/** The outgoing side of a stream. */
 export interface StreamSink<Response> {
   readonly format: MessageFormat;
-  /** `sent` is called once the client's windows have let the message pass. */
+  /** `sent` is called once flow control has let the message pass. */
   send(response: Response, sent?: () => void): void;
   /** Encodes fields for `share`. */
   part(fields: Response): Uint8Array;
   /**
-   * Like `send`, for a response that goes to several clients, and was encoded once, in pieces.
-   * `own` is a `part` with the fields in which they differ, and which `response` lacks.
+   * Like `send`, for a response that was encoded once, in pieces, for several clients. `own` is a
+   * `part` with the per-client fields, which `response` lacks.
    */
   share(response: readonly Uint8Array[], own: Uint8Array, sent?: () => void): void;
   end(status: Status): void;
 }
 
-/** What comes from the client of a stream. */
+/** The incoming side of a stream. */
 export interface StreamInlet<Request> {
   /** The next message waits for the promise. If it rejects, the stream ends. */
   message(request: Request): Promise<void> | void;
@@ -49,14 +49,14 @@ export interface StreamInlet<Request> {
   closed(): void;
 }
 
-/** Messages both ways, as long as the client likes. */
+/** A bidirectional stream, open for as long as the client likes. */
 export interface StreamMethod {
   readonly type: 'stream';
   readonly request: MessageName;
   readonly response: MessageName;
   /** Further messages are ignored, and the first may be kept until the call ends. */
   readonly takesOneRequest?: true;
-  /** There is one request and one answer, which may take as long as the client waits. */
+  /** There is one request and one response, which may take as long as the client waits. */
   readonly respondsOnce?: true;
   open(client: Client, sink: StreamSink<object>): StreamInlet<unknown>;
 }

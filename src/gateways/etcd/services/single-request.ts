@@ -1,13 +1,13 @@
-/** Methods that take one request, and answer for as long as their client waits. */
+/** Methods that take one request, and may respond for as long as their client waits. */
 import { statusOf, type Draft, type Message, type MessageName } from '../api/index.ts';
 import { OK, StatusCode } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, type StreamInlet, type StreamMethod, type StreamSink } from './method.ts';
 
-/** Resolves once the client's windows have let the answer pass, or the client is gone. */
+/** Resolves once flow control has let the response pass, or the client is gone. */
 export type Send<Response> = (response: Response) => Promise<void>;
 
-/** Any number of answers. `gone` is aborted when the client does not wait any more. */
+/** Any number of responses. `gone` is aborted when the client stops waiting. */
 export function serverStreaming<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
@@ -29,7 +29,7 @@ export function serverStreaming<Request extends MessageName, Response extends Me
   return { ...method, takesOneRequest: true };
 }
 
-/** One answer, which may take long. */
+/** One response, which may take long. */
 export function waiting<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
@@ -50,7 +50,7 @@ class OneRequest<Request, Response> implements StreamInlet<Request> {
   readonly #handler: (request: Request, send: Send<Response>, gone: AbortSignal) => Promise<void>;
   readonly #gone = new AbortController();
   #hasBegun = false;
-  /** The answer under way has passed. */
+  /** Resolves the pending `send`. */
   #passed: () => void = () => undefined;
 
   constructor(
@@ -61,7 +61,7 @@ class OneRequest<Request, Response> implements StreamInlet<Request> {
     this.#handler = handler;
   }
 
-  /** Does not wait for the answers, so that the end of the call is noticed. */
+  /** Does not await the handler, so that the end of the call is noticed. */
   message(request: Request): void {
     if (this.#hasBegun) return;
     this.#hasBegun = true;

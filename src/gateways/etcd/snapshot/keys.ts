@@ -1,6 +1,6 @@
 /**
- * Reads the keys in etcd's database. Its bucket `key` holds each change since the last compaction
- * under its revision: u64 revision · `_` · u64 number within it · `t` for a deletion (big-endian).
+ * Reads the keys in etcd's database. The bucket `key` holds each change since the last compaction
+ * under its revision: u64 revision · `_` · u64 sub-revision · `t` for a deletion (big-endian).
  */
 import { bytesToByteString, MalformedBytesError } from '../../../base/index.ts';
 import type { ImportedKey, ImportedState, Revision } from '../../../registry/schema/index.ts';

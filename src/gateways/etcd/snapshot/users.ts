@@ -23,7 +23,7 @@ export interface StoredAccess {
   readonly isEnabled: boolean;
   readonly roles: readonly ImportedRole[];
   readonly users: readonly (Omit<ImportedUser, 'logins'> & { readonly hadPassword: boolean })[];
-  /** Takes the place of random bytes, since all nodes have to compute the same state. */
+  /** Replaces random bytes, since all nodes have to compute the same state. */
   readonly entropy: Uint8Array;
 }
 

@@ -1,6 +1,6 @@
 /**
- * The messages that a watch makes of what the node sends. Watches of the same keys get the same
- * bytes from the node, however many they are, so these messages are encoded once.
+ * Converts the node's watch payloads to etcd messages. All watches of the same keys get the same
+ * payload from the node, so these messages are encoded once.
  */
 import { SMALL_MESSAGE_BYTES } from '../../../connections/index.ts';
 import {
@@ -14,15 +14,15 @@ import { bytesOfEvent, eventOf } from './events.ts';
 import { completed, lacksPrevious } from './previous-records.ts';
 
 const FRAGMENT_BYTES = 1024 * 1024;
-/** The events that are encoded in one step end with the one that reaches either limit. */
+/** One encoding step ends as soon as it reaches either limit. */
 const EVENTS_PER_STEP = 256;
 const BYTES_PER_STEP = 1024 * 1024;
-/** A longer payload is encoded and sent when a turn of the event loop has time for it. */
+/** A longer payload is encoded and sent when an event loop iteration has time for it. */
 const UNPACED_BYTES = 4096;
-/** By the numbers of etcd's filters. */
+/** The values of etcd's `FilterType`. */
 const [NO_PUT, NO_DELETE] = [0, 1];
 
-/** Which events the client of a watch wants, and how. */
+/** A watch's options: which events its client wants, and in which form. */
 export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
   readonly previous: boolean;
   readonly fragments: boolean;
@@ -32,7 +32,7 @@ export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
 const wishes = new Map<MessageFormat, Map<string, Wish>>();
 const made = new WeakMap<Uint8Array, Map<Wish, Batch>>();
 
-/** Returns the same object for equal wishes. */
+/** Returns the same object for equal options, so that it can be a cache key. */
 export function wishOf(request: Message<'WatchCreateRequest'>, format: MessageFormat): Wish {
   const wish = {
     put: !request.filters.includes(NO_PUT),
@@ -48,8 +48,8 @@ export function wishOf(request: Message<'WatchCreateRequest'>, format: MessageFo
 }
 
 /**
- * Passes the finished batch to a watch. Returns a promise only for a long payload, and where
- * something has to be looked up before.
+ * Passes the finished batch to a watch. Returns a promise only for a long payload, or if previous
+ * records have to be looked up.
  */
 export function withBatch(
   client: Client,
@@ -84,14 +84,16 @@ async function finishAndSend(
   await work.run(SMALL_MESSAGE_BYTES, () => send(batch));
 }
 
-/** Each watch that waits for a batch takes its next steps, so none depends on another's client. */
+/**
+ * Every watch that waits for a batch advances its encoding, so none depends on another's client.
+ */
 export class Batch {
   /**
-   * Each in pieces, without the id of the watch. None for a progress mark, and if all events are
-   * left out.
+   * The encoded messages, each in pieces and without the watch id. Empty for a progress mark, or if
+   * all events are filtered out.
    */
   messages: readonly (readonly Uint8Array[])[] = [];
-  /** Everything up to here is in this batch, or was before. */
+  /** Everything up to this revision is in this batch or an earlier one. */
   revision = 0;
   isFinished = false;
   readonly #wish: Wish;
@@ -100,7 +102,7 @@ export class Batch {
   #events: readonly KeyEvent[] = [];
   #isLookedUp = false;
   #isDecoded = false;
-  /** For each message the encoded lists of its events. */
+  /** The encoded event lists of each message. */
   readonly #lists: Uint8Array[][] = [];
   #fragmentBytes = 0;
 
@@ -146,7 +148,7 @@ export class Batch {
   #encode({ leases, node }: Client): void {
     const { previous, fragments, format } = this.#wish;
     const events: Draft<'Event'>[] = [];
-    // As with etcd, a compaction takes the previous values of its own revision.
+    // As in etcd, a compaction also removes the previous values for its own revision.
     const compacted = node.takeoverRevision();
     let bytes = 0;
     for (const decoded of this.#events) {

@@ -10,36 +10,36 @@ import { resumptionOf } from './resumption.ts';
 
 const CONFIRMED_SHARE = 1 / 4;
 const FIRST_KEY = new Uint8Array(1);
-/** A key that nobody can write, for watches of nothing but reserved keys. */
+/** A key that no client can write, for watches that cover only reserved keys. */
 const RESERVED: KeyRange = { start: '\0', end: '\0\0' };
 
-/** The stream that carries a watch, and others. */
+/** The stream that carries a watch, along with other watches. */
 export interface WatchOwner {
   readonly client: Client;
   readonly sink: StreamSink<Draft<'WatchResponse'>>;
   /** `sentUpTo` of a watch has grown. */
   advanced(): void;
-  /** The client was told that this watch is over. */
+  /** The client was notified that this watch has ended. */
   ended(id: bigint): void;
 }
 
 /**
- * One watch of etcd, over one of the registry. A change passes through each of its watches, which
- * have left the processor's cache since the last one. So a watch is few objects, and no closures:
- * with those, the median delay of 1,000 watchers was 14 ms, not 8.
+ * One etcd watch, backed by a registry watch. A change passes through all its watches, which have
+ * left the CPU cache since the last change. So a watch has few objects and no closures: with
+ * closures, the median delay for 1,000 watchers was 14 ms instead of 8.
  */
 export class KeyWatch implements WatchReceiver {
   readonly #owner: WatchOwner;
   readonly #id: bigint;
-  /** The id as a part of messages. */
+  /** The pre-encoded watch id. */
   readonly #idPart: Uint8Array;
   readonly #range: KeyRange;
   readonly #wish: Wish;
   readonly #from: number;
   readonly #wantsProgress: boolean;
-  /** News that has to wait until earlier events are encoded. */
+  /** Pending work. Later responses of the node wait until earlier events are encoded. */
   #work: Promise<void> | undefined = undefined;
-  /** Bytes from the node for which no credit is on its way. */
+  /** Bytes from the node for which no credit has been scheduled yet. */
   #unconfirmedBytes = 0;
   #watch: NodeWatch | undefined = undefined;
   #begun: () => void = () => undefined;
@@ -50,7 +50,7 @@ export class KeyWatch implements WatchReceiver {
   sentUpTo = 0;
   /** The client's position: the revision in the latest message, or the one before its start. */
   reportedUpTo: number;
-  /** A mark was asked for up to here. */
+  /** The highest revision for which a mark was requested. */
   #asked = 0;
 
   private constructor(
@@ -83,7 +83,7 @@ export class KeyWatch implements WatchReceiver {
     return new KeyWatch(owner, id, isEmpty ? RESERVED : range, request);
   }
 
-  /** Resolves once the client was told that the watch has begun, or why not. */
+  /** Resolves once the client was sent the confirmation of the watch, or its rejection. */
   begin(): Promise<void> {
     return new Promise((resolve) => {
       this.#begun = resolve;
@@ -103,14 +103,16 @@ export class KeyWatch implements WatchReceiver {
     this.#begun();
   }
 
-  /** Has the node tell once everything up to `revision` was sent. */
+  /** Requests a mark from the node once everything up to `revision` was sent. */
   askProgress(revision: number): void {
     if (!this.#isCreated || this.#asked >= revision) return;
     this.#asked = revision;
     this.#watch?.markAt(revision);
   }
 
-  /** Called regularly: tells the client the latest revision if there was no event since. */
+  /**
+   * Called periodically. Sends a progress notification if there was no event since the last call.
+   */
   markIfQuiet(revision: number): void {
     if (this.#wantsProgress && this.#wasQuiet) this.#watch?.markAt(revision);
     this.#wasQuiet = true;
@@ -139,7 +141,7 @@ export class KeyWatch implements WatchReceiver {
     if (this.#work === work) this.#work = undefined;
   }
 
-  /** A promise, which never rejects, only for many events, or if some need a look-up. */
+  /** Returns a promise only for many events, or if some need a lookup. It never rejects. */
   #take(news: WatchNews | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     if (news instanceof Error) return this.#failed(news);
@@ -147,11 +149,11 @@ export class KeyWatch implements WatchReceiver {
     if (news.type === 'watchEvents') return this.#events(news.payload);
     if (news.code === 'compacted') return this.#resume(news.resumeFrom);
     if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
-    // Also when a right was taken: clients open the watch again, if need be after a new login.
+    // Also after a revoked permission: clients reopen the watch, after a new login if needed.
     return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${news.message}`));
   }
 
-  /** Goes on behind the compacted revisions, unless they have changed the watched keys. */
+  /** Resumes after the compacted revisions, unless they have changed the watched keys. */
   async #resume(oldestKept: number): Promise<void> {
     const from = Math.max(this.#from, this.sentUpTo + 1);
     try {
@@ -168,7 +170,7 @@ export class KeyWatch implements WatchReceiver {
     }
   }
 
-  /** Clients take the revision for the last that they need not ask for again. */
+  /** Clients resume after the revision in the header, so it must not be too high. */
   #started(revision: number): undefined {
     this.sentUpTo = revision;
     this.#create(Math.max(1, Math.min(revision, this.#owner.client.node.revision())));
@@ -194,9 +196,9 @@ export class KeyWatch implements WatchReceiver {
     const { client, sink } = this.#owner;
     const sent = this.#confirmation(bytes);
     const last = messages.length - 1;
-    // A watch from a revision that is yet to come has everything before it, as the node sees it.
+    // For a watch from a future revision, the node reports a revision that it has not reached.
     const reached = Math.min(revision, client.node.revision());
-    // A progress notice from a node that lags would lead the client back.
+    // A progress notification from a lagging node would move the client's position back.
     const sendsProgress = this.#wantsProgress && reached >= this.reportedUpTo;
     if (last >= 0 || sendsProgress) this.reportedUpTo = reached;
     if (last >= 0) {
@@ -212,7 +214,9 @@ export class KeyWatch implements WatchReceiver {
     this.#owner.advanced();
   }
 
-  /** What to call once these bytes have left. The node gets credit for a part of its window. */
+  /**
+   * Returns a callback for when these bytes are sent. Credit is batched to a share of the window.
+   */
   #confirmation(bytes: number): (() => void) | undefined {
     const all = this.#unconfirmedBytes + bytes;
     const isDue = all >= this.#owner.client.node.watchWindowBytes * CONFIRMED_SHARE;
@@ -225,8 +229,8 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /**
-   * History does not reach back far enough, or a revision was too large to be sent. This may be the
-   * latest revision, which etcd never refuses. But what it has deleted would be missed.
+   * History does not reach back far enough, or a revision was too large to be sent. That may even
+   * be the latest revision, which etcd never rejects, but its deletions would be missed.
    */
   #lostUpTo(resumeFrom: number): undefined {
     this.#create();
@@ -245,7 +249,7 @@ export class KeyWatch implements WatchReceiver {
     const status = statusOf(error);
     if (status.code === StatusCode.unavailable) {
       this.#isOver = true;
-      // Clients then go on at another node, or later.
+      // Clients then resume at another node, or later.
       this.#owner.sink.end(status);
       this.#begun();
       return;
@@ -255,7 +259,7 @@ export class KeyWatch implements WatchReceiver {
   }
 }
 
-/** Spares the node to send what the client does not want. */
+/** Lets the node filter out the events that the client does not want. */
 function filterOf({ put, delete: deletes, previous }: Wish): WatchFilter {
   const types = put === deletes ? 'all' : put ? 'put' : 'delete';
   return { ...UNFILTERED, types, previous };

@@ -37,7 +37,7 @@ export async function completed(
   });
 }
 
-/** Reads from the first of these keys to the last. What history has lost stays absent. */
+/** Reads the range from the first of these keys to the last. Compacted records stay absent. */
 async function recordsBefore(
   client: Client,
   revision: Revision,

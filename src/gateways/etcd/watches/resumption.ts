@@ -4,8 +4,8 @@ import { inScope, type Client } from '../node/index.ts';
 const TIMEOUT_MS = 7_000;
 
 /**
- * Finds out how a watch from a compacted revision goes on. etcd compacts only on request, so its
- * clients keep the position of a quiet watch for ever. Undefined if the watch has lost events.
+ * Determines how to resume a watch from a compacted revision. etcd compacts only on request, so its
+ * clients keep the position of an idle watch forever. Undefined if the watch has lost events.
  */
 export function resumptionOf(
   { node, calls, connection }: Client,

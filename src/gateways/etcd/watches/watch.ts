@@ -1,11 +1,11 @@
-/** etcd's service Watch: one stream carries many watches. */
+/** etcd's Watch service: one stream carries many watches. */
 import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, type Service, type StreamInlet, type StreamSink } from '../services/index.ts';
 import { KeyWatch, type WatchOwner } from './key-watch.ts';
 
-/** How often watches without events that want it are told the latest revision. */
+/** How often idle watches with `progress_notify` receive the latest revision. */
 const PROGRESS_MS = 5_000;
 /** The id in messages that are about no single watch. */
 const ALL = -1n;
@@ -19,7 +19,9 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   readonly sink: StreamSink<Draft<'WatchResponse'>>;
   readonly #watches = new Map<bigint, KeyWatch>();
   #nextId = 0n;
-  /** Progress requests that wait for an answer, which tells this revision or a later one. */
+  /**
+   * The number of pending progress requests, and the lowest revision that their response may have.
+   */
   #requests = 0;
   #wanted = 0;
   #cancelTimer: (() => void) | undefined = undefined;
@@ -54,7 +56,7 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     this.#sendProgress();
   }
 
-  /** Resolves once the watch has begun or was refused, so that answers keep their order. */
+  /** Resolves once the watch has begun or was rejected, so that responses keep their order. */
   async #create(request: Message<'WatchCreateRequest'>): Promise<void> {
     const isChosen = request.watch_id !== 0n;
     const id = isChosen ? request.watch_id : this.#freeId();
@@ -69,7 +71,7 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
     await watch.begin();
   }
 
-  /** Stays free until a watch has it. */
+  /** Returns the next free id, without reserving it. */
   #freeId(): bigint {
     while (this.#watches.has(this.#nextId)) this.#nextId++;
     return this.#nextId;
@@ -100,8 +102,8 @@ class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
   }
 
   /**
-   * Answers once all watches are as far as the one that is ahead. Clients take the revision for
-   * their place in all of them, so none may have been sent later events, or begin later.
+   * Responds once all watches have caught up with the furthest one. Clients use the revision as
+   * their position in all watches, so no watch may have received later events, or start later.
    */
   #sendProgress(): void {
     if (this.#requests === 0) return;

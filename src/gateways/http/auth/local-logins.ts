@@ -2,14 +2,14 @@ import { createHash, randomBytes } from 'node:crypto';
 
 const PREFIX = 'local.';
 const SECRET_BYTES = 32;
-/** Beyond this many cookies the oldest one ends. */
+/** Beyond this many cookies, the oldest one is evicted. */
 const MAX_COOKIES = 1_000;
 export const LOCAL_SECONDS = 3600;
 
 interface LocalLogin {
-  /** The login of the password, so the cookie ends when that is replaced or its user removed. */
+  /** The password's login. The cookie ends when the password is replaced or its user removed. */
   readonly login: number;
-  /** A date in ms. */
+  /** The expiry date, in ms since 1970. */
   readonly endsAt: number;
 }
 
@@ -18,8 +18,8 @@ export function isLocalCookie(cookie: string): boolean {
 }
 
 /**
- * Logins to the page that only this node knows, for times when the cluster cannot store a token. An
- * operator needs the page most in an outage.
+ * Node-local logins to the live page, for when the cluster cannot store a token. An operator needs
+ * the page most during an outage.
  */
 export class LocalLogins {
   /** By the hash of the cookie, so that a lookup's time reveals nothing. The oldest come first. */

@@ -5,14 +5,14 @@ interface Made {
   readonly token: Promise<string>;
 }
 
-/** Keeps the tokens of the login page for ten minutes: who logs in again there gets the same. */
+/** Caches the login page's tokens for ten minutes, so that a repeated login reuses its token. */
 export class PageTokens {
   /** The oldest come first. */
   readonly #made = new Map<string, Made>();
 
   /**
-   * @param owner names the login and its address
-   * @param isValid whether a token that was made earlier has not ended since
+   * @param owner the cache key: the login and its address
+   * @param isValid whether a cached token is still valid
    */
   async find(
     owner: string,

@@ -1,4 +1,4 @@
-/** Finds out as whom requests act, and logs browsers in and out. */
+/** Authenticates HTTP requests, and logs browsers in and out. */
 import type { HttpRequest } from '../../../connections/index.ts';
 import { HoldfastError } from '../../../base/index.ts';
 import type { Registry } from '../../../client/index.ts';
@@ -10,18 +10,18 @@ import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
 import { PageTokens } from './page-tokens.ts';
 import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
 
-/** As whom a request acts, and what to show. */
+/** The identity of a request, and what it may see. */
 export interface Principal extends PageUser, LoginAccess {
-  /** Two answers may differ only if this does. */
+  /** A cache key: principals with the same key may share responses. */
   readonly key: string;
-  /** Whether it has proven who it is, or nobody has to. */
+  /** Whether the request is authenticated, or access is open. */
   readonly isKnown: boolean;
   /** A cookie holds its login, so it can log out. */
   readonly hasCookie: boolean;
 }
 
 const GUEST = 0;
-/** With these a cookie is refused that has ended, or is damaged. */
+/** The error codes for a cookie that has ended or is damaged. */
 const ENDED: ReadonlySet<string> = new Set(['not-logged-in', 'invalid-argument']);
 const COOKIE_SECONDS = 12 * 3600;
 /** How long a login waits for the cluster. */
@@ -66,7 +66,9 @@ export class Principals {
     return { ...principal, token };
   }
 
-  /** Undefined for a request that proves nothing, and need not. */
+  /**
+   * Returns undefined for a request without a credential, or with a bad one that it does not need.
+   */
   async #proven(
     request: HttpRequest,
     trust: Trust,
@@ -88,7 +90,7 @@ export class Principals {
       if (isDamaged) logins.rejected('token', hostOf(request));
       if (request.headers.authorization !== undefined) throw error;
       if (!(error instanceof HoldfastError) || !ENDED.has(error.code)) throw error;
-      // The browser forgets it, and a page that stays open does not send it for ever.
+      // Clear the cookie, so that an open page does not keep sending it.
       const headers = { 'set-cookie': cookieFor(this.#cookie, '', 0, request) };
       throw new HttpError(401, 'your login has ended: log in again', headers);
     }
@@ -101,7 +103,7 @@ export class Principals {
     throw new HoldfastError('invalid-argument', 'this cookie has ended, or is of another node');
   }
 
-  /** Answers `POST /login`. `body` is a `LoginBody`, unchecked. */
+  /** Handles `POST /login`. `body` is an unvalidated `LoginBody`. */
   async enter(request: HttpRequest, body: unknown): Promise<Reply> {
     const { user: name, password } = Object(body) as Record<string, unknown>;
     if (typeof name !== 'string' || typeof password !== 'string') {
@@ -116,7 +118,7 @@ export class Principals {
       .find(
         `${login} ${host}`,
         () => this.#tokenFor(name, login, request),
-        // Somebody may have logged out with it.
+        // A logout may have revoked the cached token.
         (made) => logins.accessOf(Number(readLoginToken(made).id)) !== undefined,
       )
       .catch((error: unknown) => {
@@ -137,7 +139,7 @@ export class Principals {
     return made.token;
   }
 
-  /** Answers `POST /logout`: ends the login of the cookie at all nodes. */
+  /** Handles `POST /logout`: revokes the cookie's login at all nodes. */
   async leave(request: HttpRequest): Promise<Reply> {
     const cookie = cookieFor(this.#cookie, '', 0, request);
     const reply = { ...json({}), headers: { 'set-cookie': cookie } };

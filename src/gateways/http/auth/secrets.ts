@@ -1,4 +1,4 @@
-/** What requests say to prove who sends them: passwords, tokens and cookies. */
+/** Reads the credentials of requests: passwords, tokens and cookies. */
 import { isUtf8 } from 'node:buffer';
 import { TLSSocket } from 'node:tls';
 import type { HttpRequest } from '../../../connections/index.ts';
@@ -15,7 +15,7 @@ export function cookieName(clusterId: string): string {
   return `holdfast-${clusterId.replace(/[^\w-]/g, '').slice(0, 8)}`;
 }
 
-/** The value of `Set-Cookie` that makes the browser keep a token, or forget it: ''. */
+/** The value of `Set-Cookie` that stores a token in the browser, or with '' clears it. */
 export function cookieFor(
   name: string,
   token: string,
@@ -27,7 +27,7 @@ export function cookieFor(
 }
 
 /**
- * What the header `Authorization` has, or else the token of the cookie; undefined without both.
+ * The credential in the `Authorization` header, or else the cookie's token; undefined with neither.
  *
  * @throws HttpError for a header that is neither Basic nor Bearer, or damaged
  */
@@ -36,7 +36,7 @@ export function secretIn({ headers }: HttpRequest, token: string): SentSecret | 
   return token === '' ? undefined : tokenSecret(token);
 }
 
-/** The value of a cookie; '' if there is none, or the header `Authorization` takes its place. */
+/** The value of a cookie; '' if there is none, or if an `Authorization` header overrides it. */
 export function cookieIn({ headers }: HttpRequest, name: string): string {
   if (headers.authorization !== undefined) return '';
   const kept = (headers.cookie ?? '').split(';').map((one) => one.trim());

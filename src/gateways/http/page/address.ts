@@ -1,4 +1,4 @@
-/** Keeps the view in the part of the address after `#`, so that a link shows the same view. */
+/** Keeps the view in the URL fragment, so that a link shows the same view. */
 import type { Text } from './data.ts';
 
 export const TABS = ['locks', 'sessions', 'keys', 'changes', 'machines'] as const;
@@ -6,7 +6,7 @@ export type Tab = (typeof TABS)[number];
 
 export interface Route {
   readonly tab: Tab;
-  /** The moment of the past that is shown; undefined: the present. */
+  /** The past time that is shown; undefined for the present. */
   readonly at: number | undefined;
   readonly search: string;
   /** The folder of keys. */
@@ -48,7 +48,7 @@ export function addressOf({ tab, at, search, prefix, isWaited, chosen }: Route):
   return `#${tab}${query === '' ? '' : `?${query}`}`;
 }
 
-/** The address of one entry, with the list around it as it is without a search. */
+/** The URL of one entry, within its unfiltered list. */
 export function addressOfEntry(tab: Tab, chosen: Text, at: number | undefined): string {
   const isInFolder = tab === 'keys' && typeof chosen === 'string';
   const prefix = isInFolder ? chosen.slice(0, chosen.lastIndexOf('/') + 1) : '';

@@ -1,11 +1,11 @@
 /**
- * The answers of the `/ui/` routes, which feed the live page. They are no promise to users.
+ * The responses of the `/ui/` routes, which feed the live page. They are not a stable API.
  *
- * All times are ms since 1970 by the clock of the answering node, in queries too. `at` selects the
- * state as of that moment. `next` is the `after` of the following page; without it this page is the
- * last. A request that fails has a status of 400 or more, and its body is one sentence of plain
- * text that says why: 400 for a wrong parameter, 401 without a login, 403 for a missing right, 404
- * for an unknown route, 409 when the key has changed since `modRevision`, 410 when history no
+ * All times are ms since 1970 by the clock of the responding node, in queries too. `at` selects the
+ * state as of that time. `next` is the `after` of the following page; without it this page is the
+ * last. A failed request has a status of 400 or more, and its body is one sentence of plain text
+ * with the reason: 400 for a wrong parameter, 401 without a login, 403 for a missing permission,
+ * 404 for an unknown route, 409 when the key has changed since `modRevision`, 410 when history no
  * longer has `at`, 413 when the key or value is too long, 503 when there is no leader or no quorum.
  */
 import type { ReplicaSummary } from '../../../base/index.ts';
@@ -27,14 +27,14 @@ export interface ClientView {
 /** `GET /ui/cluster` */
 export interface ClusterView {
   readonly now: number;
-  /** The id of the node that answers. */
+  /** The id of the responding node. */
   readonly node: string;
   readonly clusterName: string;
   readonly clusterId: string;
-  /** The id of the leader, where the answering node knows one. */
+  /** The id of the leader, if the responding node knows one. */
   readonly leader?: string;
   readonly nodes: readonly NodeView[];
-  /** Who is logged in; absent for guests. */
+  /** The logged-in user; absent for guests. */
   readonly user?: UserView;
   /** State machines of users beside the registry; absent without any. */
   readonly machines?: readonly MachineView[];
@@ -44,11 +44,11 @@ export interface ClusterView {
   readonly replicas?: ReplicasView;
   /** The responding replica holds no data. It has no `nodes`, keys, locks or sessions. */
   readonly isSpare?: true;
-  /** The answering node was removed from the cluster. */
+  /** The responding node was removed from the cluster. */
   readonly removed?: true;
-  /** Present while nearly all sessions that may be open are open. */
+  /** Present while the session limit is nearly reached. */
   readonly sessionUse?: SessionUse;
-  /** Quotas and users that have taken at least 90% of a limit; absent for who may not see them. */
+  /** Quotas and users at 90% of a limit or more; absent for users who may not see them. */
   readonly nearLimits?: readonly string[];
 }
 
@@ -68,11 +68,11 @@ export interface UserView {
   readonly name: string;
   /** The browser keeps the login, and `POST /logout` ends it. */
   readonly canLogOut: boolean;
-  /** What the names of keys begin with that the user may read, the first few; absent: all. */
+  /** The first few key prefixes that the user may read; absent if all keys are readable. */
   readonly sees?: readonly Text[];
 }
 
-/** The JSON body of `POST /login`, whose answer sets a cookie. */
+/** The JSON body of `POST /login`, whose response sets a cookie. */
 export interface LoginBody {
   readonly user: string;
   readonly password: string;
@@ -82,15 +82,15 @@ export interface MachineView {
   readonly name: string;
   /** 0 while the cluster does not use the machine. */
   readonly version: number;
-  /** On the answering node. */
+  /** The size on the responding node. */
   readonly bytes: number;
   readonly timers: number;
-  /** These two are absent where there are none. */
+  /** This field and the next are absent instead of 0. */
   readonly effects?: number;
   readonly deadLetters?: number;
   /** The log index since which the responding node does not serve the machine. */
   readonly divergedAt?: number;
-  /** Why a newer version is not in force. */
+  /** Why a newer version is not active yet. */
   readonly waitsFor?: string;
 }
 
@@ -107,7 +107,7 @@ export type NodeRole =
 export interface NodeView {
   readonly id: string;
   readonly address: string;
-  /** Whether the answering node got this node's status. If not, the numbers are the last known. */
+  /** Whether the responding node got this node's status. If not, the numbers are the last known. */
   readonly reachable: boolean;
   /** Why the node is unreachable. */
   readonly problem?: string;
@@ -123,7 +123,7 @@ export interface NodeView {
   readonly level: number;
   /** What the node itself reports as wrong, such as a slow disk. */
   readonly unhealthy?: string;
-  /** The node's certificate or its authority ends soon, or has ended. */
+  /** A warning that the node's certificate or its CA expires soon, or has expired. */
   readonly certificate?: string;
   readonly stateBytes?: number;
   readonly stateLimitBytes?: number;
@@ -132,8 +132,8 @@ export interface NodeView {
 }
 
 /**
- * `GET /ui/pulse?after=`: the last ten minutes of the answering node, oldest first; with `after`
- * only what came later than that time.
+ * `GET /ui/pulse?after=`: the last ten minutes of the responding node, oldest first. With `after`,
+ * only the points later than that time.
  */
 export interface PulseView {
   readonly now: number;
@@ -145,7 +145,7 @@ export interface PulseView {
 /** One interval. Latencies are null when nothing was measured in it. */
 export interface PulsePoint {
   readonly at: number;
-  /** Commands that the cluster committed, and reads that this node answered, a second. */
+  /** Per second: the commands that the cluster committed, and the reads that this node served. */
   readonly writes: number;
   readonly reads: number;
   readonly writeMs50: number | null;
@@ -177,9 +177,9 @@ export interface TimelineView {
 
 /**
  * `GET /ui/locks?at=&search=&waited=&after=&limit=`: locks that are held or waited for, by name.
- * With `waited=1` only those that sessions wait for. `search` finds its text in names of locks, and
- * in the listed places: session id, label, name and host of the client. `name` selects one lock by
- * its whole name, and `session` those that this session holds or waits for.
+ * With `waited=1`, only locks with waiters. `search` matches lock names, and the listed queue
+ * entries: session id, label, and the client's name and host. `name` selects one lock by its exact
+ * name, and `session` the locks that this session holds or waits for.
  */
 export interface LocksView {
   readonly revision: number;
@@ -196,7 +196,7 @@ export interface LockView {
   readonly holders: readonly PlaceView[];
   /** The first sessions that wait, in order. */
   readonly waiting: readonly PlaceView[];
-  /** The number of all that wait. */
+  /** The total number of waiting sessions. */
   readonly waitingCount: number;
 }
 
@@ -209,18 +209,18 @@ export interface PlaceView {
   readonly token: number;
   /** When the session joined the queue; when `delayed`, when it ended. */
   readonly since: number;
-  /** Whether it asks for the lock alone, where others share it. */
+  /** The mode that this session requested, which may differ from that of the holders. */
   readonly mode?: 'exclusive' | 'shared' | 'semaphore';
   /** The permits of a semaphore that it has or asks for. */
   readonly permits?: number;
   /**
    * Time until the session ends unless it is renewed; when `delayed`, until the lock is free.
-   * Absent for moments of the past, and where the answering node does not know it.
+   * Absent for past times, and if the responding node does not know it.
    */
   readonly remainingMs?: number;
-  /** The session's time to live, by which `remainingMs` tells when it was last renewed. */
+  /** The session's TTL. Together with `remainingMs` it gives the time of the last renewal. */
   readonly ttlMs?: number;
-  /** The holder's session has ended, and the lock stays taken for its delay. */
+  /** The holder's session has ended, and the lock stays taken during its lock-delay. */
   readonly delayed: boolean;
 }
 
@@ -240,7 +240,7 @@ export interface SessionView {
   readonly client?: ClientView;
   readonly openedAt: number;
   readonly ttlMs: number;
-  /** The number of keys that the session owns, with its places in queues of locks. */
+  /** The number of keys that the session owns, including its lock queue entries. */
   readonly keys: number;
 }
 
@@ -261,7 +261,7 @@ export interface KeysView {
 }
 
 export interface FolderView {
-  /** The common beginning of its keys, with the `/`. */
+  /** The common prefix of its keys, with the `/`. */
   readonly prefix: Text;
   /** The number of its keys, where it is cheap to know. */
   readonly count?: number;
@@ -288,8 +288,8 @@ export interface KeyView {
 }
 
 /**
- * `GET /ui/key?key=&at=`: without `record` the key does not exist. `revision` in place of `at`
- * names the moment exactly, since several revisions may have been made in one millisecond.
+ * `GET /ui/key?key=&at=`: without `record` the key does not exist. `revision` instead of `at`
+ * selects the state exactly, since one millisecond may have several revisions.
  */
 export interface KeyResponse {
   readonly revision: number;
@@ -297,9 +297,9 @@ export interface KeyResponse {
 }
 
 /**
- * The JSON body of `PUT /ui/key`, which keeps the TTL and the session of the key. With
- * `modRevision` the write is refused with 409 when the key has changed since; 0 means that the key
- * must not exist. `DELETE /ui/key?key=&modRevision=` likewise.
+ * The JSON body of `PUT /ui/key`, which keeps the key's TTL and session. With `modRevision`, the
+ * write is rejected with 409 if the key has changed since; 0 means that the key must not exist. The
+ * same holds for `DELETE /ui/key?key=&modRevision=`.
  */
 export interface KeyWrite {
   readonly key: Text;
@@ -307,18 +307,18 @@ export interface KeyWrite {
   readonly modRevision?: number;
 }
 
-/** The answer to `PUT` and `DELETE`. */
+/** The response to `PUT` and `DELETE`. */
 export interface WriteResponse {
   readonly revision: number;
 }
 
 /**
  * `GET /ui/changes?before=&after=&limit=`: the newest changes first, with revisions below `before`
- * and above `after`. With `at` in place of `before` they are those made until then. `limit` counts
+ * and above `after`. `at` instead of `before` selects the changes up to that time. `limit` counts
  * revisions.
  */
 export interface ChangesView {
-  /** The newest revision of the registry when it answered. */
+  /** The registry's newest revision at the time of the response. */
   readonly revision: number;
   readonly changes: readonly ChangeView[];
   /** The `before` of the next, older page; absent when there are no more above `after`. */
@@ -342,6 +342,6 @@ export interface ChangeView {
   readonly session?: number;
   readonly client?: ClientView;
   readonly node?: string;
-  /** With the last change of a revision: how many more it has, for which there was no room. */
+  /** On the last listed change of a revision: how many further changes were truncated. */
   readonly omitted?: number;
 }

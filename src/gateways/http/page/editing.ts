@@ -1,7 +1,7 @@
-/** Values as text that a text field can hold, and back without a change to any byte. */
+/** Converts values to text for a text field and back, without changing any byte. */
 import type { Text } from './data.ts';
 
-/** `crlf`: a text field turns these ends of lines into `\n`, and saving turns them back. */
+/** `crlf`: a text field turns CRLF into `\n`, and saving converts it back. */
 export type Form = 'text' | 'crlf' | 'hex';
 
 export interface Editable {
@@ -22,7 +22,7 @@ export function editable(value: Text): Editable {
   };
 }
 
-/** Returns undefined when the text is no hexadecimal, but has to be. */
+/** Returns undefined if the form is hexadecimal and the text is not. */
 export function valueOf({ text, form }: Editable): Text | undefined {
   if (form === 'text') return text;
   if (form === 'crlf') return text.replaceAll('\n', '\r\n');

@@ -18,7 +18,7 @@ import { ask, Rejection, type Fields } from './server.ts';
 import { clientText, countText, durationText, lineText, momentText, nameText } from './text.ts';
 import { h, type Child } from './tree.ts';
 
-/** The details of one entry. `load` asks for them again, and `content` draws the last answer. */
+/** The details of one entry. `load` fetches them again, and `content` draws the last response. */
 export interface Details {
   readonly load: () => Promise<void>;
   readonly content: () => readonly Child[];

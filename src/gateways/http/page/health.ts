@@ -12,7 +12,7 @@ export interface Headline {
 
 /** From this share of its memory on, a node's state counts as nearly full. */
 const NEARLY_FULL = 0.85;
-/** A follower this many entries behind is told of. A busy one is some hundreds behind. */
+/** A follower is reported when it lags this many entries. A busy one lags a few hundred. */
 const FAR_BEHIND = 10_000;
 
 export function headlineOf(view: ClusterView): Headline {
@@ -103,7 +103,7 @@ function namesOf(nodes: readonly NodeView[]): string {
   return nodes.map(({ id }) => lineText(id)).join(', ');
 }
 
-/** How many log entries the node lacks of those that the cluster has committed. */
+/** How many of the cluster's committed log entries the node lacks. */
 export function entriesBehind(node: NodeView, nodes: readonly NodeView[]): number {
   const committed = Math.max(0, ...nodes.map(({ commitIndex }) => commitIndex));
   return Math.max(0, committed - node.appliedIndex);

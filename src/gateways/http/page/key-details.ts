@@ -1,4 +1,4 @@
-/** The panel of a key: its value to read and edit. Writes never replace what nobody has seen. */
+/** The panel that shows and edits a key's value. A write never overwrites an unseen change. */
 import type { KeyResponse, KeysView, KeyWrite, Text, WriteResponse } from './data.ts';
 import { isSame } from './address.ts';
 import { confirmDeletion } from './dialogs.ts';
@@ -65,7 +65,7 @@ export class KeyDetails implements Details {
     if (isFirst || !this.#isEdited) this.#take();
   }
 
-  /** Asks for the revision alone, since the value may be long. */
+  /** Fetches only the key's metadata, since the value may be long. */
   async #hasChanged(): Promise<boolean> {
     if (!this.#isLoaded) return true;
     const { at } = this.#model.route;

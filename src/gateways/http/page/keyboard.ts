@@ -1,4 +1,4 @@
-/** Shortcuts of single keys. They rest while somebody types. */
+/** Single-key shortcuts. They are disabled while the user types in a field. */
 import { TABS } from './address.ts';
 import type { Model } from './model.ts';
 import { findAs } from './tree.ts';

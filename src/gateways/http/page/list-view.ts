@@ -1,6 +1,6 @@
 /**
- * The list in the middle of the page. However long it is, only the rows in view are in the
- * document; they are placed by their position in the whole list.
+ * The virtualized list in the middle of the page. However long it is, only the visible rows are in
+ * the document. They are placed by their position in the whole list.
  */
 import { isSame, type Route } from './address.ts';
 import { LISTS, type Entry, type List } from './lists.ts';
@@ -39,7 +39,7 @@ export class ListView {
   #loadedAt = 0;
   /** The first item that has a row. */
   #first = 0;
-  /** The row that the keyboard is at. */
+  /** The row with the keyboard focus. */
   #active = 0;
 
   constructor(model: Model) {
@@ -68,7 +68,7 @@ export class ListView {
     return LISTS[this.#model.route.tab];
   }
 
-  /** Loads what is in view again, and more where it comes near the end. */
+  /** Reloads the visible rows, and loads more if the view is near the end. */
   async refresh(): Promise<void> {
     const shown = this.#coming ?? this.#shown;
     const { route } = shown;
@@ -95,7 +95,7 @@ export class ListView {
       if (!(error instanceof Rejection)) throw error;
       ({ message, isDenied } = error);
     }
-    // While the slider moves, lists are shown that are older than its place, but never a step back.
+    // While the slider moves, the list may lag behind it, but never reverts to an older request.
     const isLate = shown.order < this.#shown.order;
     if (isLate || !isSameFolder(shown.route, this.#model.route)) return false;
     if (shown !== this.#shown) this.#active = 0;
@@ -124,7 +124,7 @@ export class ListView {
       const { to } = this.#inView(ROWS_AHEAD);
       if (!pages.hasMore || to < pages.items.length) return;
       this.#isLoading = true;
-      // After a failure the next refresh goes on, so that a node in trouble is not asked at once.
+      // After a failure, wait for the next refresh instead of retrying a struggling node at once.
       isLoaded = await this.#load(shown, async () => await pages.more());
       this.#isLoading = false;
       isLoaded ||= shown !== this.#shown;

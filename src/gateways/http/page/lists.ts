@@ -44,7 +44,7 @@ export interface List {
   readonly label: string;
   readonly columns: readonly string[];
   readonly placeholder: string;
-  /** Its newest entries are at the top, so that it must stand still while it is read. */
+  /** New entries appear at the top, so the list must not shift while the user reads it. */
   readonly isFeed: boolean;
   readonly load: (route: Route, after: string | undefined) => Promise<ListPage<Entry>>;
   readonly emptyText: (route: Route) => string;
@@ -150,7 +150,7 @@ async function loadKeys(route: Route, after?: string): Promise<ListPage<Entry>> 
   return { items, next, count: fold === undefined ? count : undefined };
 }
 
-/** Folders and keys come in two lists, each in order. Bytes that are no text stand at the end. */
+/** Folders and keys come in two sorted lists. Binary names sort last. */
 function sortName({ id }: Entry): string {
   return typeof id === 'string' ? id : `\u{10ffff}${id.hex}`;
 }

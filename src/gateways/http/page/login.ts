@@ -1,4 +1,4 @@
-/** Logs the browser in and out, and shows who is logged in. */
+/** Logs the browser in and out, and shows the current user. */
 import type { LoginBody, Text, UserView } from './data.ts';
 import type { Model } from './model.ts';
 import { NoResponse, post, Rejection } from './server.ts';
@@ -62,7 +62,7 @@ async function logOut(): Promise<void> {
   else find('sees').textContent = `You are still logged in: ${problem}`;
 }
 
-/** Nothing stays on the page that somebody else has seen there. */
+/** Reloads the page, so that nothing from the previous user stays on it. */
 function startAnew(): void {
   location.reload();
 }

@@ -16,7 +16,7 @@ import { button, h, type Child } from './tree.ts';
 
 const PAGE = 50;
 
-/** `when` stands before the date of an item. */
+/** `when` is the label before an item's date. */
 const PARTS: readonly {
   readonly part: MachinePart;
   readonly label: string;
@@ -44,7 +44,7 @@ export class MachineDetails implements Details {
   #problem = '';
   /** The outcome of the last retry or discard. */
   #outcome = '';
-  /** The node logs each denied request, so the next one waits until then. */
+  /** After a denial, requests pause until this time, since the node logs each denied request. */
   #pausedUntil = 0;
 
   constructor(model: Model, name: Text) {

@@ -14,7 +14,7 @@ import { button, draw, find, findAs, h, type Child } from './tree.ts';
 
 const EACH_SECOND_MS = 1000;
 const SLOWLY_MS = 2000;
-/** The pause while the node does not answer, or refuses. */
+/** The polling interval while the node does not respond, or rejects requests. */
 const OFFLINE_MS = 3000;
 
 const model = new Model();
@@ -113,7 +113,7 @@ function drawMachinesTab(): void {
   find('tab-machines').hidden = !hasMachines && model.route.tab !== 'machines';
 }
 
-/** The way to the folder that is shown, as buttons. */
+/** Breadcrumb buttons for the folder that is shown. */
 function foldersOf(prefix: Text): Child[] {
   const parts = typeof prefix === 'string' ? (prefix.match(/[^/]*\/|[^/]+$/g) ?? []) : [prefix];
   let path = '';

@@ -1,4 +1,4 @@
-/** What the page shows: the chosen view, the latest answers, and whether the node still answers. */
+/** The page's state: the chosen view, the latest responses, and whether the node still responds. */
 import { addressOf, readAddress, type Route, type Tab } from './address.ts';
 import type {
   ChangeView,
@@ -13,11 +13,11 @@ import type {
 import { ask, DENIED_MS, NoResponse, Rejection } from './server.ts';
 
 const PULSE_MS = 10 * 60_000;
-/** Locks with a queue that are looked through for holders that may be dead. */
+/** The maximum number of contended locks that are checked for holders that may be dead. */
 const MOST_QUEUES = 100;
 /** The longest pause after a slow call. */
 const MOST_PAUSE_MS = 10_000;
-/** Changes beside the list. */
+/** The maximum number of changes shown beside the list. */
 const MOST_CHANGES = 30;
 
 export class Model {
@@ -30,9 +30,9 @@ export class Model {
   changes: readonly ChangeView[] = [];
   /** Why the user may not see the changes; '' otherwise. */
   deniedChanges = '';
-  /** When the node last answered, by this computer's clock; undefined: never. */
+  /** When the node last responded, by this computer's clock; undefined if never. */
   respondedAt: number | undefined;
-  /** Whether the last request remained without an answer. */
+  /** Whether the last request got no response. */
   isCut = false;
   /** Why the node does not show its cluster; undefined when it does. */
   #rejected: Rejection | undefined;
@@ -48,7 +48,7 @@ export class Model {
     addEventListener('hashchange', () => this.#setRoute(readAddress(location.hash)));
   }
 
-  /** Why the node does not show its cluster, in its own words; '' when it does. */
+  /** The node's error message if it does not show its cluster; otherwise ''. */
   get rejection(): string {
     return this.#rejected?.message ?? '';
   }
@@ -68,7 +68,7 @@ export class Model {
     this.#listeners.push(listener);
   }
 
-  /** Details say with `changed` that they have to be drawn again at once. */
+  /** Sets the listener for `changed`, by which details request an immediate redraw. */
   onChanged(listener: () => void): void {
     this.#onChanged = listener;
   }
@@ -77,7 +77,9 @@ export class Model {
     this.#onChanged();
   }
 
-  /** Changes the view. The browser's back button returns from a step, but not from a slide. */
+  /**
+   * Changes the view. A `step` adds an entry to the browser's history, and a `slide` replaces it.
+   */
   go(change: Partial<Route>, how: 'step' | 'slide' = 'step'): void {
     const route = { ...this.route, ...change };
     const address = addressOf(route);
@@ -98,7 +100,7 @@ export class Model {
     for (const listener of this.#listeners) listener(before);
   }
 
-  /** Asks for the state of nodes and figures, which change all the time. */
+  /** Fetches the nodes' status and metrics, which change all the time. */
   async followCluster(): Promise<void> {
     this.#rejected = await this.#watched(async () => {
       const after = this.points.at(-1)?.at;
@@ -118,7 +120,7 @@ export class Model {
   async followRegistry(): Promise<void> {
     const rejected = await this.#watched(async () => {
       this.timeline = await ask<TimelineView>('timeline');
-      // Looking for queues goes through all locks.
+      // Finding contended locks scans all locks, so skip it if no session waits.
       const isWaited = this.points.at(-1)?.locksWaiting !== 0;
       this.queues = isWaited ? await this.#askQueues() : [];
     });
@@ -135,7 +137,7 @@ export class Model {
     if (this.deniedChanges !== '') this.changes = [];
   }
 
-  /** Returns why the node refused; undefined when it did not. */
+  /** Returns the node's rejection; undefined if there was none. */
   async #watched(work: () => Promise<void>): Promise<Rejection | undefined> {
     let rejection: Rejection | undefined;
     try {
@@ -155,8 +157,8 @@ export class Model {
 }
 
 /**
- * Does not ask again at once for what the user lacks the right to see, since the node logs each
- * refusal. Meanwhile the refusal stays as it is.
+ * Backs off after a permission error, since the node logs each denial. Meanwhile it throws the
+ * cached error.
  */
 function patient<Args extends readonly unknown[], T>(
   work: (...args: Args) => Promise<T>,
@@ -191,9 +193,8 @@ async function queuesOf(): Promise<readonly LockView[]> {
 }
 
 /**
- * Calls `work` again and again while the page is visible, with a pause after each call. After slow
- * calls the pause is longer, so that a busy node is asked less often. Returns a function that calls
- * `work` at once.
+ * Polls `work` while the page is visible, with a pause after each call. After slow calls the pause
+ * is longer, to relieve a busy node. Returns a function that calls `work` at once.
  */
 export function repeat(work: () => Promise<void>, pauseMs: () => number): () => void {
   let timer = 0;

@@ -29,7 +29,7 @@ function readClock(text: string, now: number): number | undefined {
   if (hours > 23 || minutes > 59 || seconds > 59) return undefined;
   const date = new Date(now);
   date.setHours(hours, minutes, seconds, 0);
-  // Days have 23 or 25 hours when the clocks change, so the date is set, not the hours counted.
+  // Subtract a calendar day instead of 24 hours, since days have 23 or 25 hours at a DST change.
   if (date.getTime() > now) date.setDate(date.getDate() - 1);
   const isMinute = match[3] === undefined;
   return Math.min(now, date.getTime() + (isMinute ? MINUTE_END_MS : 0));

@@ -70,7 +70,7 @@ function currentHeadline(model: Model): Headline {
   return headlineOf(cluster);
 }
 
-/** Links to the same view on other nodes, for when this one does not answer. */
+/** Links to the same view on other nodes, for when this one does not respond. */
 function otherPages({ cluster, isCut, route }: Model): Child[] {
   if (!isCut || cluster === undefined) return [];
   return (cluster.replicas?.all ?? cluster.nodes)
@@ -81,13 +81,13 @@ function otherPages({ cluster, isCut, route }: Model): Child[] {
     ]);
 }
 
-/** What somebody should know who looks at the page in the night. */
+/** The warnings that an on-call operator should see. */
 function notesOf({ cluster, queues }: Model): Tree[] {
   const nodes = cluster?.nodes ?? [];
   const ill = nodes.flatMap((node) => {
     const problem = problemOf(node, nodes);
     if (problem === '') return [];
-    // Some reasons begin with the node.
+    // Some messages already begin with the node's id.
     const subject = problem.startsWith(`${node.id} `) ? '' : `${node.id}: `;
     return [h('li', {}, lineText(`${subject}${problem}`))];
   });
@@ -115,7 +115,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
   const problem = problemOf(node, nodes);
   const role = node.reachable ? ROLES[node.role] : 'no answer';
   const tone = node.reachable ? node.role : 'lost';
-  // It has not answered since this page was first asked for.
+  // The member has never responded to this node's status requests for the page.
   const isUnknown = node.level === 0;
   return h(
     'tr',

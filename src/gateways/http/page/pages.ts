@@ -46,8 +46,8 @@ export class Pages<T> {
   }
 
   /**
-   * Loads the pages again that hold the items from `from` to `to`. Where a page then ends with
-   * another item, the pages after it are forgotten, since they would miss or repeat items.
+   * Reloads the pages that hold the items from `from` to `to`. If a page then ends with another
+   * item, the pages after it are dropped, since they would miss or repeat items.
    */
   async refresh(from: number, to: number): Promise<void> {
     let start = 0;

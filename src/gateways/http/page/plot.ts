@@ -3,7 +3,7 @@ import { h, type Tree } from './tree.ts';
 
 const WIDTH = 600;
 const HEIGHT = 100;
-/** Points further apart than this are not joined: nothing was measured between them. */
+/** Points further apart than this are not connected: nothing was measured between them. */
 const GAP_MS = 5_000;
 
 export interface Series {

@@ -54,7 +54,7 @@ export function holderText(lock: LockView, now: number): string {
   return `${permits} taken by ${holders}, ${longest}`;
 }
 
-/** The same in fewer words, for a row of a list. */
+/** A shorter `holderText`, for a row of a list. */
 export function shortHolderText(lock: LockView, now: number): string {
   const [holder] = lock.holders;
   if (lock.holders.length !== 1 || lock.mode === 'semaphore' || holder?.client === undefined) {

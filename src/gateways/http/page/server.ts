@@ -1,12 +1,12 @@
-/** Asks the node that served the page. */
+/** Sends requests to the node that served the page. */
 import { setText } from './address.ts';
 import type { Text } from './data.ts';
 
 const TIMEOUT_MS = 8_000;
-/** The page asks so seldom for what it was denied. */
+/** The delay before a denied request is repeated. */
 export const DENIED_MS = 5_000;
 
-/** The node answered, but refused the request. The message is the node's own. */
+/** The node rejected the request. The message is the node's own. */
 export class Rejection extends Error {
   readonly status: number;
 
@@ -20,23 +20,23 @@ export class Rejection extends Error {
     return this.status === 401;
   }
 
-  /** The user lacks a right. */
+  /** The user lacks a permission. */
   get isDenied(): boolean {
     return this.status === 403;
   }
 }
 
-/** No answer came: the node has stopped, or the network is cut. */
+/** No response came: the node has stopped, or the network is down. */
 export class NoResponse extends Error {}
 
 export type Fields = Readonly<Record<string, Text | number | undefined>>;
 
-/** @throws Refusal, NoResponse */
+/** @throws Rejection, NoResponse */
 export async function ask<T>(route: string, fields: Fields = {}): Promise<T> {
   return await send('GET', route, fields);
 }
 
-/** @throws Refusal, NoResponse */
+/** @throws Rejection, NoResponse */
 export async function send<T>(
   method: 'GET' | 'PUT' | 'DELETE',
   route: string,
@@ -52,7 +52,7 @@ export async function send<T>(
   return (await response.json()) as T;
 }
 
-/** @throws Refusal, NoResponse */
+/** @throws Rejection, NoResponse */
 export async function post(route: 'login' | 'logout', body: unknown): Promise<void> {
   await responseTo('POST', route, body);
 }

@@ -60,8 +60,8 @@ export function countText(value: number): string {
 const POSITION_LENGTH = 11;
 
 /**
- * A position in the log. After a restore positions have 16 digits, of which only the last ones tell
- * nodes apart.
+ * Formats a log index. After a restore, indexes have 16 digits, of which only the last ones differ
+ * between nodes.
  */
 export function positionText(index: number): string {
   const text = countText(index);
@@ -111,7 +111,7 @@ function controlName(character: string): string {
   return `‹${CONTROL_NAMES[character] ?? `U+${code}`}›`;
 }
 
-/** The beginning of a value in one line. White space is shortened, since it only sets it out. */
+/** The start of a value in one line. White space is collapsed, since it is only layout. */
 export function previewText(text: string): string {
   return lineText(text.replace(/\s+/g, ' ').trim());
 }
@@ -122,7 +122,7 @@ export function nameText(name: Text): string {
   return name === '' ? '(empty)' : lineText(name);
 }
 
-/** `nightly.js on host db-3, pid 4711`. Clients of etcd do not tell their pid, which is then 0. */
+/** `nightly.js on host db-3, pid 4711`. etcd clients do not send their pid, which is then 0. */
 export function clientText({ name, host, pid }: ClientView): string {
   const program = name === '' ? 'a program' : lineText(name);
   return `${program} on host ${lineText(host)}${pid === 0 ? '' : `, pid ${pid}`}`;

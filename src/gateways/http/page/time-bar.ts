@@ -1,4 +1,4 @@
-/** The slider over the past that history still has, and the field for a time to go to. */
+/** The slider over the retained history, and the field for jumping to a time. */
 import type { Model } from './model.ts';
 import { readMoment } from './moment.ts';
 import { plot } from './plot.ts';
@@ -33,7 +33,7 @@ export class TimeBar {
     this.#show();
   }
 
-  /** Moves the shown time; from the present it goes back from now. */
+  /** Moves the shown time. In the live view, it starts from now. */
   step(byMs: number): void {
     const { route, now, timeline } = this.#model;
     const at = Math.max((route.at ?? now) + byMs, timeline?.oldest.at ?? 0);
@@ -77,11 +77,11 @@ export class TimeBar {
     this.draw();
   }
 
-  /** Moves the scale on, as time passes. */
+  /** Advances the scale as time passes. */
   draw(): void {
     const { timeline, route, now, points } = this.#model;
     const oldest = Math.min(timeline?.oldest.at ?? now - STEP_MS, now - STEP_MS);
-    // Without a length the slider would stand at its left end.
+    // With an empty range the slider would sit at its left end.
     this.#slider.min = String(Math.floor(oldest / STEP_MS) * STEP_MS);
     this.#slider.max = String(Math.floor(now / STEP_MS) * STEP_MS);
     this.#slider.value = String(route.at ?? now);

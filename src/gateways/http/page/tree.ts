@@ -13,7 +13,7 @@ export interface Tree {
   readonly onClick: (() => void) | undefined;
 }
 
-/** An element that manages itself may stand in a tree, too. */
+/** A tree may also contain a DOM element that manages itself. */
 export type Child = Tree | string | Element;
 
 const SVG = 'http://www.w3.org/2000/svg';
@@ -58,7 +58,7 @@ function nodeFor(child: Child, present: ChildNode | undefined): Node {
     return present;
   }
   if (child instanceof Element) return child;
-  // Elements that manage themselves have no mark, and are never taken for another child.
+  // Elements that manage themselves are not in `drawn`, and are never reused for another child.
   const isSame =
     present instanceof Element && drawn.has(present) && present.localName === child.tag;
   const element = isSame ? present : created(child.tag);
@@ -90,7 +90,7 @@ function setAttributes(element: Element, attributes: Readonly<Record<string, Att
   for (const [name, value] of Object.entries(attributes)) {
     if (value === undefined || value === false) continue;
     const text = value === true ? '' : String(value);
-    // The policy of the page forbids attributes with styles, but not styles set by the script.
+    // The page's content security policy forbids style attributes, but not styles set by script.
     if (name === 'style') (element as HTMLElement).style.cssText = text;
     else if (element.getAttribute(name) !== text) element.setAttribute(name, text);
   }

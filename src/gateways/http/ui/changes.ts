@@ -38,7 +38,7 @@ export async function changesView(
 
 type Found = Pick<ChangesPage, 'revision' | 'revisions' | 'next'>;
 
-/** Joins the changes of several parts of the keys. */
+/** Merges the changes under several prefixes. */
 async function changesIn(
   registry: Registry,
   options: ChangesOptions,
@@ -51,7 +51,7 @@ async function changesIn(
   );
   const [first, ...others] = pages;
   if (first !== undefined && others.length === 0) return first;
-  // Of older revisions, some parts may have more.
+  // Drop older revisions, for which some prefixes may have unread changes.
   const next = Math.max(0, ...pages.map((page) => page.next ?? 0));
   const revisions = pages
     .flatMap((page) => page.revisions)
@@ -65,7 +65,7 @@ function viewOf(change: RegistryChange, revision: RevisionChanges): ChangeView {
   const { type, cause, keyBytes, record, reason } = change;
   const home = homeOf(change);
   const { omitted } = revision;
-  // For a lock the session that has or had it says more than the one that sent the command.
+  // For a lock, its current or former holder is more informative than the command's sender.
   const session = change.session ?? revision.session;
   const value = record === undefined ? '' : (plainText(record.value) ?? '');
   return {

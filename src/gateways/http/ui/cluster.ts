@@ -8,10 +8,10 @@ import { textOf } from './parameters.ts';
 import type { StatusReport } from '../../../protocol/index.ts';
 import type { ClusterView, MachineView, NodeRole, NodeView, ReplicasView } from '../page/data.ts';
 
-/** The page names so many of the folders that a user may read. */
+/** The page names at most this many of the prefixes that a user may read. */
 const MOST_PARTS = 5;
 
-/** Remembers the last status of each member, which the page shows while the member is away. */
+/** Caches the last status of each member, which the page shows while the member is unreachable. */
 export class ClusterWatch {
   readonly #node: HttpNode;
   readonly #known = new Map<string, NodeView>();
@@ -22,7 +22,7 @@ export class ClusterWatch {
     this.#nearlyFull = new NearlyFull(node);
   }
 
-  /** `socket` is the connection of the page that asks. */
+  /** `socket` is the connection of the requesting page. */
   async view(socket: Socket, principal: Principal): Promise<ClusterView> {
     const own = this.#node.status();
     const reports = await this.#node.members();
@@ -33,7 +33,7 @@ export class ClusterWatch {
     const use = await this.#nearlyFull.sessions();
     const sessionUse =
       use === undefined || principal.seesSessions ? use : { open: use.open, limit: use.limit };
-    // Raft knows learners as followers.
+    // A learner reports its Raft role as follower.
     const learners = new Set(own.members.flatMap(({ id, role }) => (role === 'learner' ? id : [])));
     return {
       now: Date.now(),

@@ -7,7 +7,7 @@ import { keyViewOf } from './keys.ts';
 import { LOCAL, readAt, type Moment } from './moment.ts';
 import { bytesOf, keyIn, numberIn, textOf } from './parameters.ts';
 
-/** How long a change may wait for the cluster before the page is told. */
+/** How long a change may wait for the cluster before the page gets an error. */
 const TIMEOUT = '5s';
 
 export async function keyResponse(
@@ -18,7 +18,7 @@ export async function keyResponse(
 ): Promise<KeyResponse> {
   const key = demandKey(query);
   const revision = moment.revision ?? moment.timeline.newest.revision;
-  // Before the first revision there were no keys. The registry takes 0 for the latest.
+  // Before the first revision there were no keys. To the registry, 0 would mean the latest.
   if (revision === 0) return { revision };
   const record = await registry.get(key, readAt(moment));
   if (record === undefined) return { revision };

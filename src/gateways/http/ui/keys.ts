@@ -8,7 +8,7 @@ import { keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.t
 
 const PREVIEW_CHARS = 200;
 const PREVIEW_BYTES = 64;
-/** A search reads this many keys at once, and looks at so many for one page at most. */
+/** A search reads keys in pieces of this size, and scans at most `MAX_SEARCHED` for one page. */
 const PIECE = 1_000;
 const MAX_SEARCHED = 20_000;
 
@@ -43,7 +43,7 @@ export async function keysView(
   };
 }
 
-/** Several parts may be in one folder. */
+/** Merges duplicates, since several parts may be in one folder. */
 function joined(folders: readonly FolderView[]): FolderView[] {
   const counts = new Map<string, FolderView>();
   for (const { prefix, count = 0 } of folders) {
@@ -80,7 +80,7 @@ interface ReaderOptions {
   readonly moment: Moment;
   /** The folder that is listed; undefined for all keys. */
   readonly folder: Uint8Array | undefined;
-  /** What is read of it. */
+  /** The readable part of the folder that this reader lists. */
   readonly part: Part;
   readonly limit: number;
 }
@@ -100,7 +100,7 @@ class KeyReader {
     this.#limit = limit;
   }
 
-  /** The part is one key. */
+  /** Reads a part that is a single key. */
   async one(search: string, separator: string): Promise<KeysView> {
     const record = await this.#registry.get(this.#prefix, readAt(this.#moment));
     const revision = this.#moment.revision ?? this.#moment.timeline.newest.revision;
@@ -160,7 +160,7 @@ class KeyReader {
     }
   }
 
-  /** The beginning of a key up to and with the first separator behind the prefix. */
+  /** The start of a key, up to and including the first separator after the prefix. */
   #folderOf(key: Uint8Array, separator: string): Uint8Array | undefined {
     const at = Buffer.from(key).indexOf(separator, this.#folder.length);
     return at < 0 ? undefined : key.slice(0, at + Buffer.byteLength(separator));
@@ -182,7 +182,7 @@ class KeyReader {
     return record === undefined ? [] : [keyViewOf(record, this.#moment)];
   }
 
-  /** Counts what the folder has of this part. */
+  /** Counts the keys that are both in the folder and in this part. */
   #count(folder: Uint8Array): Promise<number> {
     const prefix = folder.length > this.#prefix.length ? folder : this.#prefix;
     return this.#registry.count({

@@ -2,14 +2,14 @@ import type { Registry, SessionDetails } from '../../../client/index.ts';
 import type { ClientView } from '../page/data.ts';
 import { readAt, type Moment } from './moment.ts';
 
-/** Looks up the sessions that one answer names, each of them once. */
+/** Looks up the sessions that one response names, each only once. */
 export class KnownSessions {
   readonly #registry: Registry;
   readonly #moment: Moment;
   readonly #isAllowed: boolean;
   readonly #asked = new Map<number, Promise<SessionDetails | undefined>>();
 
-  /** @param isAllowed otherwise nothing is known of any session but its id */
+  /** @param isAllowed if false, only the ids of sessions are shown */
   constructor(registry: Registry, moment: Moment, isAllowed = true) {
     this.#registry = registry;
     this.#moment = moment;

@@ -25,7 +25,7 @@ export class LiveData {
   }
 
   /**
-   * The registry with the rights of this visitor.
+   * The registry with the permissions of this principal.
    *
    * @throws HttpError on a spare, and on a node with a state machine of its own
    */
@@ -38,8 +38,8 @@ export class LiveData {
   }
 
   /**
-   * Asks the leader about the present, since it alone knows how long sessions have left. This node
-   * answers about earlier moments, and while the leader does not.
+   * Reads the current state from the leader, which alone knows the sessions' remaining TTLs. Reads
+   * locally for earlier revisions, and when the leader fails.
    */
   async ask<T>(
     principal: Principal,

@@ -6,7 +6,7 @@ import { foldersOf, readParts, type Part } from './readable-ranges.ts';
 import { dateIn, readAt, type Moment } from './moment.ts';
 import { keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts';
 
-/** As many waiting sessions are listed for each lock. */
+/** The maximum number of waiting sessions listed for each lock. */
 const MAX_WAITING = 50;
 /** A search looks at this many locks for one page at most. */
 const MAX_SEARCHED = 2_000;
@@ -61,7 +61,7 @@ async function locksIn(
   }
 }
 
-/** A list with this lock alone; an empty one if nobody holds it. */
+/** A list with only this lock; empty if the lock is not held. */
 async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
   const { registry, moment } = source;
   // A name sorts before all longer ones that begin with it.
@@ -71,7 +71,7 @@ async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
   return { revision: moment.revision ?? page.revision, locks };
 }
 
-/** Whether the query asks for a lock: by a session in its queue, or a text. */
+/** Returns the query's filter for locks: by a session in the queue, or by a search text. */
 function wantedIn(query: URLSearchParams): (lock: LockDetails, view: LockView) => boolean {
   const search = (query.get('search') ?? '').toLowerCase();
   const session = numberIn(query, 'session');

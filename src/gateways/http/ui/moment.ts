@@ -1,8 +1,8 @@
-/** The moment that a request asks about: the present, or a revision that history still has. */
+/** The point in time that a request reads: the present, or a revision that history still has. */
 import type { Registry, Timeline } from '../../../client/index.ts';
 import { numberIn } from './parameters.ts';
 
-/** The node that serves the page answers from its own state, also while there is no quorum. */
+/** The node that serves the page reads its local state, so the page works without a quorum. */
 export const LOCAL = { consistency: 'local' } as const;
 
 export interface Moment {

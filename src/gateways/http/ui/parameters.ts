@@ -4,10 +4,10 @@ import { HttpError } from '../reply.ts';
 
 const MAX_PAGE = 500;
 const DEFAULT_PAGE = 100;
-/** Keeps a mark of byte order at the beginning of a key. */
+/** Keeps a byte order mark at the start of a key. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** A whole number from 0 on; undefined when it is not given. */
+/** A non-negative integer; undefined when it is not given. */
 export function numberIn(query: URLSearchParams, name: string): number | undefined {
   const given = query.get(name);
   if (given === null || given === '') return undefined;
@@ -20,7 +20,7 @@ export function limitIn(query: URLSearchParams): number {
   return Math.max(1, Math.min(numberIn(query, 'limit') ?? DEFAULT_PAGE, MAX_PAGE));
 }
 
-/** A key that is given as text, or with `Hex` behind the name in hexadecimal. */
+/** Reads a key from the parameter `name` as text, or from `nameHex` in hexadecimal. */
 export function keyIn(query: URLSearchParams, name: string): Uint8Array | undefined {
   const hex = query.get(`${name}Hex`);
   if (hex !== null) return bytesOf({ hex }, name);
@@ -49,7 +49,7 @@ export function plainText(bytes: Uint8Array): string | undefined {
   }
 }
 
-/** The `after` of a next page, which is a key that may be no text. */
+/** Encodes a key, which may be binary, as the cursor `after` of the next page. */
 export function markOf(key: Uint8Array): string {
   return Buffer.from(key).toString('base64url');
 }

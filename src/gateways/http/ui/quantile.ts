@@ -1,4 +1,4 @@
-/** Reads figures out of metrics: present values, and what a histogram gained since. */
+/** Reads current values from metrics, and histogram quantiles between two readings. */
 import type { Metric } from '../../../metrics/index.ts';
 
 export type Metrics = ReadonlyMap<string, Metric>;

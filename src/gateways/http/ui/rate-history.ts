@@ -16,7 +16,7 @@ export class RateHistory {
     this.#read = read;
   }
 
-  /** The timer keeps no process alive. */
+  /** The timer does not keep the process alive. */
   start(): void {
     this.#timer = setInterval(() => this.note(Date.now()), EVERY_MS).unref();
   }
@@ -54,7 +54,7 @@ function pointOf(before: Reading, now: Reading): PulsePoint {
   const reads = gained('holdfast_read_seconds');
   return {
     at: now.at,
-    // A follower answers few writes itself, but learns of each.
+    // Use the commit index: a follower serves few writes itself, but sees every commit.
     writes: (gauge(COMMITTED) - valueOf(before.metrics, COMMITTED)) / seconds,
     reads: reads.count / seconds,
     writeMs50: writes.quantileMs(0.5),

@@ -1,25 +1,28 @@
 /**
- * Where a user may see only some keys, a list of all of them would be refused. So it is made of the
- * parts that the user may see.
+ * If a user may read only some keys, a listing of all keys would be denied. So it is assembled from
+ * the parts that the user may read.
  */
 import { byteStringToBytes, bytesToByteString, prefixEnd } from '../../../base/index.ts';
 import type { KeyRange } from '../http-node.ts';
 import { markOf } from './parameters.ts';
 
-/** All keys that begin with a name, or this one key. */
+/** All keys with the prefix `name`, or that single key. */
 export interface Part {
   readonly name: Uint8Array;
   readonly isKey: boolean;
 }
 
-/** Ranges that begin and end anywhere could have very many parts. */
+/** A range with arbitrary bounds could have very many parts. */
 const MAX_PARTS = 1_000;
-/** Behind a name this sorts after all that begin with it, unless one has as many such bytes. */
+/**
+ * A prefix plus this suffix sorts after all keys with the prefix, unless one has as many 0xff
+ * bytes.
+ */
 const LAST = new Uint8Array(64).fill(0xff);
 
 /**
- * The parts of a folder, in order. It is one part if all of it is allowed, or nothing: then the
- * registry says why not.
+ * The readable parts of a folder, in order. The folder is a single part if all of it is allowed, or
+ * if none is: the registry then returns the error.
  */
 export function partsOf(
   allowed: readonly KeyRange[],
@@ -35,7 +38,7 @@ export function partsOf(
   return parts.length === 0 ? [{ name: folder, isKey: false }] : parts.slice(0, MAX_PARTS);
 }
 
-/** Locks and changes can be asked for by the beginning of their names only, not by a whole one. */
+/** Only the prefixes, since locks and changes cannot be listed by an exact name. */
 export function foldersOf(allowed: readonly KeyRange[]): readonly Part[] {
   const folders = partsOf(allowed).filter(({ isKey }) => !isKey);
   return folders.length === 0 ? partsOf([]) : folders;
@@ -54,12 +57,12 @@ function partsBetween(start: string, end: string | undefined): Part[] {
   return parts;
 }
 
-/** The mark behind all names of a part. */
+/** The cursor after all keys of a part. */
 export function endOf({ name, isKey }: Part): Uint8Array {
   return isKey ? name : Buffer.concat([name, LAST]);
 }
 
-/** A page of a list, with the number of its entries. */
+/** A page of a list, with the cursor of the next page. */
 interface Page {
   readonly next?: string;
 }

@@ -1,4 +1,4 @@
-/** The routes that feed the live page. Their answers are described in `page/data.ts`. */
+/** The routes that feed the live page. Their responses are described in `page/data.ts`. */
 import { HttpError, json, type Reply } from '../reply.ts';
 import type { Principal } from '../auth/principal.ts';
 import type { Right } from '../rights.ts';
@@ -86,7 +86,7 @@ function view(handler: Handler, right: Right = 'view'): Route {
     handle: (call) => {
       const live = liveIn(call);
       const principal = call.principal!;
-      // One visitor must not get the answer of another.
+      // One principal must not get the cached response of another.
       const key = `${principal.key} ${call.request.url}`;
       return live.replies.get(key, () => reply(handler, live, { ...call, principal }));
     },

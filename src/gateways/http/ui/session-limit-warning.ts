@@ -1,4 +1,4 @@
-/** Says that the sessions are nearly used up, and which client has most of them. */
+/** Warns that the session limit is nearly reached, and names the client with the most sessions. */
 import type { HttpNode } from '../http-node.ts';
 import type { SessionUse } from '../page/data.ts';
 import { LOCAL } from './moment.ts';
@@ -18,7 +18,7 @@ export class NearlyFull {
     this.#node = node;
   }
 
-  /** Undefined while there is room. */
+  /** Returns undefined while the limit is not near. */
   async sessions(): Promise<SessionUse | undefined> {
     const metrics = new Map(this.#node.metrics().map((metric) => [metric.name, metric]));
     const open = valueOf(metrics, 'holdfast_sessions');
@@ -26,7 +26,7 @@ export class NearlyFull {
     if (limit === 0 || open < limit * NEARLY) return undefined;
     if (performance.now() > this.#countedAt + COUNT_EVERY_MS) {
       this.#countedAt = performance.now();
-      // A replica in quarantine answers no reads, and its page has to say so.
+      // A quarantined node rejects reads, but its page must still show the status.
       this.#most = await this.#findMost().catch(() => undefined);
     }
     return { open, limit, ...(this.#most === undefined ? {} : { most: this.#most }) };

@@ -3,14 +3,11 @@ import type { Reply } from '../reply.ts';
 /** Shorter than the pause between two requests of one page. */
 const SHARED_MS = 800;
 
-/**
- * Gives the same answer to equal requests that come within a moment, since several open pages ask
- * the same.
- */
+/** Briefly caches responses, since several open pages send the same requests. */
 export class SharedReplies {
   readonly #known = new Map<string, { readonly at: number; readonly reply: Promise<Reply> }>();
 
-  /** Only for those who may have the same answer may `key` be the same. */
+  /** Requests may have the same `key` only if they may see the same response. */
   get(key: string, handler: () => Promise<Reply>): Promise<Reply> {
     const now = Date.now();
     for (const [old, { at }] of this.#known) {
@@ -25,7 +22,7 @@ export class SharedReplies {
     return reply;
   }
 
-  /** Something has changed: the next answers have to show it. */
+  /** Invalidates the cache after a change, so that the next responses show it. */
   clear(): void {
     this.#known.clear();
   }

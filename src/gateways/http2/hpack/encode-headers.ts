@@ -1,13 +1,13 @@
 import { utf8ToByteString } from '../../../base/index.ts';
 
-/** `:status: 200` of the fixed table. */
+/** `:status: 200` in the static table. */
 const STATUS_OK = 0x80 + 8;
 const LITERAL = 0;
 const SEVEN_BITS = 0x7f;
 
 /**
- * Encodes headers without the table of the connection. So the same headers are the same bytes each
- * time and on every connection, and can be kept.
+ * Encodes headers without the dynamic table. So the same headers give the same bytes each time and
+ * on every connection, and can be cached.
  *
  * @param fields by lowercase names; `:status` first
  */

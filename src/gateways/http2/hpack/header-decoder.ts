@@ -4,14 +4,14 @@ import { headerField, type HeaderField } from './header-field.ts';
 import { HeaderTable } from './header-table.ts';
 import { decodeHuffman } from './huffman.ts';
 
-/** The size of the table that every encoder may use unless it was told another one. */
+/** The default size of the dynamic table, which applies unless SETTINGS changes it. */
 const TABLE_BYTES = 4096;
-/** Continued numbers of more bytes are above 2^28, and so beyond every limit. */
+/** Integers with more continuation bytes are above 2^28, and so beyond every limit. */
 const MAX_NUMBER_BYTES = 4;
 
 const NOTHING = new Uint8Array(0);
 
-/** Decodes the blocks of headers of one connection, in the order in which they arrived. */
+/** Decodes the header blocks of one connection, in the order in which they arrived. */
 export class HeaderDecoder {
   readonly #maxListBytes: number;
   readonly #table = new HeaderTable(TABLE_BYTES);
@@ -24,14 +24,13 @@ export class HeaderDecoder {
     this.#maxListBytes = maxListBytes;
   }
 
-  /** While this stays the same, equal blocks mean equal fields. */
+  /** While this stays the same, equal header blocks decode to equal fields. */
   get version(): number {
     return this.#table.version;
   }
 
   /**
-   * Returns undefined if the fields are larger than the limit. The next block can be read all the
-   * same.
+   * Returns undefined if the fields exceed the limit. The next block can still be decoded.
    *
    * @throws ConnectionError if this block makes all later ones unreadable
    */
@@ -47,7 +46,7 @@ export class HeaderDecoder {
       size += field.size;
       if (size <= this.#maxListBytes) fields.push(field);
     }
-    // The chunk that it came in would stay in memory.
+    // Do not keep the input chunk in memory.
     this.#bytes = NOTHING;
     return size <= this.#maxListBytes ? fields : undefined;
   }
@@ -80,7 +79,7 @@ export class HeaderDecoder {
     return field;
   }
 
-  /** A number whose beginning is in the last `bits` of the first byte (RFC 7541, 5.1). */
+  /** Reads an integer whose prefix is the last `bits` of the first byte (RFC 7541, 5.1). */
   #number(bits: number): number {
     const most = (1 << bits) - 1;
     let value = this.#byte() & most;

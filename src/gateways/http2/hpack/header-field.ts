@@ -1,6 +1,6 @@
 /** What each field costs in tables and lists, beside its name and value (RFC 7541, 4.1). */
 const OVERHEAD_BYTES = 32;
-/** These are about one connection of HTTP/1.1, and make a request of HTTP/2 malformed. */
+/** The connection-specific headers of HTTP/1.1, which make an HTTP/2 request malformed. */
 const FORBIDDEN: ReadonlySet<string> = new Set([
   'connection',
   'keep-alive',

@@ -1,6 +1,6 @@
 import { headerField, type HeaderField } from './header-field.ts';
 
-/** The fields that every connection knows (RFC 7541, appendix A), from number 1 on. */
+/** The static table (RFC 7541, appendix A), from index 1 on. */
 const FIXED: readonly HeaderField[] = [
   ':authority',
   ':method GET',
@@ -68,7 +68,7 @@ const FIXED: readonly HeaderField[] = [
   return headerField(name, value);
 });
 
-/** The fields that blocks name by number: the fixed ones, then the latest that were added. */
+/** The index space of header fields: the static table, then the dynamic table, newest first. */
 export class HeaderTable {
   /** Newest last. */
   readonly #added: HeaderField[] = [];
@@ -88,7 +88,7 @@ export class HeaderTable {
     return this.#added[this.#added.length - (number - FIXED.length)];
   }
 
-  /** Removes the oldest fields to make room. One that is larger than the table empties it. */
+  /** Evicts the oldest fields to make space. A field that is larger than the table empties it. */
   add(field: HeaderField): void {
     this.version++;
     this.#shrinkTo(this.#maxSize - field.size);

@@ -6,7 +6,7 @@
 import { bytesToByteString } from '../../../base/index.ts';
 import { ConnectionError } from '../protocol.ts';
 
-/** The number of bits for each byte, and for the end of a string, which never occurs in one. */
+/** The code length in bits for each byte, and for the EOS symbol, which no string may contain. */
 const LENGTHS: readonly number[] = [
   13, 23, 28, 28, 28, 28, 28, 28, 28, 24, 30, 28, 28, 30, 28, 28, 28, 28, 28, 28, 28, 28, 30, 28,
   28, 28, 28, 28, 28, 28, 28, 28, 6, 10, 10, 12, 13, 6, 8, 11, 10, 10, 8, 11, 8, 6, 6, 6, 5, 5, 5,
@@ -21,7 +21,7 @@ const LENGTHS: readonly number[] = [
 ];
 const END = 256;
 const MAX_LENGTH = 30;
-/** Most codes are at most so long, and are found by their first bits in one step. */
+/** Most codes have at most this many bits, and are decoded by one table lookup. */
 const QUICK_BITS = 8;
 
 interface Codes {

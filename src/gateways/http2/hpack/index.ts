@@ -1,4 +1,4 @@
-/** HPACK (RFC 7541): the headers of HTTP/2 as bytes, and back. */
+/** HPACK (RFC 7541): encodes and decodes HTTP/2 headers. */
 export { encodeHeaders } from './encode-headers.ts';
 export { HeaderDecoder } from './header-decoder.ts';
 export type { HeaderField } from './header-field.ts';
