@@ -1,4 +1,4 @@
-/** `serve --admin-file`: lets an admin in again who has lost every other way. */
+/** `serve --admin-file`: restores access for an admin who has lost all other credentials. */
 import { statSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { composed, HoldfastError, messageOf } from '../base/index.ts';
@@ -13,7 +13,7 @@ export interface Admin {
   readonly password: string;
 }
 
-/** The rights of everybody but the owner of a file. */
+/** The mode bits for group and others. */
 const OTHERS = 0o077;
 const PAUSE_MS = 1_000;
 const ROOT = 'root';
@@ -21,7 +21,7 @@ const ROOT = 'root';
 /** @throws ExitError if others may read the file, or if it is not a name and a password */
 export async function readAdmin(file: string): Promise<Admin> {
   const text = await readText(file, 'admin file');
-  // Windows has other rights, which Node.js does not show.
+  // Windows has other permissions, which Node.js does not show.
   if (process.platform !== 'win32' && (statSync(file).mode & OTHERS) !== 0) {
     throw usageError(`others may use the admin file '${file}': run \`chmod 600\` on it first`);
   }
@@ -34,8 +34,8 @@ export async function readAdmin(file: string): Promise<Admin> {
 }
 
 /**
- * Gives the user all rights and this password, as soon as the cluster can take it. A node may do
- * that: whoever starts one could also read its data.
+ * Gives the user all permissions and this password, as soon as the cluster accepts writes. A node
+ * may do that, since the operator who starts it could also read its data.
  */
 export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<void> {
   let reason = '';

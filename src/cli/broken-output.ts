@@ -1,19 +1,19 @@
-/** What a write to stdout or stderr that fails means: for a command's result, and for a log. */
+/** Handles failed writes to stdout and stderr, for a command's result and for a log. */
 import type { Writable } from 'node:stream';
 import { errorCodeJson, errorLine, EXIT } from './exit.ts';
 
-/** Streams that carry the log of a process that goes on without it. */
+/** Streams that carry a log. The process continues if they fail. */
 const logs = new WeakSet<Writable>();
 
-/** Streams whose reader needs everything: for these it is a failure when the reader goes. */
+/** Streams whose output is useless if incomplete. For these, a closed pipe is a failure. */
 const wholes = new WeakSet<NodeJS.WriteStream>();
 
-/** For a result that is worth nothing in part. */
+/** Makes a closed pipe a failure, for output that is useless if incomplete. */
 export function checkReader(stream: NodeJS.WriteStream): void {
   wholes.add(stream);
 }
 
-/** Bytes of the log that may wait for a reader. Lines beyond them are left out. */
+/** The buffer limit for a slow reader of the log. Further lines are dropped. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
 /**
@@ -34,7 +34,7 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (logs.has(stream)) return;
       if (error.code === 'EPIPE' && !wholes.has(stream)) process.exit(EXIT.ok);
-      // Without stderr the exit code is all that can tell.
+      // Without stderr, only the exit code can report the failure.
       if (stream === process.stdout) complain(error);
       process.exit(EXIT.rejected);
     });
@@ -44,23 +44,23 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
 const watched = new WeakSet<NodeJS.WriteStream>();
 
 /**
- * The log of a process on its stdout. The process goes on when the log's disk is full, when its
- * reader has gone, and when its reader has stopped to read. The log says how many lines it lacks
- * as soon as it can be written again.
+ * A process's log on its stdout. The process continues when the log's disk is full, and when the
+ * reader has gone or stalls. As soon as the log is writable again, it reports how many lines were
+ * dropped.
  */
 export class LogOutput {
   readonly #stream: Writable;
   readonly #note: (missing: string) => string;
   #missing = 0;
 
-  /** `note` makes a line of the log from the text about missing ones. */
+  /** `note` formats the message about dropped lines as a log line. */
   constructor(stream: Writable, note: (missing: string) => string = (missing) => `(${missing})`) {
     this.#stream = stream;
     this.#note = note;
     for (const one of [stream, process.stdout, process.stderr]) logs.add(one);
   }
 
-  /** Writes one line, or leaves it out. */
+  /** Writes one line, or drops it. */
   line(text: string): void {
     if (this.#stream.writableLength > MAX_WAITING_BYTES) {
       this.#missing += 1;

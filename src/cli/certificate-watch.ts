@@ -1,7 +1,6 @@
 /**
- * Takes a node's certificate anew when its files change. The files are read, not watched: that
- * works on every file system, for files that are replaced, and for links such as `..data` of a
- * secret in Kubernetes.
+ * Reloads a node's certificate when its files change. The files are polled, not watched: that works
+ * on every file system, for replaced files, and for links such as `..data` in a Kubernetes secret.
  */
 import { messageOf } from '../base/index.ts';
 import type { CertificateTexts, HoldfastNode } from '../index.ts';
@@ -11,10 +10,10 @@ const LOOK_MS = 5_000;
 
 export type RenewedNode = Pick<HoldfastNode, 'certificateExpiresAt' | 'renewCertificates' | 'log'>;
 
-/** Looks until the process ends. `present` are the texts that the node was started with. */
+/** Polls until the process ends. `present` are the texts that the node was started with. */
 export function watchCertificates(node: RenewedNode, files: TlsFlags, present: PemTexts): void {
   const watch = new CertificateFiles(node, files, present);
-  // The next look waits for the end of this one, since a network drive may take long.
+  // The next poll waits for the end of this one, since a network drive may take long.
   const plan = (): void => {
     setTimeout(() => void watch.look().finally(plan), LOOK_MS).unref();
   };
@@ -25,7 +24,7 @@ export class CertificateFiles {
   readonly #node: RenewedNode;
   readonly #files: TlsFlags;
   #present: PemTexts;
-  /** The fault at the last look. */
+  /** The error of the last poll. */
   #fault = '';
   #reported = '';
 
@@ -35,7 +34,7 @@ export class CertificateFiles {
     this.#present = present;
   }
 
-  /** Reads the files, and gives the node what is new. */
+  /** Reads the files, and passes any change to the node. */
   async look(): Promise<void> {
     try {
       const texts = await readTls(this.#files);
@@ -58,7 +57,7 @@ export class CertificateFiles {
     this.#node.log('info', `new connections use the new certificate, valid ${this.#end()}`);
   }
 
-  /** A fault is reported when it lasts: files are seldom replaced at the same moment. */
+  /** An error is reported only if it persists, since the files are rarely replaced all at once. */
   #failed(fault: string): void {
     if (fault === this.#fault && fault !== this.#reported) {
       this.#reported = fault;

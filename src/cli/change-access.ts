@@ -3,7 +3,7 @@ import type { ClusterAccess } from '../client/index.ts';
 import { withClient } from './context.ts';
 import { printResult } from './output.ts';
 
-/** Connects, and changes something of the rights. `done` is what people are told then. */
+/** Connects, and changes users, roles or permissions. `done` is the success message. */
 export async function changeAccess(
   command: Command,
   report: Readonly<Record<string, unknown>>,

@@ -19,7 +19,7 @@ export async function newestStatus(target: ConnectOptions): Promise<StatusReport
   throw rejected('connection-lost', 'no endpoint answered');
 }
 
-/** A spare has no node, so it knows neither level nor machines, and cannot be examined. */
+/** A spare runs no node, so it knows neither level nor machines, and has no diagnostics. */
 export function isSpare({ status }: Pick<EndpointStatus, 'status'>): boolean {
   return status?.role === 'spare';
 }
@@ -44,15 +44,15 @@ export function replicasIn(statuses: readonly EndpointStatus[]): readonly Replic
   return newest?.replica?.replicas ?? [];
 }
 
-/** A node with the endpoint at which it can be asked by itself. */
+/** A node and the endpoint at which it can be reached directly. */
 export interface KnownNode {
   readonly id: string;
   readonly endpoint: string;
 }
 
 /**
- * The members as the node that is furthest ahead knows them. An address of the cluster may be out
- * of reach from here, so a member that has answered keeps its endpoint.
+ * The members according to the most up-to-date node. A member's cluster address may be unreachable
+ * from here, so a member that has responded keeps its endpoint.
  */
 export function membersIn(statuses: readonly EndpointStatus[]): readonly KnownNode[] {
   const reached = statuses.flatMap(({ status }) => status ?? []);
@@ -66,7 +66,7 @@ export function membersIn(statuses: readonly EndpointStatus[]): readonly KnownNo
   });
 }
 
-/** The members, and nodes beside them that have answered, such as one that still has to join. */
+/** The members, and other nodes that have responded, such as one that has yet to join. */
 export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode[] {
   const members = membersIn(statuses);
   const ids = new Set(members.map(({ id }) => id));
@@ -78,7 +78,7 @@ export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode
   return [...members, ...others];
 }
 
-/** The status of each endpoint, of which at least one has answered. */
+/** The status of each endpoint, of which at least one has responded. */
 export async function reachedStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const { statusOf } = await import('../client/index.ts');
   const statuses = await statusOf(withoutLogin(target));
@@ -86,7 +86,9 @@ export async function reachedStatuses(target: ConnectOptions): Promise<readonly 
   return statuses;
 }
 
-/** `missing` has a line for each member of a working cluster that did not do its part. */
+/**
+ * `missing` has a line for each member of a working cluster that is down or has failed a request.
+ */
 export function checkNoneMissing(missing: readonly string[]): void {
   if (missing.length === 0) return;
   throw new ExitError(EXIT.incomplete, missing.join('; '), 'member-missing');

@@ -7,8 +7,8 @@ import { oneLine } from '../base/index.ts';
 import { usageError } from './exit.ts';
 
 /**
- * The arguments with a `--` before the first word of the command to run, if there is one and the
- * user left it out. Whatever stands before that word may be an option of `holdfast`.
+ * Returns the arguments with `--` inserted before the first word of the command to run, if the user
+ * left it out. Anything before that word may be an option of `holdfast`.
  */
 export function separateCommand(program: Command, args: readonly string[]): readonly string[] {
   const subcommandAt = nextWord(args, 0, program.options);
@@ -26,10 +26,10 @@ export function separateCommand(program: Command, args: readonly string[]): read
 }
 
 /**
- * `user add` and `user password` have an option `--password-file` of their own, for the new
- * password. Before these words, and right behind `--user NAME`, it is the program's, for the login.
+ * `user add` and `user password` have their own option `--password-file`, for the new password.
+ * Before these words, and right after `--user NAME`, it is the global option, for the login.
  *
- * @throws ExitError if it could be either
+ * @throws ExitError if it is ambiguous
  */
 export function separateOptions(program: Command, args: readonly string[]): readonly string[] {
   const group = nextWord(args, 0, program.options);
@@ -53,10 +53,10 @@ export function separateOptions(program: Command, args: readonly string[]): read
 const VALUES: ReadonlySet<string> = new Set(['value', 'old', 'new']);
 
 /**
- * A key or value that begins with a dash is taken for an option, and `put key --version` would even
+ * A key or value that begins with a dash is parsed as an option, and `put key --version` would even
  * succeed without storing anything.
  *
- * @throws ExitError that shows the way out, if such a word stands where an argument is missing
+ * @throws ExitError with the remedy, if such a word appears where an argument is missing
  */
 export function checkDashValue(program: Command, args: readonly string[]): void {
   const path = [program];
@@ -80,7 +80,7 @@ export function checkDashValue(program: Command, args: readonly string[]): void 
   const suspect =
     rest.find((word, i) => isUnknown(word, rest[i - 1] ?? '', options)) ??
     (isValue && isDashed(last) ? last : undefined);
-  // Commander names an unknown option better, with the most similar one.
+  // Commander reports an unknown option better, since it suggests the most similar one.
   if (suspect === undefined || (!missing.required && suspect.startsWith('--'))) return;
   const name = path.map((one) => one.name()).join(' ');
   const usage = expected.map((one) => one.name().toUpperCase()).join(' ');

@@ -73,7 +73,7 @@ interface GlobalFlags extends TlsFlags {
 }
 
 /**
- * Where to find replicas; undefined if the endpoints count. Flags win over variables. Of the two
+ * Where to discover replicas; undefined to use the endpoints. Flags override variables. Of the two
  * variables HOLDFAST_ENDPOINTS wins, since the other one may be meant for `serve`.
  */
 function discoverOf(command: Command, { discover }: GlobalFlags): Discover | undefined {
@@ -101,7 +101,7 @@ async function globalOptions(command: Command, flags: GlobalFlags): Promise<Glob
   return { endpoints, format, timeoutMs };
 }
 
-/** In the container of a node, its variables serve the commands as well. */
+/** In a node's container, the client commands fall back to the node's TLS variables. */
 function clientFiles(flags: TlsFlags): TlsFlags {
   const tlsCa = flags.tlsCa ?? pathInVariable('HOLDFAST_TLS_CA');
   const tlsCert = flags.tlsCert ?? pathInVariable('HOLDFAST_TLS_CERT');
@@ -148,14 +148,14 @@ export function sessionFlag({ session }: SessionFlag): { session?: number } {
 export interface ClientContext {
   readonly client: HoldfastClient;
   readonly options: GlobalOptions;
-  /** For connections of its own to single nodes. */
+  /** For commands that open their own connections to single nodes. */
   readonly target: ConnectOptions;
 }
 
 export interface ClientSetup {
   /** Opens a session, so that retried writes are applied once; for long jobs. */
   readonly exactlyOnce?: boolean;
-  /** Asks the leader first, which alone knows how long sessions have left. */
+  /** Tries the leader first, which alone knows the sessions' remaining TTLs. */
   readonly leader?: boolean;
 }
 
@@ -169,7 +169,7 @@ export async function withClient<T>(
   // Loading the client takes most of the start-up time, and help or usage errors do not need it.
   const { connect } = await import('../client/index.ts');
   const { discover } = options;
-  // A command that runs for long asks discovery again when its nodes are gone.
+  // A long-running command repeats the discovery when its nodes are gone.
   const where =
     setup.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
   const client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
@@ -197,7 +197,7 @@ function nameOf(command: Command): string {
   return parent === null ? command.name() : `${nameOf(parent)} ${command.name()}`;
 }
 
-/** The same as `clientTarget`, with the login. */
+/** Like `clientTarget`, with the login. */
 export async function loginTarget(command: Command): ReturnType<typeof clientTarget> {
   const { options, target } = await clientTarget(command);
   return { options, target: { ...target, ...(await readLogin(command, target)) } };

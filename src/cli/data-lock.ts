@@ -1,6 +1,6 @@
 /**
- * One command at a time changes what a data directory holds. The lock of a store is not enough for
- * that, since such a command closes one store and begins another.
+ * Locks a data directory, so that only one command at a time changes it. The store's lock is not
+ * enough, since such a command closes one store and creates another.
  */
 import { readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
@@ -9,11 +9,11 @@ import { lockPath } from '../log-store/lock/path-lock.ts';
 
 const NAME = 'holdfast.lock';
 
-/** Windows moves no directory that has an open file, and `recover` moves this one. */
+/** Windows cannot move a directory with an open file, and `recover` moves this one. */
 const ownerFileOf = (data: string): string =>
   process.platform === 'win32' ? `${resolve(data)}.lock` : join(data, NAME);
 
-/** Throws if another process has the directory now. */
+/** Throws if another process has taken the lock. */
 export type StillLocked = () => void;
 
 /**

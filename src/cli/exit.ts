@@ -7,7 +7,7 @@ import type { ErrorCode } from '../base/index.ts';
 export const EXIT = {
   ok: 0,
   /**
-   * The cluster refused the command, or its state did not allow it: locked, not found, no quorum.
+   * The cluster rejected the command, or its state did not allow it: locked, not found, no quorum.
    */
   rejected: 1,
   /** The command line is wrong. */
@@ -16,7 +16,7 @@ export const EXIT = {
   unknown: 3,
   /** The cluster works, and a member is missing. */
   incomplete: 4,
-  /** A command to run under a lock is there, but no program: as shells report it. */
+  /** The command to run under a lock exists, but is not executable. Shells use the same code. */
   notExecutable: 126,
   /** There is no such command to run under a lock. */
   notFound: 127,
@@ -45,7 +45,7 @@ export function usageError(message: string): ExitError {
   return new ExitError(EXIT.usage, message, USAGE);
 }
 
-/** The cluster refused the command, or its state did not allow it. */
+/** The cluster rejected the command, or its state did not allow it. */
 export function rejected(code: string, message: string): ExitError {
   return new ExitError(EXIT.rejected, message, code);
 }
@@ -131,7 +131,7 @@ export function usageJson(message: string): string {
   return errorCodeJson(USAGE, message, EXIT.usage);
 }
 
-/** An error that no command threw. */
+/** Formats an error that was not thrown by a command. */
 export function errorCodeJson(code: string, message: string, exitCode: number): string {
   return printableJson(JSON.stringify({ error: { code, message, exitCode } }));
 }

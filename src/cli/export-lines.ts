@@ -1,4 +1,4 @@
-/** The formats that `export` writes. `import` reads them back, but for the one for spreadsheets. */
+/** The formats that `export` writes. `import` reads them all, except the one for spreadsheets. */
 import { printableJson } from '../base/index.ts';
 import type { RegistryRecord } from '../client/index.ts';
 import { isPlainLine } from './import/format.ts';
@@ -6,7 +6,7 @@ import { valueText } from './output.ts';
 
 export type ExportFormat = 'jsonl' | 'tsv' | 'csv' | 'spreadsheet';
 
-/** What can be told of a record in text alone. */
+/** A record in a form that contains only text and numbers. */
 interface Exported {
   readonly key: string;
   readonly value: string;
@@ -29,10 +29,10 @@ function exported({ keyBytes, value, ttlMs }: RegistryRecord): Exported {
 
 const COLUMNS = ['key', 'value', 'keyEncoding', 'valueEncoding', 'ttlMs'] as const;
 
-/** What stands before the first record. */
+/** The text before the first record. */
 export function exportHead(format: ExportFormat): string {
   if (format === 'csv') return `${COLUMNS.join(',')}\r\n`;
-  // Excel reads a file without the mark in the code page of the machine.
+  // Without a byte order mark, Excel reads the file in the machine's code page.
   return format === 'spreadsheet' ? `\ufeff${COLUMNS.join(',')}\r\n` : '';
 }
 
@@ -66,12 +66,14 @@ function csvCell(text: string): string {
   return /[",;\t\r\n]|^\s|\s$/.test(text) ? `"${text.replaceAll('"', '""')}"` : text;
 }
 
-/** Where a cell ends for some spreadsheet: the separator depends on its language. */
+/** Characters that may end a cell, depending on the spreadsheet's locale. */
 const ANY_SEPARATOR = /([;\t\r\n])/;
-/** The last four are the wide forms of the first, which Japanese spreadsheets take, too. */
+/**
+ * The last four are the full-width forms of the others, which Japanese spreadsheets also accept.
+ */
 const FORMULA = /^[\s"']*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
 
-/** A cell that a spreadsheet shows as text: an apostrophe stands before what would be a formula. */
+/** A cell that a spreadsheet shows as text: an apostrophe escapes what would be a formula. */
 function textCell(text: string): string {
   const parts = text.split(ANY_SEPARATOR);
   const safe = parts.map((part) => (FORMULA.test(part) ? `'${part}` : part)).join('');

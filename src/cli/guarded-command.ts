@@ -1,4 +1,4 @@
-/** Starts the guard of a command, and tells it until when the command's lock is held. */
+/** Starts the guard process of a command, and keeps it informed until when the lock is held. */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -36,9 +36,9 @@ export class CommandGuard {
     this.#timer.unref();
   }
 
-  /** Resolves once the guard watches. `openedAt` is when the opening of the session began. */
+  /** Resolves once the guard is ready. `openedAt` is when the request to open the session began. */
   static async start(session: Session, openedAt: MachineMoment): Promise<CommandGuard> {
-    // In a session of its own, it gets none of the signals that a terminal sends.
+    // In its own process session, the guard gets none of the terminal's signals.
     const guard = spawn(process.execPath, [GUARD], {
       detached: true,
       stdio: ['pipe', 'pipe', 'ignore'],
@@ -52,7 +52,7 @@ export class CommandGuard {
     return made;
   }
 
-  /** Whether the lock has certainly not ended yet, also counting time that passed asleep. */
+  /** Whether the lock has certainly not ended yet, counting time in system suspend too. */
   get isHeld(): boolean {
     return elapsedMs(this.#renewedAt) < this.#heldForMs;
   }
@@ -63,8 +63,8 @@ export class CommandGuard {
   }
 
   /**
-   * Ends the session here, since the command was killed. It expires on the cluster, where a release
-   * would skip the lock-delay.
+   * Abandons the session locally, since the command was killed. It is left to expire on the
+   * cluster, because a release would skip the lock-delay.
    */
   lose(): void {
     // Not part of `Session`: users have no reason to give a session up that way.

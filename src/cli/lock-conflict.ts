@@ -1,6 +1,6 @@
 /**
- * Options of the commands that wait for a lock: for how long, and how to tell a lock that was not
- * free from a command that failed.
+ * Options of the commands that wait for a lock: how long to wait, and the exit code that
+ * distinguishes a busy lock from a failed command.
  */
 import type { Command } from 'commander';
 import { HoldfastError, type ErrorCode } from '../base/index.ts';

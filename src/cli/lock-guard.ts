@@ -1,6 +1,7 @@
 /**
- * A process that kills a command before its lock can end, also when `holdfast` itself was killed or
- * stands still. It reads from stdin which processes to kill, and until when the lock is held.
+ * A watchdog process that kills a command before its lock can expire, even if `holdfast` itself was
+ * killed or is stalled. It reads from stdin which processes to kill, and until when the lock is
+ * held.
  */
 import { createInterface } from 'node:readline';
 import { elapsedMs } from '../system/index.ts';
@@ -11,7 +12,7 @@ const LOOK_MS = 50;
 
 let order: GuardOrder | undefined;
 
-/** A process that was just being started shows its mark a moment later. */
+/** A process that is just starting shows its marker in the environment only a moment later. */
 const STARTING_MS = 1_000;
 
 function endCommand(): void {
@@ -23,14 +24,14 @@ function endCommand(): void {
   setTimeout(() => process.exit(), STARTING_MS);
 }
 
-// It has to outlive what may end the command and `holdfast`, and ends when its stdin does.
+// The guard must survive the signals that end the command and `holdfast`. It exits with its stdin.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
   process.on(signal, () => undefined);
 createInterface({ input: process.stdin })
   .on('line', (line) => (order = JSON.parse(line)))
   .on('close', endCommand);
 setInterval(() => {
-  // The time for which the machine sleeps counts, too.
+  // Time in system suspend counts too.
   if (order !== undefined && elapsedMs(order.renewedAt) > order.heldForMs) endCommand();
 }, LOOK_MS);
 process.stdout.write('ready\n');

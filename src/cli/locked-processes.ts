@@ -1,12 +1,12 @@
-/** The processes that a command under a lock consists of, and how all of them get a signal. */
+/** Finds and signals all processes of a command that runs under a lock. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** Where the processes of a command are found. */
+/** Identifies the processes of a command. */
 export interface LockedProcesses {
   /** The command's own process; undefined until it has been started. */
   readonly pid: number | undefined;
-  /** Stands in `HOLDFAST_LOCK_MARKS` in the environment of all its processes. */
+  /** A marker in the variable `HOLDFAST_LOCK_MARKS` of all the command's processes. */
   readonly mark: string;
   /**
    * Undefined if the command has a process group of its own. On a terminal it has to share the
@@ -16,7 +16,7 @@ export interface LockedProcesses {
   readonly terminalSession: string | undefined;
 }
 
-/** The terminal session of this process; '' where the system does not tell it. */
+/** The terminal session of this process; '' if the system does not report it. */
 export function ownTerminalSession(): string {
   return statOf('self')?.session ?? '';
 }
@@ -89,7 +89,7 @@ interface Stat {
   readonly isForeground: boolean;
 }
 
-/** What Linux tells of a process; undefined elsewhere, and when it has ended. */
+/** A process's status on Linux; undefined on other systems, and after the process has ended. */
 export function statOf(name: string): Stat | undefined {
   const text = textOf(`/proc/${name}/stat`);
   const fields = text.slice(text.lastIndexOf(')') + 2).split(' ');

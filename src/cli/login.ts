@@ -27,10 +27,7 @@ export function withLoginOptions(program: Command): Command {
     );
 }
 
-/**
- * Reads the secret that the options name, or asks for it. What the options say counts before any
- * variable.
- */
+/** Reads the secret that the options name, or prompts for it. Options override all variables. */
 export async function readLogin(command: Command, target: ConnectOptions): Promise<LoginOptions> {
   const flags = command.optsWithGlobals<LoginFlags>();
   if (flags.user !== undefined && flags.userTokenFile !== undefined) {
@@ -50,8 +47,8 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
 }
 
 /**
- * Release 0.3.0 stored some passwords as it had misread them, and they go on working. If the input
- * is of that kind, a trial login finds out which reading the cluster has.
+ * Release 0.3.0 stored some passwords wrongly decoded, and these must keep working. For such an
+ * input, a trial login finds out which decoding the cluster has stored.
  */
 async function storedForm(secret: Secret, target: ConnectOptions): Promise<string> {
   const { text, undecoded, origin } = secret;
@@ -91,7 +88,7 @@ function warnOfMisreading(origin: string): void {
   process.stderr.write(`warning: the password ${origin} ${rule}: ${remedy}\n`);
 }
 
-/** An empty variable counts as one that is not set. An env file of Windows leaves a CR behind. */
+/** An empty variable counts as unset. An env file from Windows leaves a trailing CR. */
 function fromEnvironment(): LoginFlags {
   const userTokenFile = pathInVariable('HOLDFAST_USER_TOKEN_FILE');
   if (userTokenFile !== undefined) return { userTokenFile };

@@ -31,7 +31,7 @@ export async function withMachine(
   );
 }
 
-/** Reads one page after the other, as the items are taken. */
+/** Fetches pages lazily, as the items are consumed. */
 export async function* itemsOf<Item>(
   read: (page: PageRequest) => Promise<Page<Item>>,
   limit: number = Infinity,

@@ -45,7 +45,8 @@ export async function loadMachines(file: string): Promise<MachinesFile> {
   for (const [key, definition] of Object.entries(machines)) {
     if (typeof definition?.guest !== 'function')
       throw wrong(`machines.${key} is no definition: ${FORM}`);
-    // The node would not recognize the errors of another copy, and replicas could differ.
+    // The node would not recognize errors from another copy of the library, and states could
+    // diverge.
     if (!(definition.guest() instanceof own.constructor)) {
       const remedy = "use `import` from 'holdfast', and leave that package out of a bundle";
       throw wrong(`machines.${key} was defined by another copy of Holdfast: ${remedy}`);
@@ -86,7 +87,7 @@ async function shareLibrary(): Promise<void> {
   registerHooks({ resolve });
 }
 
-/** The error, and the place in the user's code or a way to find it. */
+/** The error, and its location in the user's code or a way to find it. */
 function describe(error: unknown, file: string): string {
   if (!(error instanceof Error)) return messageOf(error);
   const text = `${error.name}: ${error.message}`;

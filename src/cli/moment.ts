@@ -16,7 +16,7 @@ const MINUTE = /(^|[T ])\d+:\d\dZ?$/;
 const SECOND = /:\d\d:\d\dZ?$/;
 const FULL_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
-/** A time that somebody typed: "03:12" lasts a minute, and "03:12:05" a second. */
+/** A typed time is an interval: "03:12" lasts a minute, and "03:12:05" a second. */
 export interface Moment {
   readonly from: Date;
   readonly to: Date;
@@ -42,7 +42,7 @@ function timeIn(text: string, now: Date): Date | undefined {
     const today = new Date(now);
     today.setHours(Number(hours), Number(minutes), Number(seconds), 0);
     if (today <= now) return today;
-    // Not 24 hours earlier: the clocks may have been changed since.
+    // Subtract a calendar day instead of 24 hours, since there may have been a DST change.
     today.setDate(today.getDate() - 1);
     return today;
   }

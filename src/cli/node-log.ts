@@ -6,7 +6,7 @@ import { patientTerminal } from './nonblocking-terminal.ts';
 export interface NodeLogOptions {
   readonly node: string;
   readonly format: 'text' | 'json';
-  /** The least that the command itself logs before its node does. */
+  /** The lowest log level for the command's own lines, before its node has a log. */
   readonly level: LogLevel;
 }
 
@@ -31,7 +31,7 @@ export class NodeLog {
     if (LOG_LEVELS.indexOf(level) >= this.#least) this.write(level, message);
   }
 
-  /** Writes a line of the node, which leaves out by itself what nobody wants. */
+  /** Writes a line of the node, which has already filtered by log level. */
   readonly write = (level: LogLevel, message: string): void => {
     if (this.#options.format === 'json') this.#output.line(this.#json(level, message));
     else this.#output.line(`${new Date().toISOString()} ${level} ${oneLine(message)}`);

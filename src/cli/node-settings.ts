@@ -20,7 +20,7 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
   return settings;
 }
 
-/** Many countries write a thousand as `1.000`. Returns undefined for a number that is clear. */
+/** Many countries write a thousand as `1.000`. Returns undefined for an unambiguous number. */
 export function doubtAboutNumber(typed: string): string | undefined {
   const text = typed.trim();
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;

@@ -3,9 +3,9 @@ import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 
 /**
- * Whether this process was told to ignore SIGHUP. Node resets that when it starts, so it has to be
- * read from what `nohup` leaves behind: its name in the environment, a stdin that can only be
- * written (GNU), and a parent that ignores the signal as well.
+ * Whether this process was started with SIGHUP ignored. Node.js resets that at startup, so it is
+ * inferred from the traces of `nohup`: its name in the environment, a write-only stdin (GNU), and a
+ * parent that also ignores the signal.
  */
 export function ignoresHangUp(): boolean {
   if (basename(process.env['_'] ?? '') === 'nohup') return true;
@@ -19,7 +19,7 @@ export function ignoresHangUp(): boolean {
 const ACCESS_MODE = 3;
 const WRITE_ONLY = 1;
 
-/** The text of a file of the kernel, or '' where there is none. */
+/** The text of a kernel file, or '' if there is none. */
 function textOf(path: string): string {
   try {
     return readFileSync(path, 'utf8');

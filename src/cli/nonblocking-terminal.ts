@@ -1,6 +1,6 @@
 /**
- * Writes to a terminal without waiting for it. Node.js itself stands still while a terminal takes
- * nothing, as after Ctrl-S, and so would a node.
+ * Non-blocking writes to a terminal. Node.js blocks while a terminal accepts no output, as after
+ * Ctrl-S, which would stall the node.
  */
 import { constants, openSync, writeSync } from 'node:fs';
 import { Writable } from 'node:stream';
@@ -15,9 +15,9 @@ export function patientTerminal(stream: NodeJS.WriteStream & { readonly fd?: num
 }
 
 /**
- * Opened anew, since the parent of this process shares the stream, and may not expect that it does
- * not wait. `/dev/tty` is another terminal if the output was sent to one. It is for systems without
- * `/proc`, and after `su`, when the terminal belongs to another user.
+ * Reopens the terminal, since the parent process shares the stream and may not expect it to be
+ * non-blocking. `/dev/tty` is the wrong terminal if the output was redirected to another one. It is
+ * the fallback for systems without `/proc`, and after `su`, when another user owns the terminal.
  */
 function opened(path: string): number | undefined {
   const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants;
@@ -36,7 +36,7 @@ function writerTo(terminal: number): Writable {
       done();
     } catch (error) {
       const isBusy = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
-      // A terminal that was closed takes nothing more. What waits keeps no process alive.
+      // A closed terminal accepts nothing more. Pending output does not keep the process alive.
       if (isBusy) setTimeout(write, TRY_AGAIN_MS, bytes.subarray(written), done).unref();
       else done();
     }

@@ -22,8 +22,8 @@ export function printText(text: string): void {
 }
 
 /**
- * Writes text to the byte, and waits for a slow reader. Only a terminal gets the control characters
- * of keys and values escaped, as it would obey them.
+ * Writes text byte for byte, and waits for a slow reader. Control characters in keys and values are
+ * escaped only for a terminal, which would interpret them.
  */
 export async function writeOut(content: Uint8Array | string): Promise<void> {
   const { stdout } = process;
@@ -33,8 +33,8 @@ export async function writeOut(content: Uint8Array | string): Promise<void> {
 }
 
 /**
- * Waits for a slow reader of what was printed. Commands that go on printing call it after each
- * item, as the process would otherwise keep everything that nobody has read.
+ * Waits until stdout has drained. Commands with long output call it after each item, or the process
+ * would buffer all unread output.
  */
 export async function outputTaken(): Promise<void> {
   if (process.stdout.writableNeedDrain) await once(process.stdout, 'drain');
@@ -46,7 +46,7 @@ export async function writeValue(value: Uint8Array): Promise<void> {
   process.stdout.write('\n');
 }
 
-/** Writes a value to the byte, unless it would control a terminal. */
+/** Writes a value byte for byte, but escapes control characters for a terminal. */
 export async function writeRaw(value: Uint8Array): Promise<void> {
   const text = Buffer.from(value).toString('utf8');
   if (process.stdout.isTTY && forTerminal(text) !== text) {
@@ -55,7 +55,7 @@ export async function writeRaw(value: Uint8Array): Promise<void> {
   await writeOut(value);
 }
 
-/** Escapes what a terminal obeys, but for line ends and tabs. */
+/** Escapes control characters, except line ends and tabs. */
 function forTerminal(content: Uint8Array | string): string {
   const text = typeof content === 'string' ? content : Buffer.from(content).toString('utf8');
   return text.replaceAll(/[^\t\r\n]+|\r(?!\n)/g, printable);
@@ -99,7 +99,7 @@ export function recordJson(record: RegistryRecord): Record<string, unknown> {
   };
 }
 
-/** The same for the metadata of a session or a place in a queue. */
+/** The same for the metadata of a session or a lock queue entry. */
 export function metadataJson(metadata: Uint8Array): Record<string, string> {
   const text = valueText(metadata);
   if (text !== undefined) return { metadata: text };
@@ -122,7 +122,7 @@ export function valueAsText(value: Uint8Array): string {
   return valueText(value) ?? `<${value.length} bytes>`;
 }
 
-/** The same in one line. */
+/** Like `valueAsText`, in one line. */
 export function valueForPeople(value: Uint8Array): string {
   return printable(valueAsText(value));
 }
@@ -165,7 +165,7 @@ export function cellText(value: Row[number]): string {
   if (value === null || value === undefined) return '-';
   const text = String(value);
   const cell = oneLine(text, WIDEST_CELL);
-  // A part of a text keeps all of it in memory, and a table holds many: the cell is a copy.
+  // Copy the cell, since a substring keeps the whole text in memory, and a table holds many.
   return text.length > WIDEST_CELL ? Buffer.from(cell).toString() : cell;
 }
 

@@ -8,12 +8,12 @@ import { typedSecret, type Secret } from './secret-text.ts';
 /** What a shell reports of a program that ended by Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** Asks for a password that is in use. */
+/** Prompts for an existing password. */
 export async function askPassword(user: string): Promise<Secret> {
   return typedSecret(await ask(`password of ${user}: `));
 }
 
-/** Asks twice, since nobody sees what is typed. */
+/** Prompts twice, since the input is hidden. */
 export async function askNewPassword(user: string): Promise<Secret> {
   const first = typedSecret(await ask(`new password of ${user}: `));
   if (first.text === '') throw usageError('a password has at least one character');
@@ -32,7 +32,7 @@ async function ask(question: string): Promise<string> {
   }
   const silence = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: stdin, output: silence, terminal: true });
-  // From now on the terminal shows nothing that is typed.
+  // From now on the terminal does not echo the input.
   stderr.write(question);
   const input = new Promise<string>((resolve, reject) => {
     terminal.once('line', resolve);
@@ -49,7 +49,7 @@ async function ask(question: string): Promise<string> {
   }
 }
 
-/** Asks a question that `y` or `yes` agrees to. Without a terminal nobody can agree. */
+/** Asks for confirmation by `y` or `yes`. Returns false without a terminal. */
 export async function agrees(question: string): Promise<boolean> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) return false;

@@ -1,4 +1,4 @@
-/** Reads the paths in flags, arguments, variables and settings as a shell would have. */
+/** Expands the paths in flags, arguments, variables and settings as a shell would. */
 import type { Command } from 'commander';
 import { printable } from '../base/index.ts';
 import { doubtAbout } from '../system/typed-path.ts';
@@ -9,10 +9,10 @@ type Warn = (text: string) => void;
 const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`);
 
 /**
- * Returns the path that was meant. One that exists as it is written stays in use, with a warning.
+ * Returns the intended path. If the literal path exists, it is used, with a warning.
  *
  * @param origin where the path comes from, such as `--data` or `node.yaml:7`
- * @throws ExitError if it is unknown what was meant
+ * @throws ExitError if the intended path is unknown
  */
 export function meantPath(origin: string, path: string, warn: Warn = toStderr): string {
   const doubt = doubtAbout(path);
@@ -36,7 +36,7 @@ export function pathInVariable(name: string, warn?: Warn): string | undefined {
   return path.trim() === '' ? undefined : meantPath(name, path, warn);
 }
 
-/** Whether an option or argument takes paths, by the word that stands for its value in the help. */
+/** Whether an option or argument takes paths, according to its placeholder in the help. */
 export function takesPath(usage: string): boolean {
   return /<(?:files?|directory)(?:\.\.\.)?>$/.test(usage);
 }

@@ -1,7 +1,7 @@
 /** The syntax of `--peers`, `--route` and `--discover`. */
 import { usageError } from './exit.ts';
 
-/** What YAML makes of `a:host:port` in a table of peers: one text. */
+/** Matches `a:host:port` without a space, which YAML parses as one string instead of a mapping. */
 const MISSING_BLANK = /^[^=:]+:[^:]+:\d+$/;
 
 /** `a=host:port,b=host:port` as a record. */

@@ -16,7 +16,7 @@ import {
 /** How the items of a list look in each format. An item may have several lines and rows. */
 export interface ListLook<Item> {
   readonly json: (item: Item) => unknown;
-  /** What stands between two items in JSON; a comma by default. */
+  /** The separator between two items in JSON; a comma by default. */
   readonly separator?: string;
   /** Lines of fields, which are escaped here, and which tabs separate. */
   readonly lines: (item: Item) => readonly Row[];
@@ -24,7 +24,7 @@ export interface ListLook<Item> {
   readonly rows: (item: Item) => readonly Row[];
 }
 
-/** Prints each item as soon as the reader of the output has taken those before it. */
+/** Prints each item as soon as the reader has consumed the previous ones. */
 export async function printList<Item>(
   format: Format,
   items: Iterable<Item> | AsyncIterable<Item>,

@@ -5,7 +5,7 @@ const TERMINAL_INTERVAL_MS = 200;
 const PLAIN_INTERVAL_MS = 5000;
 
 export interface Progress {
-  /** Draws `line` if enough time has passed since the last. */
+  /** Draws `line` if enough time has passed since the last one. */
   update(line: () => string): void;
   /** Replaces the line by a final one. */
   end(line: string): void;

@@ -1,11 +1,11 @@
-/** Shows rights to people, and reads them from arguments. */
+/** Formats permissions for people, and parses them from arguments. */
 import type { GrantDetails, Power, RoleDetails, Verb } from '../client/index.ts';
 import { usageError } from './exit.ts';
 import type { Row } from './output.ts';
 
 type NameKind = GrantDetails['kind'];
 
-/** Stands in lists for clients that have not logged in. Everybody has their roles. */
+/** The name of the anonymous user in lists. Every client has its roles. */
 export const EVERYBODY = '(everybody)';
 /** What the powers of a role allow. */
 const POWERS: Readonly<Record<Power, string>> = {
@@ -28,7 +28,7 @@ const SINGULAR: Readonly<Record<NameKind, string>> = {
   machines: 'machine',
 };
 
-/** What a role may do, and where: one row for each right. */
+/** What a role may do, and where: one row for each permission. */
 export function rightRows({ name, powers, grants }: RoleDetails): readonly Row[] {
   if (name === 'root') return [['everything', 'everywhere']];
   const rows = [
@@ -45,7 +45,7 @@ function namesText({ kind, key, prefix, start, end }: GrantDetails): string {
   return end === undefined ? `${kind} from ${start} on` : `${kind} from ${start} to before ${end}`;
 }
 
-/** Says what a right is on, since many expect one key where a prefix is meant. */
+/** Spells out a permission's scope, since many users expect one key where a prefix is meant. */
 export function rightText(right: GrantDetails | Power): string {
   return typeof right === 'string' ? right : `${right.to.join(' and ')} ${namesText(right)}`;
 }
@@ -56,9 +56,9 @@ export interface RightFlags {
 }
 
 /**
- * The right that the arguments of `role grant` and `role revoke` name.
+ * The permission that the arguments of `role grant` and `role revoke` name.
  *
- * @throws ExitError for one that there is not
+ * @throws ExitError for an unknown one
  */
 export function rightIn(
   what: string,

@@ -35,7 +35,7 @@ export async function secretIn(file: string, what: string): Promise<Secret> {
   return { text, origin: `in ${source}`, undecoded };
 }
 
-/** A password from the prompt, where it may have been pasted with the mark of its file. */
+/** A password from the prompt, where it may have been pasted with its file's byte order mark. */
 export function typedSecret(typed: string): Secret {
   return { text: withoutMarks(typed), origin: 'from the terminal', undecoded: typed };
 }
@@ -68,7 +68,7 @@ export function newPasswordOf(secret: Omit<Secret, 'undecoded'>): string {
   const { text, origin } = secret;
   const fault = encodingFault(secret);
   if (fault !== undefined) throw usageError(fault);
-  // `echo "secret" > file` of cmd.exe writes both.
+  // `echo "secret" > file` in cmd.exe writes both the quotes and a trailing space.
   if (/^\s|\s$|^(["']).*\1$/.test(text)) {
     const rule = 'has spaces or quotes around it, which count as part of it';
     process.stderr.write(`warning: the new password ${origin} ${rule}\n`);

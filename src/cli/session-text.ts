@@ -16,7 +16,7 @@ export function clientText(session: Described | undefined): string | undefined {
   return user === undefined || shown === undefined ? (user ?? shown) : `${user}: ${shown}`;
 }
 
-/** The same for `-w json`. */
+/** Like `clientText`, for `-w json`. */
 export function clientJson(session: Described | undefined): {
   readonly client: ClientInfo | null;
   readonly label: string | null;

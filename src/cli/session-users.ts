@@ -1,4 +1,4 @@
-/** Adds to sessions the users to whom they belong. */
+/** Annotates sessions with the users that own them. */
 import type { Registry, RevisionChanges, SessionOwner } from '../client/index.ts';
 
 /** The name of the user who opened the session; absent for guests and nodes. */
@@ -18,7 +18,7 @@ async function found(
   ask: () => Promise<readonly SessionOwner[]>,
 ): Promise<Users> {
   if (asked.length === 0) return new Map();
-  // It takes the right `sessions`, and nodes of releases before 0.3.0 know no users.
+  // This requires the power `sessions`, and nodes before release 0.3.0 have no users.
   const owners = await ask().catch(() => []);
   return new Map(owners.map(({ user }, i) => [asked[i]!, user === undefined ? {} : { user }]));
 }
@@ -32,7 +32,7 @@ export async function withUsers<Session extends { readonly id: number }>(
   return sessions.map((session) => ({ ...session, ...users.get(session.id) }));
 }
 
-/** The same for what made some changes: a session, or a user without one. */
+/** Annotates changes with their authors: a session, or a user without one. */
 export async function changesWithUsers(
   registry: Registry,
   revisions: readonly RevisionChanges[],
@@ -57,7 +57,7 @@ export async function changesWithUsers(
   });
 }
 
-/** By revision, for those that were made without a session. */
+/** The authors of the changes that were made without a session, by revision. */
 async function authorsOf(
   registry: Registry,
   revisions: readonly RevisionChanges[],

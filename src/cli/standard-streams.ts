@@ -3,7 +3,7 @@ import { fstatSync, statSync } from 'node:fs';
 import { checkReader } from './broken-output.ts';
 import { usageError } from './exit.ts';
 
-/** For bytes that are worth nothing in part. `what` names them, such as `a backup`. */
+/** For binary output that is useless if incomplete. `what` names it, such as `a backup`. */
 export function expectBytesOnStdout(what: string): void {
   if (process.stdout.isTTY) {
     throw usageError(`${what} is no text for a terminal: send it to a file or a program`);

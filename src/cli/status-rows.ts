@@ -17,7 +17,7 @@ export function isReady({ status }: EndpointStatus): boolean | undefined {
   return status === undefined || status.replica?.waitsFor ? false : status.ready;
 }
 
-/** The cluster does not miss a spare. */
+/** An unreachable spare does not count as a missing member. */
 function isLostSpare({ status, listed }: StatusRow): boolean {
   return status === undefined && listed?.role === 'spare';
 }
@@ -50,7 +50,7 @@ export async function readyRows(
       return late.map((row) => `${row.id ?? row.endpoint}: ${noteOf(row) ?? 'no leader'}`);
     }
     if (!hasLeader(rows)) return ['no node knows a leader'];
-    // The leader may still miss a member that has just become ready.
+    // The leader may still report a member as missing that has just become ready.
     return all ? missingIn(rows) : [];
   };
   const rows = await pollRows(target, all, waitMs, (now) => obstaclesIn(now).length === 0);
@@ -77,14 +77,14 @@ export function missingIn(rows: readonly StatusRow[]): string[] {
   return [...reported, ...silent];
 }
 
-/** All nodes answered, and none has ever known a committed entry: the first election is to come. */
+/** All nodes responded, and none has ever seen a committed entry: the first election is pending. */
 function isStarting(rows: readonly StatusRow[]): boolean {
   return rows.every(({ status }) => status?.leader === '' && status.commitIndex === 0);
 }
 
 /**
- * Asks until `isDone` accepts the rows or the time is over. It polls without the login, which costs
- * a password hash each time, and asks with it at the end.
+ * Polls until `isDone` accepts the rows or the time is up. Only the last request uses the login,
+ * since each login costs a password hash.
  */
 async function pollRows(
   target: ConnectOptions,

@@ -8,7 +8,7 @@ const SAME_REQUEST_MS = 250;
 export interface StopRequest {
   /** Resolves to the reason to stop: a signal, or the end of the parent process. */
   readonly asked: Promise<string>;
-  /** Is aborted at the same moment. */
+  /** Aborted when `asked` resolves. */
   readonly signal: AbortSignal;
   /** Resolves at a second signal. Unless this is called, that signal kills the process. */
   askedAgain(): Promise<NodeJS.Signals>;

@@ -1,4 +1,4 @@
-/** `--store sqlite|level|file|memory`, and the place of each kind in the data directory. */
+/** `--store sqlite|level|file|memory`, and the path of each kind in the data directory. */
 import { existsSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join } from 'node:path';
@@ -26,9 +26,9 @@ export function parseStoreKind(text: string): StoreKind {
 }
 
 /**
- * The kind to use when none is named: that of the data in the directory. A new store is of SQLite
- * if its driver works, and otherwise of files, which need none. npm 12 and pnpm install the driver
- * without building it.
+ * The default kind of store: that of the existing data in the directory. A new store uses SQLite if
+ * its driver works, and otherwise the file store, which needs no driver. npm 12 and pnpm install
+ * the driver without building it.
  */
 export function usualStoreKind(directory: string | undefined): DurableKind {
   const [found] = directory === undefined ? [] : storeKindsIn(directory);
@@ -44,14 +44,14 @@ export function usualStoreKind(directory: string | undefined): DurableKind {
   }
 }
 
-/** The same for commands that keep or read data. `text` is the value of `--store`, if given. */
+/** The kind for commands that need a durable store. `text` is the value of `--store`, if given. */
 export function durableKind(text: string | undefined, directory: string): DurableKind {
   const kind = text === undefined ? usualStoreKind(directory) : parseStoreKind(text);
   if (kind !== 'memory') return kind;
   throw usageError('--store memory keeps nothing: take sqlite, level or file');
 }
 
-/** @throws ExitError for a node that would have no place for its data */
+/** @throws ExitError for a node that would have no data directory */
 export function checkHasData(flags: {
   readonly store: StoreKind;
   readonly data?: string | undefined;

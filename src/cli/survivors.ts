@@ -1,4 +1,6 @@
-/** What is left of a cluster that lost its majority, and which of it has the most. */
+/**
+ * The surviving data of a cluster that lost its majority, and which copy is the most up to date.
+ */
 import { HoldfastError } from '../base/index.ts';
 import type { StoreBackup } from '../index.ts';
 
@@ -11,9 +13,9 @@ export interface Survivor extends StoreBackup {
 }
 
 /**
- * The survivor with the most: the rule by which Raft elects leaders. Who was acknowledged last has
- * the highest term in its log. A log of an earlier term may be longer, and have a higher revision,
- * because its leader went on alone for a while, and nobody acknowledged that.
+ * Picks the most up-to-date log, as a Raft election does: highest last term first. That log has the
+ * latest acknowledged writes. A log of an earlier term may be longer, and have a higher revision,
+ * because its leader continued alone for a while, but those entries were never committed.
  *
  * @throws HoldfastError `configuration-mismatch` for data of different clusters
  */
@@ -34,7 +36,7 @@ export function furthest(survivors: readonly Survivor[]): Survivor {
 const isAhead = (one: Survivor, other: Survivor): boolean =>
   one.term > other.term || (one.term === other.term && one.index > other.index);
 
-/** What `recover` says before anything is changed. */
+/** The summary that `recover` prints before it changes anything. */
 export function survey(survivors: readonly Survivor[], best: Survivor): string[] {
   const { clusterId, members } = best;
   const lines = survivors.map(({ data, node, term, index, revision, file }) => {

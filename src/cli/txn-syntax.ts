@@ -12,7 +12,7 @@ import { usageError } from './exit.ts';
 export type OpOutcome =
   RegistryRecord | number | undefined | { readonly records: readonly RegistryRecord[] };
 
-/** An operation, and the words that asked for it. */
+/** An operation, and the words that it was parsed from. */
 export interface TypedOp {
   readonly words: readonly string[];
   readonly operation: Operation<OpOutcome>;

@@ -11,7 +11,7 @@ import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './l
 import { ignoresHangUp } from './nohup.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
-/** How long the end of a session may take; afterwards it expires by itself. */
+/** The timeout for closing a session. After that it is left to expire. */
 const CLOSE_MS = 500;
 
 function ignoreSignal(): void {}
@@ -22,7 +22,7 @@ function stopSignals(): readonly NodeJS.Signals[] {
 }
 
 export interface Interruptible {
-  /** Aborts when the process is asked to stop, which gives up the place in the queue. */
+  /** Aborts when the process is asked to stop, which leaves the lock's queue. */
   readonly signal: AbortSignal;
   /** The error to exit with, if the process was asked to stop. */
   interruption(): ExitError | undefined;
@@ -108,7 +108,7 @@ export function runUnderLock(
       ? [...IGNORING, file, ...args]
       : [file, ...args];
     const env = lockEnvironment(held, mark);
-    // The guard has to know the mark before there is a process that it may have to kill.
+    // The guard has to know the marker before there is a process that it may have to kill.
     guard.protect(target);
     const child = spawn(program, rest, { stdio: 'inherit', detached: !onTerminal, env });
     target = { ...target, pid: child.pid };
@@ -135,7 +135,7 @@ export function runUnderLock(
 /** Node resets ignored signals in the programs that it starts. */
 const IGNORING = ['sh', '-c', `trap '' HUP; exec "$@"`, 'sh'];
 
-/** Whether this process belongs to a terminal, which programs then use for questions. */
+/** Whether this process has a controlling terminal, which programs use for prompts. */
 function hasTerminal(): boolean {
   try {
     closeSync(openSync('/dev/tty', 'r+'));
@@ -146,8 +146,8 @@ function hasTerminal(): boolean {
 }
 
 /**
- * Forwards signals to the command, stops and continues together with it, and kills it when the lock
- * is lost or this process ends.
+ * Forwards signals to the command, suspends and resumes together with it, and kills it when the
+ * lock is lost or this process ends.
  */
 function forwardSignals(
   held: HeldLock,

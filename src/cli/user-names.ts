@@ -17,7 +17,7 @@ export function checkNoPassword(user: string, options: string): void {
   throw usageError(`a password is never an argument: ${remedy} or in a file. ${other}`);
 }
 
-/** @throws ExitError for a new name that nobody could type, such as a line of a CRLF file */
+/** @throws ExitError for a new name that cannot be typed, such as a line of a CRLF file */
 export function checkNewName(what: 'user' | 'role', name: string): void {
   const isPadded = /^\s|\s$|\p{Cc}/u.test(name);
   const fault = decodingFault(name) ?? (isPadded && 'has a control character or a space around it');

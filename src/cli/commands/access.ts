@@ -1,4 +1,4 @@
-/** The commands access and whoami: whether clients have to log in, and who this one is. */
+/** The commands access and whoami: whether clients have to log in, and this client's identity. */
 import type { Command } from 'commander';
 import type { ClientContext } from '../context.ts';
 import type { Identity, Registry, SessionDetails } from '../../client/index.ts';
@@ -13,7 +13,7 @@ import { EVERYBODY, rightRows } from '../right-text.ts';
 const NO_CERTIFICATES =
   'nodes need no certificate: whoever reaches their ports can act as one, and do everything';
 
-/** Why a stranger could act as a node; undefined where certificates name nodes. */
+/** Why an untrusted client could act as a node; undefined if certificates identify nodes. */
 async function nodeWarning({ target }: ClientContext): Promise<string | undefined> {
   const found = await nodeStatuses(target);
   const statuses = found.flatMap(({ status }) => status ?? []);
@@ -26,8 +26,8 @@ function warn(text: string): void {
 }
 
 /**
- * While access is open everybody may do everything, so the cluster would let anybody close it, also
- * somebody who is locked out afterwards.
+ * While access is open, every client has all permissions. So the cluster would let any client close
+ * it, even one that is locked out afterwards.
  */
 function checkAuthenticated({ user, login, roles }: Identity): void {
   const isAdmin = roles.some(({ powers }) => powers.includes('admin'));

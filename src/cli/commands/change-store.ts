@@ -20,7 +20,7 @@ import {
   type DurableKind,
 } from '../store-choice.ts';
 
-/** Where a store is while it is removed. */
+/** The folder to which a store is moved before it is deleted. */
 const FORMER = 'former-store';
 
 interface ChangeStoreFlags {
@@ -72,7 +72,7 @@ async function changeLocked(
   to: DurableKind,
   stillLocked: StillLocked,
 ): Promise<DurableKind> {
-  // What an interrupted run was removing. The other store was complete by then.
+  // Finish the removal of an interrupted run. The other store was complete by then.
   await rm(join(data, FORMER), { recursive: true, force: true });
   const kinds = storeKindsIn(data);
   const from = kinds.find((kind) => kind !== to);
@@ -85,7 +85,7 @@ async function changeLocked(
   return from;
 }
 
-/** An earlier run was interrupted when both stores were complete. Nodes start on neither. */
+/** An earlier run was interrupted when both stores were complete. A node would start on neither. */
 async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<void> {
   const contents: string[] = [];
   for (const store of [old, next]) {
@@ -99,8 +99,8 @@ async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<
 }
 
 /**
- * The new store appears in the data directory as a whole, or not at all. Until then the old one is
- * open: nodes of release 0.2.0 see only that.
+ * The new store appears in the data directory atomically. Until then the old one stays open, since
+ * nodes of release 0.2.0 notice only that store's lock.
  */
 async function copyStore(
   old: LogStore,
@@ -113,7 +113,7 @@ async function copyStore(
   await rm(aside, { recursive: true, force: true });
   try {
     await copyWhileOpen(old, await createStore(to, aside), async () => {
-      // The file that shows the kind comes last.
+      // The file that identifies the kind of store is moved last.
       const names = readdirSync(aside).filter((name) => name !== STORE_NAMES[to]);
       stillLocked();
       for (const name of names) renameSync(join(aside, name), join(data, name));
@@ -128,8 +128,8 @@ async function copyStore(
 }
 
 /**
- * Removes a store. What shows its kind is moved away first: a store that is there only in part must
- * never be taken for the one to keep.
+ * Removes a store. The file that identifies its kind is moved away first, so that a partly deleted
+ * store is never mistaken for the one to keep.
  */
 async function discard(kind: DurableKind, data: string): Promise<void> {
   const aside = join(data, FORMER);

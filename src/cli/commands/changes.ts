@@ -16,7 +16,7 @@ import { printList, type ListLook } from '../print-list.ts';
 import { clientJson, clientText } from '../session-text.ts';
 import { changesWithUsers, type OfUser } from '../session-users.ts';
 
-/** Revisions that are printed unless `--limit` says another number. */
+/** The default of `--limit`, in revisions. */
 const DEFAULT_LIMIT = 20;
 /** Revisions that are read at a time. */
 const PAGE = 500;
@@ -63,7 +63,7 @@ function rowsOf(one: MadeBy): Row[] {
   const date = dateText(one.date);
   const rows: Row[] = changes.map((change) => {
     const { type, cause, record, reason, token } = change;
-    // A lock or an owned key concerns its own session; any other change the one that made it.
+    // For a lock or an owned key, show its own session. Otherwise show the session that wrote.
     const session = change.session ?? one.session;
     const how = cause === 'sessionEnded' ? 'session ended' : cause;
     const why = reason === '' ? (cause === 'request' ? '' : how) : `${how}: ${reason}`;

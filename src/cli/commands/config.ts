@@ -1,4 +1,6 @@
-/** The command config: shows what `serve` would go by with the same flags, and checks it. */
+/**
+ * The command config: validates and shows the settings that `serve` would use with the same flags.
+ */
 import type { Command } from 'commander';
 import { withServeFlags } from '../config/flags.ts';
 import type { EffectiveSetting } from '../config/effective-settings.ts';
@@ -23,7 +25,7 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
     .configureHelp({ showGlobalOptions: false })
     .action(async ({ check = false }: { readonly check?: boolean }) => {
       const format = globalFormat(command);
-      // Loaded here, since they load the node.
+      // Imported lazily, since these modules load the node.
       const { loadConfig } = await import('../config/load.ts');
       const { effectiveSettings } = await import('../config/effective-settings.ts');
       const config = await loadConfig(command);
@@ -48,7 +50,7 @@ function print(settings: readonly EffectiveSetting[], format: 'simple' | 'json' 
   else for (const row of rows) printLine(row.join('\t'));
 }
 
-/** A value as a flag takes it. */
+/** Formats a value in the syntax of its flag. */
 function shown(value: EffectiveSetting['value']): string {
   if (value === null) return '-';
   if (typeof value !== 'object') return String(value);

@@ -1,4 +1,4 @@
-/** The command debug: one file with all that helps to find out what is wrong with a cluster. */
+/** The command debug: collects a cluster's diagnostics into one archive. */
 import { constants, existsSync } from 'node:fs';
 import { access, writeFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
@@ -80,7 +80,7 @@ function countText(nodes: readonly { readonly problem: string }[]): string {
   return whole === nodes.length ? `${whole}` : `${whole} of ${nodes.length}`;
 }
 
-/** Nobody should wait for an archive that cannot be written. */
+/** Fails early, so that the user does not wait for an archive that cannot be written. */
 async function expectWritable(file: string): Promise<void> {
   if (existsSync(file)) throw cannotWrite(file, 'it is there already: name another one');
   try {
@@ -90,7 +90,7 @@ async function expectWritable(file: string): Promise<void> {
   }
 }
 
-/** Only its owner may read it: names of keys and hosts may stand in the log. */
+/** Only its owner may read the file, since the logs may contain key and host names. */
 async function save(file: string, archive: Uint8Array): Promise<void> {
   try {
     await writeFile(file, archive, { flag: 'wx', mode: 0o600 });

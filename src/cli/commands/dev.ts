@@ -150,7 +150,7 @@ function showStatus(
   };
   let asking: Promise<void> | undefined;
   const timer = setInterval(() => {
-    // The nodes cannot answer at first, or for a while after a failure, so the request is repeated.
+    // The nodes cannot respond at first, or for a while after a failure, so the request is retried.
     asking ??= ask()
       .catch(() => undefined)
       .finally(() => (asking = undefined));

@@ -10,7 +10,7 @@ import { writeOut } from '../output.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
 
-/** At level 1, keys of this form are places in lock queues, and `import` cannot put them. */
+/** At level 1, keys of this form are lock queue entries, and `import` cannot put them. */
 const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
 
 /**
@@ -31,7 +31,7 @@ async function writeExport(
   prefix: string,
   format: ExportFormat,
 ): Promise<number> {
-  // Loads the parser of tables, which other commands do not need.
+  // Imported lazily, since it loads the CSV parser, which other commands do not need.
   const { exportHead, exportLine } = await import('../export-lines.ts');
   let count = 0;
   let expiring = 0;

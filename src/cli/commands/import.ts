@@ -1,4 +1,4 @@
-/** The command import: puts many keys that a file holds. */
+/** The command import: puts the keys from a file. */
 import { createReadStream } from 'node:fs';
 import { access, constants, stat } from 'node:fs/promises';
 import type { Command } from 'commander';
@@ -52,7 +52,7 @@ ${examples(
       const { encoding, prefix } = flags;
       const quotes = quotesOption(flags.quotes);
       const input = await openInput(file);
-      // Only an import needs the parser of tables.
+      // Imported lazily, since only an import needs the CSV parser.
       const { readRecords } = await import('../import/index.ts');
       const records = readRecords(input, {
         onDoubt: (text) => process.stderr.write(`${text}\n`),

@@ -173,7 +173,7 @@ function addList(program: Command): void {
     });
 }
 
-/** Records that `list` prints; each stands on a line of its own in JSON, too. */
+/** The layout of `list`. In JSON too, each record has its own line. */
 const LISTED: ListLook<RegistryRecord> = { ...RECORDS, separator: ',\n ' };
 const KEYS: ListLook<RegistryRecord> = { ...LISTED, lines: ({ key }) => [[key]] };
 

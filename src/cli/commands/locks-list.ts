@@ -17,14 +17,14 @@ const PAGE = 500;
 
 /** A lock with what is known of its sessions. */
 interface ShownLock extends LockDetails {
-  /** All places, waiting ones too, when the lock was asked for by its name. */
+  /** All queue entries, including waiters, if the lock was selected by its name. */
   readonly queue: readonly LockPlace[] | undefined;
   readonly sessions: Sessions;
 }
 
 type Sessions = ReadonlyMap<number, SessionDetails & OfUser>;
 
-/** Time since a session joined a queue, at the moment that is shown. */
+/** Time since a session entered a lock's queue, as of the time that is shown. */
 type AgeOf = (place: LockPlace) => number;
 
 function placeJson(place: LockPlace, sessions: Sessions, ageOf: AgeOf): Record<string, unknown> {
@@ -140,7 +140,7 @@ async function* readLocks(registry: Registry, wanted: Wanted): AsyncGenerator<Sh
   }
 }
 
-/** The sessions behind locks. A user who may not see sessions gets none, and no clients. */
+/** The sessions that hold or wait for locks. Empty for a user who may not see sessions. */
 async function readSessions(registry: Registry, revision: number): Promise<Sessions> {
   const found = await registry.sessions({ revision }).catch(passOverDenied);
   const sessions = await withUsers(registry, found);
@@ -194,7 +194,8 @@ ${examples(
               limit,
               revision,
               sessions: () => (sessions ??= readSessions(registry, revision)),
-              // Lines show the client of a session only for a lock that was asked for by its name.
+              // The simple format shows a session's client only for a lock that was selected by its
+              // name.
               namesSessions: format !== 'simple',
             });
             await printList(format, locks, locksAt(ageOf));

@@ -123,7 +123,7 @@ const SETTLEMENTS = {
 /** With `--all`, the number of ids that are collected before they are sent. */
 const BATCH = 500;
 
-/** The list moves on by id, so a letter that fails again meanwhile is not taken twice. */
+/** The list is paged by id, so a dead letter that fails again meanwhile is not processed twice. */
 async function settleAll(
   inspector: MachineInspector,
   action: keyof typeof SETTLEMENTS,

@@ -15,7 +15,7 @@ import { addMachineLists } from './machine-lists.ts';
 
 type Machine = NonNullable<StatusReport['machines']>[number];
 
-/** A machine that is or was in force. */
+/** A machine that is or was active. */
 interface Listed extends Pick<Machine, 'name' | 'version' | 'bytes' | 'timers' | 'effects'> {
   readonly deadLetters: number;
   readonly oldestEffectMs: number;
@@ -97,11 +97,11 @@ function addList(machine: Command): void {
     });
 }
 
-/** Says what will be lost, and asks. */
+/** Prints what will be lost, and asks for confirmation. */
 async function agreesToLose(target: ConnectOptions, name: string): Promise<boolean> {
   const { machines = [] } = (await statusesOf(target))[0]!;
   const machine = machines.find((one) => one.name === name && one.version > 0);
-  // The cluster refuses the command, and says why.
+  // The cluster will reject the command with the reason.
   if (machine === undefined) return true;
   const { bytes, timers, effects } = machine;
   const held = [

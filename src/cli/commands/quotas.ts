@@ -1,4 +1,4 @@
-/** The command quota: how much the keys under a prefix may take. */
+/** The command quota: limits the number and size of the keys under a prefix. */
 import type { Command } from 'commander';
 import type { QuotaDetails, QuotaLimits } from '../../client/index.ts';
 import { changeAccess } from '../change-access.ts';

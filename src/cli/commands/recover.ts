@@ -150,8 +150,8 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
 }
 
 /**
- * The old directory makes room only when the new one is complete, so that a supervisor finds one of
- * them whenever it starts the node. Returns where the old one is now.
+ * The old directory is moved away only when the new one is complete, so that a supervisor finds one
+ * of them whenever it starts the node. Returns the new path of the old one.
  */
 async function replaceData(
   flags: RecoverFlags,

@@ -1,4 +1,4 @@
-/** The command role: which rights each role has. */
+/** The command role: manages the permissions of roles. */
 import type { Command } from 'commander';
 import type { RoleDetails, UserDetails } from '../../client/index.ts';
 import { changeAccess } from '../change-access.ts';

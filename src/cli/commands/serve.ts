@@ -65,7 +65,7 @@ export function addServeCommand(program: Command): void {
       const stopRequest = listenForStop();
       try {
         tuneCollector();
-        // Loaded here, since it loads the node.
+        // Imported lazily, since it loads the node.
         const { loadConfig } = await import('../config/load.ts');
         const config = await loadConfig(command);
         const {
@@ -74,7 +74,7 @@ export function addServeCommand(program: Command): void {
           'log-format': format,
           'log-level': level,
         } = config.values;
-        // Containers write stderr into the same log.
+        // Print errors as JSON too, since containers merge stderr into the same log.
         if (format === 'json') program.setOptionValue('writeOut', 'json');
         const log = new NodeLog(process.stdout, { node: id, format, level });
         const node = await (discover === undefined
@@ -90,7 +90,9 @@ export function addServeCommand(program: Command): void {
     });
 }
 
-/** A replica may hold data before it is ready, so it hands them over if it is stopped then. */
+/**
+ * A replica may hold data before it is ready, so it hands over even if it is stopped that early.
+ */
 async function startReplica(
   config: Config,
   log: NodeLog,
@@ -148,7 +150,9 @@ async function startNode(
   return node;
 }
 
-/** A node with fixed peers loses nothing by that: at most its next start takes longer. */
+/**
+ * Exits at a second signal. A node with fixed peers loses nothing: at most it starts more slowly.
+ */
 function dieWhenAskedAgain(stopRequest: StopRequest): void {
   void stopRequest.askedAgain().then((signal) => {
     stopRequest.end();
@@ -167,7 +171,8 @@ async function stopWhen({ asked }: StopRequest, node: HoldfastNode): Promise<voi
   }
   if (process.connected) process.disconnect();
   if (why instanceof HoldfastError) {
-    // What became of a write concerns its client, so only the exit code tells of it.
+    // Omit a write's outcome from the message, since it concerns the client. The exit code keeps
+    // it.
     const cause = new HoldfastError(why.code, why.message, { cause: why });
     throw withExitCode(exitCodeOf(why), cause);
   }

@@ -16,13 +16,13 @@ function sessionJson({ metadata, ...session }: Shown): Record<string, unknown> {
   return metadata.length === 0 ? session : { ...session, ...metadataJson(metadata) };
 }
 
-/** Name, host and pid of the client that opened the session. Clients of etcd tell no pid. */
+/** Name, host and pid of the client that opened the session. etcd clients send no pid. */
 function programOf({ client }: SessionDetails): readonly [string, string, string] {
   if (client === undefined) return ['-', '-', '-'];
   return [client.name, client.host, client.pid === 0 ? '-' : String(client.pid)];
 }
 
-/** `timeline` tells when sessions were opened; only tables show that. */
+/** `timeline` gives the dates at which sessions were opened; only tables show them. */
 function sessionsAt(
   moment: FoundMoment | undefined,
   timeline: Timeline | undefined,
@@ -37,7 +37,7 @@ function sessionsAt(
     rows: (session) => {
       const { id, ttlMs, label, openedAt, keys } = session;
       const opened = timeline && dateText(timeline.dateOf(openedAt));
-      // The answer for an earlier moment has the number of the present.
+      // Even for a past time the result has the current key count, so hide it.
       const owned = moment === undefined ? keys : undefined;
       return [[id, ttlMs, session.user, ...programOf(session), label, opened, owned]];
     },
@@ -54,7 +54,7 @@ interface ClientFilter {
   readonly host?: string;
 }
 
-/** Ends every session whose client has the name and the host, as far as they are given. */
+/** Ends every session whose client matches the given name and host. */
 async function closeAll({ client: name, host }: ClientFilter, command: Command): Promise<void> {
   if (name === undefined && host === undefined) {
     throw usageError('session close takes an id, --client or --host');

@@ -59,7 +59,7 @@ ${examples(
         const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
           client.backup({ signal, consistency: flags.local === true ? 'local' : 'linearizable' }),
         );
-        // Nothing else may stand in the backup. The progress on stderr has told its size.
+        // Nothing else may be written into the backup. The progress on stderr has shown its size.
         if (toStdout) return;
         printResult(format, { file, bytes }, `${file}: ${bytes} bytes`);
       });
@@ -225,11 +225,10 @@ async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredB
 
 /**
  * Restores into a temporary directory beside the data directory, and renames it at the end, after
- * `clearTarget`. A restore that is killed therefore leaves no directory that a node could start
- * from.
+ * `clearTarget`. So a killed restore leaves no directory that a node could start from.
  *
- * @param kept where `clearTarget` moves the old directory, which comes back if the restore fails
- * @throws HoldfastError `data-directory` if a node began another store there meanwhile
+ * @param kept where `clearTarget` moves the old directory, which is moved back if the restore fails
+ * @throws HoldfastError `data-directory` if a node created another store there meanwhile
  */
 export async function restoreBeside(
   file: string,
@@ -262,7 +261,7 @@ function hasNewContent(error: unknown): boolean {
 
 const CONTENT_CODES: ReadonlySet<unknown> = new Set(['ENOTEMPTY', 'EEXIST']);
 
-/** A supervisor starts a node again whenever it ends, also on a directory that is not there. */
+/** A supervisor restarts a node whenever it exits, even if its directory is missing. */
 function startedMeanwhile(data: string, kept: string | undefined): HoldfastError {
   const back = kept === undefined ? '' : `, move ${kept} back to its place`;
   const remedy = `stop the node and its supervisor, delete ${data}${back}, and try again`;

@@ -1,4 +1,4 @@
-/** The command status: whether a cluster is well, and what is wrong with which node. */
+/** The command status: the health of a cluster, and the problems of each node. */
 import type { Command } from 'commander';
 import { messageOf, oneLine } from '../../base/index.ts';
 import type { EndpointStatus, StatusReport } from '../../client/index.ts';
@@ -76,7 +76,7 @@ function replicaCells(row: StatusRow): (string | null)[] {
   return [state === 'filling' || state === 'leaving' ? `${role}, ${state}` : role, zone];
 }
 
-/** Only the leader says that voters are lacking, so that the note stands in one row. */
+/** Only the leader reports missing voters, so that the note appears in one row. */
 function votersNote({ role, replica, members }: StatusReport): string {
   const voters = members.filter((member) => member.role === 'voter').length;
   if (role !== 'leader' || replica === undefined || voters >= replica.wantedVoters) return '';
@@ -133,7 +133,7 @@ function stateText(state: StateReport | undefined): string | null {
   return `${used!.toFixed(1)}/${limit!.toFixed(0)} MiB`;
 }
 
-/** A node of an earlier release does not tell it. */
+/** A node of an earlier release does not report readiness. */
 function readyText(ready: boolean | undefined): string | null {
   if (ready === undefined) return null;
   return ready ? 'yes' : 'no';
@@ -145,7 +145,7 @@ function upgradeNote(waitsFor = ''): string {
 
 type MachineReport = NonNullable<NonNullable<EndpointStatus['status']>['machines']>[number];
 
-/** The machines in force, such as `orders 2, queue 1`. */
+/** The active machines, such as `orders 2, queue 1`. */
 function machinesText(machines: readonly MachineReport[] = []): string | null {
   const used = machines.filter(({ version }) => version > 0);
   return used.length === 0
@@ -153,7 +153,7 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
     : used.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
-/** The numbers of replicas have up to 16 digits, so only JSON has these columns for them. */
+/** For replicas these numbers have up to 16 digits, so only JSON has these columns. */
 const WIDE: ReadonlySet<string> = new Set(['term', 'commit', 'snapshot', 'revision']);
 
 function statusTable(endpoints: readonly StatusRow[]): string {
@@ -200,7 +200,7 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   );
 }
 
-/** The table cuts notes off, and the reasons of replicas end with their remedies. */
+/** Also prints the replicas' warnings in full, since the table would truncate their remedies. */
 function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));
   for (const { status } of rows) {
@@ -209,7 +209,7 @@ function printTable(rows: readonly StatusRow[]): void {
   }
 }
 
-/** A login adds to the status. One that cannot be read must not fail a health check. */
+/** A login only adds details to the status, so an unreadable one must not fail a health check. */
 async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
   const anonymous = await clientTarget(command);
   try {
@@ -254,7 +254,7 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
           'no node of --endpoints knows a leader now: a majority has to run',
         );
       }
-      // Health checks of one node ask without --all: a node is not ill because another one is down.
+      // Health checks of one node omit --all: a node is not unhealthy because another one is down.
       if (all) checkNoneMissing(missingIn(statuses));
     });
 }

@@ -20,7 +20,7 @@ import { printNotices } from './table-notices.ts';
 
 const TYPES = 'link, forward_link, backward_link or monitor';
 
-/** Finds an open table. It never opens one, so a mistyped name is refused. */
+/** Finds an open table. It never opens one, so a mistyped name is rejected. */
 function opened(registry: Registry, name: string): Promise<Table> {
   return registry.table(name, { create: false });
 }

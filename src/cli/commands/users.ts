@@ -1,4 +1,4 @@
-/** The command user: who may log in, how, and with which roles. */
+/** The command user: manages users, their credentials and their roles. */
 import { type Command, Option } from 'commander';
 import type {
   LoginDetails,
@@ -19,8 +19,8 @@ import { newPasswordOf, secretIn } from '../secret-text.ts';
 import { checkNewName, checkNoPassword } from '../user-names.ts';
 
 /**
- * The program has an option of the same name, for the password of the one who gives the command.
- * `separateOptions` tells them apart.
+ * There is a global option of the same name, for the caller's own password. `separateOptions`
+ * distinguishes them.
  */
 function newPasswordFile(): Option {
   const text = 'file with the new password, - for standard input; without it the command asks';

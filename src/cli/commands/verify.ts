@@ -113,7 +113,7 @@ async function mend(
     if (format !== 'json') printLine(line);
   };
   const wrong = found.members.filter(({ state }) => state === 'diverged').map(({ id }) => id);
-  // Quarantines all of them first, so that none of them can lead and refill another.
+  // Quarantine all diverged nodes first, so that none of them can lead and refill another.
   for (const id of wrong) {
     await client.quarantine(id);
     quarantined.push(id);
@@ -142,7 +142,7 @@ async function verifyWithProgress(
     });
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'timeout') throw error;
-    // Nothing is known about the replicas, as when nodes could not be compared.
+    // The replicas' state is unknown, so use the same exit code as for a failed comparison.
     throw new ExitError(EXIT.unknown, `${error.message}, for example with --wait 5m`, error.code);
   } finally {
     progress.clear();

@@ -88,7 +88,7 @@ async function printItems(
   let printed = 0;
   if (flags.progress === true) {
     await printItem(format, { type: 'progress', ...(await watch.started) });
-    // From an earlier revision on, events follow at once, and the first mark does not count.
+    // With --from, events follow at once, and the first progress mark does not count.
     if (flags.from === undefined && ++printed >= count) return;
   }
   for await (const item of watch) {

@@ -36,7 +36,7 @@ export function parseConfig(text: string, file: string, names: readonly string[]
     const name = reader.textOf(key, place);
     if (!names.includes(name)) throw unknownSetting(place, name, names);
     const raw = reader.valueOf(value, place);
-    // A name without a value is one that is not set, as an empty variable is.
+    // A name without a value counts as unset, like an empty variable.
     if (raw !== '') settings.set(name, { value: raw, source: 'file', place });
   }
   return settings;
@@ -85,16 +85,16 @@ class Reader {
   }
 }
 
-/** YAML knows neither the line ends of old Macs nor the spaces that web pages put into examples. */
+/** Normalizes bare CR line ends, and the non-breaking spaces of examples copied from web pages. */
 function plain(text: string): string {
   return text.replaceAll(/\r(?!\n)/g, '\n').replaceAll('\u00a0', ' ');
 }
 
-/** Strings and YAML's own comments, which may hold slashes, or a comment with slashes. */
+/** Matches strings and YAML comments, which may contain slashes, or captures a slash comment. */
 const TOKENS = /"(?:[^"\\\n]|\\.)*"|(?<=^|\s)#.*|(?<=^|[\s,{}])(\/\/.*|\/\*[^]*?\*\/)/gm;
 
 /**
- * Replaces comments as in JavaScript by spaces: editors allow them in JSON, but YAML knows only
+ * Replaces JavaScript-style comments by spaces: editors allow them in JSON, but YAML knows only
  * `#`.
  */
 function withoutSlashComments(text: string): string {

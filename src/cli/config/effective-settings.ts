@@ -1,4 +1,4 @@
-/** Lists every setting of `serve` with the value in force, and where that comes from. */
+/** Lists every setting of `serve` with its effective value and its source. */
 import { defaultLimits, type ServerTls } from '../../index.ts';
 import { isSecret } from './flags.ts';
 import type { Config } from './load.ts';
@@ -21,7 +21,7 @@ export interface EffectiveSetting {
 
 /**
  * @param tls the contents of the PEM files, if they are to be checked as well
- * @throws HoldfastError `invalid-argument` for values that do not go together
+ * @throws HoldfastError `invalid-argument` for conflicting values
  */
 export function effectiveSettings(
   { values, given }: Pick<Config, 'values' | 'given'>,
@@ -42,7 +42,7 @@ export function effectiveSettings(
   return SETTING_NAMES.filter((name) => name !== 'verbose').map((name) => {
     const origin = given.get(name);
     const value = isSecret(name) && origin !== undefined ? '(secret)' : (active[name] ?? null);
-    // JSON has no such number.
+    // JSON cannot represent `Infinity`.
     const printable = value === Infinity ? 'Infinity' : value;
     return {
       name,

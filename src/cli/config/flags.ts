@@ -1,6 +1,6 @@
 /**
- * The settings of `serve` that have a flag of their own. Nothing is loaded here, since the help of
- * every command reads this table; `schema.ts` has the rules for the values.
+ * The settings of `serve` that have their own flag. This module must stay cheap to load, since
+ * every command's help reads this table. `schema.ts` validates the values.
  */
 import { Option, type Command } from 'commander';
 import type { LogLevel } from '../../base/index.ts';
@@ -15,15 +15,15 @@ interface Flag {
   readonly isSecret?: boolean;
 }
 
-/** The value of each flag after its rule was applied. */
+/** The parsed and validated value of each flag. */
 export interface FlagValues {
-  /** Only a replica lacks these two. */
+  /** `id` and `listen` are absent only for a replica. */
   readonly id?: string | undefined;
   readonly listen?: string | undefined;
   readonly peers?: Readonly<Record<string, string>> | undefined;
   readonly join?: boolean | undefined;
   readonly discover?: string | undefined;
-  /** A text is a date in ISO 8601. */
+  /** A string is a date in ISO 8601. */
   readonly create?: boolean | string | undefined;
   readonly voters?: number | undefined;
   readonly zone?: string | undefined;

@@ -1,7 +1,4 @@
-/**
- * The configuration of `serve`: flags win over the environment, that over the file, and the file
- * over the defaults.
- */
+/** Loads the configuration of `serve`. The precedence is: flags, environment, file, defaults. */
 import type { Command } from 'commander';
 import { usageError } from '../exit.ts';
 import { meantPath, pathInVariable } from '../paths.ts';
@@ -43,7 +40,7 @@ async function readConfig(path: string): Promise<Settings> {
   return await fromFile(path, SETTING_NAMES);
 }
 
-/** Merges the sources, the strongest first, and checks every value. */
+/** Merges the sources, highest precedence first, and validates every value. */
 export function checkConfig(
   sources: readonly Settings[],
   warn?: (text: string) => void,
@@ -101,7 +98,7 @@ function checkNeeded(given: Settings): void {
   throw usageError(`${given.get(stray)!.place}: ${stray} is for replicas: ${rule}`);
 }
 
-/** Settings of which the stronger source decides, with the reason why they exclude each other. */
+/** Mutually exclusive settings, with the reason. The source with the higher precedence wins. */
 const EXCLUSIVE = [
   ['join', 'peers', '--peers names the founding nodes'],
   ['discover', 'id', 'replicas get their ids by themselves'],
@@ -116,7 +113,7 @@ function isOff({ value }: Given): boolean {
   return typeof value === 'string' && /^(?:false|no|off|0)$/i.test(value);
 }
 
-/** Lists of peers are text but in a file, which may have a table of them. */
+/** Lists of peers are text, except in a file, which may have a mapping. */
 function valueOf(name: string, { value, place }: Given): RawValue {
   const isList = name === 'peers' || name === 'route';
   if (!isList && typeof value !== 'string') {

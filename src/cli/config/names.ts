@@ -10,7 +10,7 @@ export function variableOf(name: string): string {
   return `${PREFIX}${words.toUpperCase()}`;
 }
 
-/** The error for a setting that there is not, with the nearest name that there is. */
+/** The error for an unknown setting, which suggests the most similar name. */
 export function unknownSetting(place: string, name: string, names: readonly string[]): ExitError {
   const meant = nearestName(name, names);
   const remedy =

@@ -1,6 +1,6 @@
 /**
- * The rules for all settings of `serve`. Values arrive as text, whichever source they come from, so
- * that each has the same rule everywhere. Loading this file loads the node.
+ * Validates all settings of `serve`. Values arrive as text from every source, so each setting has
+ * the same rule everywhere. Loading this file loads the node.
  */
 import { z } from 'zod';
 import type { NodeSettings, RegistryLimits, ServiceLimits } from '../../index.ts';
@@ -38,7 +38,7 @@ const yesOrNo = text.transform((typed, context) => {
   return ON.has(lower);
 });
 
-/** The place of HTTP in one form: `on`, `off`, `host:port` or `http://host:port`. */
+/** Normalizes where HTTP listens: `on`, `off`, `host:port` or `http://host:port`. */
 function httpBinding(typed: string): string {
   const lower = typed.toLowerCase();
   if (ON.has(lower)) return 'on';
@@ -65,7 +65,9 @@ const discover = text.superRefine((typed, context) => {
   }
 });
 
-/** A time has a zone, so that it means the same in every replica. A day begins in UTC. */
+/**
+ * A time needs a zone, so that it means the same in every replica. A plain date is midnight UTC.
+ */
 const DATE = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
 
 const create = text.transform((typed, context) => {
@@ -175,7 +177,7 @@ export const configSchema: z.ZodType<ConfigValues> = z.object(shape);
 /** The names of all settings, as flags, `--set` and files write them. */
 export const SETTING_NAMES: readonly string[] = Object.keys(shape);
 
-/** The settings that are options of their own in the API. */
+/** The names of the settings in each nested option of the API. */
 export const GROUPS: Readonly<Record<'settings' | 'limits' | 'serviceLimits', readonly string[]>> =
   {
     settings: Object.keys(ofNode),

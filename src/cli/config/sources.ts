@@ -8,13 +8,13 @@ import { PREFIX, unknownSetting, variableOf } from './names.ts';
 
 export type Source = 'flag' | 'environment' | 'file' | 'default';
 
-/** A value as it was typed. Only a file can have a table, such as that of `peers`. */
+/** A value as it was typed. Only a file can have a mapping, such as that of `peers`. */
 export type RawValue = string | Readonly<Record<string, string>>;
 
 export interface Given {
   readonly value: RawValue;
   readonly source: Source;
-  /** What to look at to change the value: `--listen`, `HOLDFAST_LISTEN`, or `node.yaml:7`. */
+  /** Where the value was set: `--listen`, `HOLDFAST_LISTEN`, or `node.yaml:7`. */
   readonly place: string;
 }
 
@@ -58,7 +58,7 @@ const OTHERS = new RegExp(
 const OF_SERVICES = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
 
 /**
- * The settings of variables. An empty variable counts as one that is not set, as in
+ * Reads the settings from environment variables. An empty variable counts as unset, as in
  * `HOLDFAST_ADVERTISE=${ADDRESS:-}`.
  *
  * @param ignored is called for a variable that resembles no setting: it may belong to a script

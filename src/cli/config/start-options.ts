@@ -16,7 +16,7 @@ import { readText } from '../text-file.ts';
 import { GROUPS, type ConfigValues } from './schema.ts';
 import type { Given } from './sources.ts';
 
-/** All options but the store and what serves the process itself. */
+/** All options except the store and those that concern the process itself. */
 export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'> | Omit<ReplicaOptions, 'store'>;
 
 /** Files are not read here: see `tlsOptions`. */
@@ -127,9 +127,9 @@ export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTl
 }
 
 /**
- * Checks whether the settings go together.
+ * Checks that the settings are consistent with each other.
  *
- * @throws HoldfastError `invalid-argument` that says where the settings it names come from
+ * @throws HoldfastError `invalid-argument`, with the source of each setting that it names
  */
 export function checkOptions(
   options: OptionsOfConfig,

@@ -7,7 +7,7 @@ export interface PackedFile {
 }
 
 const BLOCK_BYTES = 512;
-/** The longest names that the format holds, of a file and of its folder. */
+/** The format's length limits for the names of a file and of its folder. */
 const MAX_NAME_BYTES = 100;
 const CHECKSUM_AT = 148;
 
@@ -37,7 +37,7 @@ function header(folder: string, name: string, size: number, time: number): Buffe
   block.write('        0', CHECKSUM_AT);
   block.write('ustar\u000000', 257);
   block.write(folder, 345);
-  // The sum of all bytes, with spaces in place of the sum itself.
+  // The checksum: the sum of all bytes, with spaces instead of the checksum field.
   octal(
     block.reduce((sum, byte) => sum + byte, 0),
     CHECKSUM_AT,

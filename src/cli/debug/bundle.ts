@@ -1,4 +1,4 @@
-/** Asks every node for what helps to find out what is wrong, and makes files of the answers. */
+/** Collects diagnostics from every node, and turns the responses into files. */
 import { messageOf, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions, EndpointStatus } from '../../client/index.ts';
 import type { Diagnostic } from '../../protocol/index.ts';
@@ -6,7 +6,7 @@ import { isSpare, nodesIn, type KnownNode } from '../cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
 export interface BundledNode extends KnownNode {
-  /** What is missing, with the reason; '' when the node has told everything. */
+  /** What is missing, with the reason; '' when the node has returned everything. */
   readonly problem: string;
 }
 
@@ -15,7 +15,7 @@ interface Bundle {
   readonly files: readonly PackedFile[];
 }
 
-/** `statuses`: what the endpoints have answered already. */
+/** `statuses` are the responses that the endpoints have already given. */
 export async function collectBundle(
   target: ConnectOptions,
   statuses: readonly EndpointStatus[],
@@ -43,7 +43,7 @@ export async function collectBundle(
   return { nodes, files: [{ name: 'README.txt', content: readme(nodes) }, ...files] };
 }
 
-/** A profile distorts how busy the node seems, so it comes after the figures. */
+/** Profiling distorts the node's load, so it comes after the metrics. */
 async function diagnosed(
   here: ConnectOptions,
   durationMs: number,
@@ -71,7 +71,7 @@ function pretty(value: unknown): string {
   return `${JSON.stringify(value, undefined, 2)}\n`;
 }
 
-/** What a node says about itself must not lead out of the folder of the bundle. */
+/** Sanitizes the id that a node reports, to prevent path traversal out of the bundle. */
 function folderOf({ id, endpoint }: KnownNode): string {
   return (id === '' ? endpoint : id).replaceAll(/[^\w.-]|^\.+/g, '_').slice(0, 64);
 }

@@ -3,8 +3,8 @@ import { createServer } from 'node:net';
 import { rejected } from '../exit.ts';
 
 /**
- * A node that cannot listen ends at once. By then the process that has its port may have answered
- * in its place, most likely a node of another development cluster.
+ * A node that cannot listen exits at once. But by then the process that owns its port, most likely
+ * a node of another development cluster, may have responded in its stead.
  */
 export async function checkPortsFree(endpoints: readonly string[]): Promise<void> {
   for (const endpoint of endpoints) {

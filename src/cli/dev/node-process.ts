@@ -43,7 +43,7 @@ export class NodeProcess {
   start(): void {
     const { args, print } = this.#options;
     this.#startedAt = performance.now();
-    // The ipc channel closes when this process ends in any way, which tells the node to stop.
+    // The IPC channel closes however this process ends, which makes the node stop.
     const child = spawn(process.execPath, ['--enable-source-maps', MAIN, 'serve', ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
       // Ctrl-C goes to all processes of the terminal's group; only this process may act on it.

@@ -4,7 +4,7 @@ import { bad, recordOf, textOf, type Parsed } from './record.ts';
 export type JsonObject = Readonly<Record<string, unknown>>;
 
 const BASE64 = 'base64';
-/** All that `consul kv export` writes of a record. */
+/** The fields of a record in `consul kv export`. */
 const EXPORTED: ReadonlySet<string> = new Set(['key', 'flags', 'value', 'namespace', 'partition']);
 /** Consul's HTTP API has these beside `Key` and `Value`. */
 const OF_CONSUL_API = ['Flags', 'LockIndex', 'CreateIndex', 'ModifyIndex'];
@@ -39,7 +39,7 @@ export function foreignRecord(object: JsonObject): Parsed | undefined {
   return consulRecord(object['key'], object['value']);
 }
 
-/** Flags have 64 bits, so tools that pass them on may write them as text, or lose them. */
+/** Flags have 64 bits, so tools that pass them on may write them as text, or drop them. */
 function areFlags(flags: unknown): boolean {
   if (typeof flags === 'string') return /^\d*$/.test(flags);
   return typeof flags === 'number' || flags === null;
@@ -69,8 +69,8 @@ export function suggestsForeign(names: readonly string[], key: unknown): boolean
 }
 
 /**
- * Whether a value is the base64 of readable text. Words such as `true` are valid base64, too, but
- * of bytes that are no text.
+ * Whether a value is the base64 of readable text. Words such as `true` are valid base64 too, but
+ * decode to binary data.
  */
 export function isEncodedText(value: unknown): boolean {
   if (typeof value !== 'string' || value === '') return false;

@@ -1,4 +1,4 @@
-/** Tells from the beginning of an input how its records are written. */
+/** Detects the record format from the beginning of an input. */
 import { parse } from 'csv-parse/sync';
 import { usageError } from '../exit.ts';
 import { isComment, isSetting, NO_SETTINGS, preambleOf, type Preamble } from './headerless.ts';
@@ -13,18 +13,18 @@ interface PlainLines {
   readonly type: 'lines';
   readonly trailingTabs: TrailingTabs;
   readonly preamble: Preamble;
-  /** The first line with quotes that a spreadsheet may have written, and that are kept. */
+  /** The first line with quotes that are kept, although a spreadsheet may have added them. */
   readonly doubtfulLine?: number;
 }
 
-/** What to do with quotes around a cell, where the input does not tell. */
+/** What to do with quotes around a cell if the input is ambiguous. */
 export type Quotes = 'remove' | 'keep' | undefined;
 
 const NO_PREAMBLE: Preamble = new Map();
 const LINES: PlainLines = { type: 'lines', trailingTabs: 'reject', preamble: NO_PREAMBLE };
 const TAB = '\t';
 const DELIMITERS = [TAB, ',', ';'] as const;
-/** Titles and notes above a header, at most. */
+/** The maximum number of title and note lines above a header. */
 const HEADER_WITHIN_LINES = 20;
 /** Rows that have to agree on a separator. */
 const ROWS_COMPARED = 20;
@@ -38,7 +38,7 @@ const TWO_COLUMNS: Columns = { key: 0, value: 1 };
 export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFormat {
   const text = head.replaceAll(/\r\n?/g, '\n');
   const lines = text.split('\n');
-  // The last line may go on behind the head.
+  // The last line may be incomplete.
   if (!isAll && lines.length > 1) lines.pop();
   const header = quotes === 'keep' ? undefined : headerIn(lines);
   if (header !== undefined) return header;
@@ -65,7 +65,7 @@ export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFor
   return plainTable(fitting.join(''), lines, 0);
 }
 
-/** A damaged first line of JSON Lines has a whole object in the line below. */
+/** Whether the input is multi-line JSON, as opposed to JSON Lines with a damaged first line. */
 function spansLines(first: string, lines: readonly string[]): boolean {
   const second = lines[lines.indexOf(first) + 1] ?? '';
   return first.trim() === '{' || (!isJson(first) && /^\s*"[^"]*"\s*:|^\s+\{/.test(second));
@@ -122,7 +122,7 @@ function headerIn(lines: readonly string[]): TableFormat | undefined {
       const layout = { columns, header: cells, skipLines: at + 1, spaced };
       return { type: 'table', delimiter, ...layout, preamble: NO_PREAMBLE };
     }
-    // Only a title or a note may stand above the header, no record.
+    // Only a title or a note may precede the header, not a record.
     const isNote = line.startsWith('#') && !line.includes(TAB);
     const filled = line.split(/[\t,;]/).filter((cell) => cell.trim() !== '');
     if (filled.length > 1 && !isNote) return undefined;
@@ -190,7 +190,7 @@ function lineEnd(text: string, from: number): number {
   return at < 0 ? text.length : at;
 }
 
-/** What stands between the quotes of a cell that begins here; undefined when it has none. */
+/** The text between the quotes of the cell that begins here; undefined if it is not quoted. */
 function quotedCell(text: string, start: number): string | undefined {
   if (text[start] !== '"') return undefined;
   for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {

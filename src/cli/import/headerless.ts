@@ -1,4 +1,4 @@
-/** Finds the lines that are probably no records, in an input without a header line. */
+/** Finds the lines that are probably not records, in an input without a header line. */
 import { bad, type Numbered } from './record.ts';
 
 /** A line of a .env, .properties, INI or TOML file, or of a script: `=` precedes any separator. */
@@ -35,7 +35,7 @@ export function whyNoRecord(line: string): string {
   return `no TAB between key and value${remedy}`;
 }
 
-/** Why some of the first lines are no records, by their numbers. */
+/** For each leading line that is not a record, the reason, by line number. */
 export type Preamble = ReadonlyMap<number, string>;
 
 /**

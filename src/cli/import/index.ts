@@ -1,4 +1,4 @@
-/** Reads what people import: lines, JSON and tables, in the encodings in which they are saved. */
+/** Reads the input of an import: lines, JSON or tables, in the common text encodings. */
 import { unreachable } from '../../base/index.ts';
 import { formatOf, type Quotes } from './format.ts';
 import { withoutPreamble } from './headerless.ts';
@@ -11,7 +11,7 @@ import { tableRecords } from './table.ts';
 export interface ReadOptions {
   readonly encoding?: string;
   readonly quotes?: Quotes;
-  /** Told when the input can be read in two ways. */
+  /** Called when the input is ambiguous. */
   readonly onDoubt?: (text: string) => void;
 }
 

@@ -1,11 +1,11 @@
-/** Turns what is imported into chunks of UTF-8, whatever program saved it. */
+/** Converts the input to chunks of UTF-8, whatever program saved it. */
 import { TextDecoder } from 'node:util';
 import { usageError } from '../exit.ts';
 import { notText } from './not-text.ts';
 
 const UTF16_LE = 'utf-16le';
 const UTF16_BE = 'utf-16be';
-/** Bytes needed to recognise a byte order mark, UTF-16 without one, or a file that is no text. */
+/** Bytes needed to recognise a byte order mark, UTF-16 without one, or a binary file. */
 const SIGNATURE_BYTES = 20;
 
 /** What windows-1252 has at 0x80 to 0x9f; the five bytes that it leaves free stay as they are. */
@@ -101,10 +101,10 @@ export interface Peeked {
 }
 
 const HEAD_BYTES = 65_536;
-/** A program that writes line by line, now and then, must not wait for a full head. */
+/** A producer that writes lines slowly must not have to fill the whole head first. */
 const HEAD_WAIT_MS = 500;
 
-/** Reads the first part of the chunks, as far as it comes soon. */
+/** Reads the first part of the chunks, as much as arrives within a short time. */
 export async function peek(source: AsyncGenerator<Buffer>): Promise<Peeked> {
   const taken: Buffer[] = [];
   let bytes = 0;
@@ -115,7 +115,7 @@ export async function peek(source: AsyncGenerator<Buffer>): Promise<Peeked> {
   });
   let isAll = false;
   while (bytes < HEAD_BYTES) {
-    // Nothing can be told from no bytes at all, so the first chunk is waited for.
+    // Detection needs some bytes, so always wait for the first chunk.
     const step = await (bytes === 0 ? next : Promise.race([next, late]));
     if (step === undefined) break;
     if (step.done === true) {
@@ -127,7 +127,7 @@ export async function peek(source: AsyncGenerator<Buffer>): Promise<Peeked> {
     next = source.next();
   }
   clearTimeout(timer);
-  // A failure of the chunk asked for last is thrown where that chunk is read.
+  // An error of the last requested chunk is thrown where that chunk is read.
   next.catch(() => undefined);
   const chunks = async function* (): AsyncGenerator<Buffer> {
     yield* taken;

@@ -40,7 +40,7 @@ export class JsonRecords {
     });
   }
 
-  /** The shape is that of `object`, since large numbers are strings in `exact`. */
+  /** Detects the shape on `object`, since large numbers are strings in `exact`. */
   #recordOf(object: JsonObject, exact: JsonObject, restore: Restore): Parsed {
     const foreign = foreignRecord(object);
     this.#hasForeign ||= foreign !== undefined;
@@ -78,7 +78,7 @@ const unchanged: Restore = (json) => json;
 
 /**
  * `JSON.parse` rounds numbers beyond 2^53 and long fractions. Such a number becomes a string with a
- * mark that the text does not contain, and becomes a number again when its value is written.
+ * unique marker, and is converted back when its value is written.
  */
 function withExactNumbers(text: string, rounded: unknown): [unknown, Restore] {
   if (!text.match(TOKENS)?.some(isRounded)) return [rounded, unchanged];

@@ -23,7 +23,7 @@ export async function* lineRecords(
   let line = 0;
   for await (const bytes of lines(chunks)) {
     line++;
-    // Files that were joined have a byte order mark each.
+    // Concatenated files may each have a byte order mark.
     const text = textOf(bytes)?.replace(/^\ufeff/, '');
     if (text === undefined) yield { line, parsed: bad(NOT_UTF8) };
     else if (!isJsonLine(text)) yield { line, parsed: parseLine(text, trailingTabs) };

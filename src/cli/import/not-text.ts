@@ -1,11 +1,11 @@
-/** Recognises files that are no text, whatever encoding is named for them. */
+/** Recognises binary files, whatever encoding is given for them. */
 import { etcdSnapshotRemedy } from '../../protocol/etcd-snapshot.ts';
 import { usageError, type ExitError } from '../exit.ts';
 
 const UNPACK = 'the input is compressed: unpack it first';
 const WORKBOOK = 'the input is a workbook or an archive: save the sheet as CSV, or unpack it first';
 
-/** What such files begin with, and what to do with them. */
+/** The magic bytes of such files, each with advice for the user. */
 const SIGNATURES: readonly (readonly [string, string])[] = [
   ['\x1f\x8b', `${UNPACK}, as in \`gunzip -c FILE | holdfast import -\``],
   ['\x28\xb5\x2f\xfd', `${UNPACK}, as in \`zstd -dc FILE | holdfast import -\``],
@@ -16,7 +16,7 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
   ['SQLite format 3\0', 'the input is a database: export its rows as CSV'],
 ];
 
-/** The refusal for an input that begins with `bytes`; undefined for text. */
+/** The error for an input that begins with `bytes`; undefined for text. */
 export function notText(bytes: Buffer): ExitError | undefined {
   const head = bytes.toString('latin1', 0, 16);
   const found = SIGNATURES.find(([signature]) => head.startsWith(signature));

@@ -1,4 +1,4 @@
-/** Puts the records of an import, many at a time, also across a time without a leader. */
+/** Puts the records of an import concurrently, and retries while there is no leader. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../base/index.ts';
 import { usageError } from '../exit.ts';
@@ -12,13 +12,11 @@ export interface ImportTotals {
   failed: number;
   bad: number;
   firstError: unknown;
-  /** The cluster did not serve for the time that `--wait` allows, so the import stops. */
+  /** The cluster was unavailable for longer than `--wait` allows, so the import stops. */
   stopped: boolean;
 }
 
-/**
- * Errors that a put returns after it has retried until its timeout, while the cluster cannot serve.
- */
+/** Errors of a put that has retried until its timeout while the cluster was unavailable. */
 const CLUSTER_AWAY: ReadonlySet<string> = new Set([
   'no-quorum',
   'no-leader',
@@ -32,8 +30,8 @@ const CLUSTER_AWAY: ReadonlySet<string> = new Set([
 const RETRY_DELAY_MS = 200;
 
 /**
- * Repeats a put that failed because the cluster could not serve, until no put has succeeded for
- * `waitMs`. The same record put twice is the same key and value.
+ * Retries a put that failed because the cluster was unavailable, until no put has succeeded for
+ * `waitMs`. That is safe, since putting a record twice gives the same key and value.
  */
 export function patientPut(put: Put, waitMs: number): Put {
   let lastSuccess = performance.now();

@@ -1,4 +1,4 @@
-/** What an import puts, and how it is told from a line or from the cells of a table. */
+/** A record to import, and how it is parsed from a line or from the cells of a table. */
 import { isUtf8 } from 'node:buffer';
 
 export interface ImportRecord {
@@ -62,7 +62,7 @@ function unpadded(base64: string): string {
   return base64.replace(/=+$/, '');
 }
 
-/** Undefined when the content does not follow its encoding. */
+/** Returns undefined if the content is invalid for its encoding. */
 function contentOf(content: unknown, encoding: unknown): Uint8Array | string | undefined {
   if (isAbsent(encoding)) return typeof content === 'string' ? content : JSON.stringify(content);
   if (encoding !== 'base64' || typeof content !== 'string') return undefined;

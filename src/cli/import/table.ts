@@ -20,7 +20,7 @@ export interface TableFormat {
   readonly type: 'table';
   readonly delimiter: string;
   readonly columns: Columns;
-  /** The cells of the header line. The rows below have no more cells, or two without a header. */
+  /** The cells of the header line. Rows may have at most as many cells, or two without a header. */
   readonly header: readonly string[] | undefined;
   readonly preamble: Preamble;
   /** The lines up to the header. */
@@ -52,7 +52,7 @@ export async function* tableRecords(
   const unread: string[] = [];
   parser.on('skip', (error: CsvError | undefined) => unread.push(reasonOf(error)));
   const fed = feed(chunks, parser);
-  // Thrown below, once the rows before the failure are out.
+  // The error is thrown below, after the rows before it were yielded.
   fed.catch(() => undefined);
   let line = 0;
   for await (const row of parser as AsyncIterable<Row>) {
@@ -94,7 +94,7 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   const texts = cells.map(textOf);
   if (texts.includes(undefined)) return bad(NOT_UTF8);
   const cell = (name: keyof Fields): string | undefined => texts[columns[name] ?? -1];
-  // Files that were joined have a header each, and maybe a byte order mark before it.
+  // Concatenated files each have a header, and maybe a byte order mark before it.
   if (header?.every((name, at) => name === texts[at]?.trim()) === true) {
     return bad('this repeats the header line: remove it');
   }

@@ -68,7 +68,7 @@ function userAction(user: User, rights: Rights): string {
     : `add ${name} with ${rolesOf(user.roles, rights)}`;
 }
 
-/** `guests` are the roles of clients without a login. */
+/** `guests` are the roles of unauthenticated clients. */
 function accessAction(guests: readonly number[], rights: Rights): string {
   if (guests.includes(ROOT.id)) return 'open access';
   if (guests.length === 0) return 'close access';

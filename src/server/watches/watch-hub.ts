@@ -84,8 +84,8 @@ export class WatchHub {
 
   /**
    * Starts a watch at revision `from`, or at the next revision for 0. The client receives
-   * `watchStarted`, or the end of the watch if history no longer reaches back to `from`. The caller
-   * has checked that the client may read the range; `isAllowed` decides again when rights change.
+   * `watchStarted`, or the end of the watch if `from` is compacted. The caller has checked that the
+   * client may read the range; `isAllowed` is called again when permissions change.
    */
   open(
     id: number,
