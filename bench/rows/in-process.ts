@@ -62,7 +62,7 @@ export const inProcess: Family = {
   columns: COLUMNS,
   headline: 'perSecond',
   drawn: 'load',
-  // The limit is Raft alone, without the registry.
+  // The upper bound for comparison is Raft alone, without the registry.
   limitOf: (contestant) => (contestant === 'counter' ? undefined : 'counter'),
   run: (bench) => {
     const points = (bench.options.quick ? QUICK_CLIENTS : CLIENTS).map((clients): ClientsPoint => ({

@@ -38,7 +38,7 @@ export async function stateIn(bytes: Uint8Array): Promise<unknown> {
   return Object.fromEntries(state);
 }
 
-/** Equal keys of a `SortedMap` may be different lists. */
+/** Makes a key comparable: equal keys of a `SortedMap` may be different array objects. */
 function comparable(key: SortedKey): unknown {
   return typeof key === 'object' ? JSON.stringify(key) : key;
 }

@@ -34,7 +34,7 @@ export async function effectsTwice(
   }
   const twice = [...byId.values()].filter((some) => some.length > 1);
   if (twice.length === 0) return [];
-  // Two successes are certain; a handler whose process ended may have done its work or not.
+  // Two successes are a certain duplicate. A handler whose process ended may not have run fully.
   const certain = twice.filter((some) => some.filter(({ isDone }) => isDone).length > 1);
   const shown = [...new Set([...certain, ...twice])].slice(0, MOST_SHOWN);
   const count = { text: countText(certain.length, twice.length), details: [REMEDY] };
@@ -62,7 +62,7 @@ function inShort(effect: unknown): string {
 function story(record: RunRecord, calls: readonly HandlerCall[]): readonly string[] {
   const [first, second] = calls.slice(0, 2) as [HandlerCall, HandlerCall];
   const between = eventsBetween(record, first, second);
-  // The last one is usually the change of the leader.
+  // Keep the last event, which is usually the leader change.
   const shown =
     between.length > MOST_EVENTS
       ? [...between.slice(0, MOST_EVENTS - 1), between.at(-1)!]

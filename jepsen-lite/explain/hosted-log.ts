@@ -114,7 +114,7 @@ function run(
   return command.result;
 }
 
-/** The registry reuses its records. */
+/** Copies the view, since the registry reuses its record objects. */
 function copyOf({ record, lock }: KeyView): KeyView {
   if (record === undefined) return { record, lock: lock && { ...lock } };
   const { key, createRevision, modRevision, version, session, expiresAt, node, time } = record;

@@ -46,7 +46,7 @@ export interface Cause {
   readonly uses: readonly Use[];
 }
 
-/** Two replicas of which the second differs; its commands begin after `begin` others. */
+/** Two replicas that differ in one circumstance. The second skips the first `begin` commands. */
 interface Pair {
   readonly circumstance: Circumstance;
   readonly begin: number;

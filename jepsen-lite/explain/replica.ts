@@ -10,7 +10,7 @@ import { oneChunk } from './contents.ts';
 import { isMigration } from './hosted-replica.ts';
 
 export interface ReplicaOrder {
-  /** Undefined for an empty state. */
+  /** The snapshot to start from; undefined for an empty state. */
   readonly snapshot?: Uint8Array | undefined;
   readonly commands: readonly AppliedCommand[];
   readonly surroundings: Surroundings;

@@ -47,7 +47,7 @@ export interface ClusterState {
 export type Visit = (step: Step, next: ClusterState | Finding, isSurprise: boolean) => void;
 
 const MIDDLE = 0.5;
-/** A lease needs time that is shorter than the election timeout, and longer than a tick. */
+/** A lease has to be shorter than the election timeout, and longer than a tick. */
 export function electionTicksOf({ ticks }: Budget): number {
   return ticks === 0 ? 2 : 3;
 }
@@ -352,7 +352,7 @@ function optionsOf(id: string, { singleEntries, budget, nodes }: Setting): RaftO
     // With single ticks, nodes campaign one after the other.
     random: () => (budget.ticks === 0 ? MIDDLE : numberOf(id) / nodes),
     maxAppendBytes: singleEntries ? 1 : BYTES,
-    // Entries without data would fit into any message.
+    // Give the leader's first entry data, since empty entries would fit into any message.
     ...(singleEntries && { openingNote: () => Uint8Array.of(0) }),
     maxInflightMessages: 8,
     maxInflightBytes: BYTES,

@@ -17,7 +17,7 @@ const SETTINGS = [
   '$maxMessages',
   '$maxBytes',
 ];
-/** The entries follow from the terms in the log, and from the disk. */
+/** These fields can be derived from the terms in the log, and from the disk. */
 const KNOWN = ['$tail', 'time', '$lastTime', 'recorded', 'uncommittedBytes'];
 /** These serve only as identifiers. */
 const COUNTERS = ['$lastToken', 'token', 'tickCount'];
@@ -125,7 +125,7 @@ interface Inflight {
   readonly $head: number;
 }
 
-/** The window keeps some messages that have arrived. They have no influence. */
+/** Omits the delivered messages that the window still holds, since they have no influence. */
 function inflightText({ $lastIndexes, $head }: Inflight): string {
   return `<${$lastIndexes.slice($head).join()}>`;
 }

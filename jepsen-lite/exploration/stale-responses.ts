@@ -21,7 +21,7 @@ function isOver(message: Message, { term, role }: NodeView): boolean {
   return message.term < term || (message.term === term && role !== waiting);
 }
 
-/** Whether the message can be left out, since its receiver has to ignore it. */
+/** Whether the message can be dropped, since its receiver has to ignore it. */
 export function isStaleResponse(nodes: Nodes, message: number, receiver: number): boolean {
   const view = nodes.view(receiver);
   const response = nodes.message(message);

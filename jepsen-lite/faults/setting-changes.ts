@@ -3,7 +3,7 @@ import type { Dice } from '../simulation/random.ts';
 import type { Fault, SettingsFault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-/** The share of nodes that become leader right after their change, and are then cut off. */
+/** The share of nodes that become leader directly after their change, and are then cut off. */
 const LEADING = 0.7;
 /** The share of changes for which all nodes but the leader, which is cut off, restart at once. */
 const AT_ONCE = 0.3;

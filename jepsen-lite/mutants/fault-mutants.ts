@@ -112,7 +112,7 @@ export const faultMutants: readonly Mutant[] = [
     file: INJECTOR,
     text: 'return this.#operator.members.change(fault);',
     replacement: 'return { targets: [] };',
-    // A host that moves here from the other cluster becomes a member, too.
+    // A host that moves here from the other cluster would also change the membership.
     also: [
       {
         file: 'jepsen-lite/simulation/neighbour.js',

@@ -59,8 +59,8 @@ export const replicationMutants: readonly Mutant[] = [
     file: FOLLOWING,
     text: 'const matchIndex = logIndex(prevIndex + entries.length);',
     replacement: 'const matchIndex = core.log.lastIndex;',
-    // The first append always meets the first conflict here, but nothing depends on that: a leader
-    // may begin as early as it likes.
+    // The first append always hits the first conflict here, which would hide the bug. Raft does not
+    // depend on that: a leader may resend from as early an index as it likes.
     also: [
       {
         file: 'src/raft/replication.js',

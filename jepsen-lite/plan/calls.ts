@@ -19,7 +19,7 @@ export interface Calls {
 const KEYS = 4;
 const CALLS_PER_KEY = 150;
 
-/** Keys that are replaced after a while: the orders of short histories are found quickly. */
+/** Rotates the keys, since short histories per key are quick to check. */
 class Keys {
   #made = 0;
   #used = 0;

@@ -77,7 +77,7 @@ export class Healing {
       if (!memory.isFree) difference ??= 'the memory for the state stays full';
       return difference === undefined;
     };
-    // Damaged disks are replaced only after the comparison, since hidden damage must not have been
+    // Damaged disks are replaced only after the comparison, which checks that hidden damage was not
     // served.
     if (await this.#until(CONVERGENCE_MS, isEqual)) {
       await operator.replaceDamaged();

@@ -147,7 +147,7 @@ export class FaultInjector implements Injector {
     const deadline = now() + ELECTION_MS;
     while (observer.leader() === undefined && now() < deadline) await sleep(POLL_MS);
     const fromMs = now();
-    // The effect is completed later, so it must not be copied.
+    // The effect object is filled in later, so it must not be copied.
     return Object.assign(carryOut(), { fromMs });
   }
 

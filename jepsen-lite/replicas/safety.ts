@@ -6,18 +6,20 @@ import { unobserved } from '../simulation/unobserved.ts';
 import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import type { LoggedMembership } from './store-view.ts';
 
-/** A replica that restarts at a new address is found within this time, beyond stale results. */
+/**
+ * A replica that restarts at a new address is found within this time, plus discovery's staleness.
+ */
 const FOUND_MS = 3_000;
 const NO_RESULT = new Uint8Array(0);
 
 interface GivenUpStore {
   readonly id: string;
   readonly storeId: string;
-  /** `ended`: its replica has ended before the time for the hand-over was over. */
+  /** `ended`: its replica exited before the handover timeout. */
   readonly how: 'emptied' | 'ended';
   /** The log was committed up to this index then. */
   readonly index: number;
-  /** It may have had another id before. */
+  /** Whether the replica started on a store with data, and so may have had another id before. */
   readonly hasResumed: boolean;
 }
 

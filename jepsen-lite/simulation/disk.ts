@@ -218,7 +218,7 @@ export class SimulatedDisk {
     const { pending, dice } = this;
     this.#waiting = [];
     this.pending = undefined;
-    // A commit that was carried out has synced all earlier writes.
+    // A completed commit has synced all earlier writes.
     if (pending !== undefined && dice.chance(0.4)) this.commit(pending.change);
     else if (pending !== undefined && dice.chance(0.5)) this.tornTail = true;
     return power && this.#loseUnsynced();

@@ -1,6 +1,7 @@
 /**
  * The last test of a run: a follower is restarted with a machine whose `apply` was edited without a
- * new version. That node has to stop serving the machine. The registry and other nodes go on.
+ * new version. That node has to stop serving the machine. The registry and other nodes keep
+ * working.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
@@ -33,7 +34,7 @@ export async function tryEditedCode(
   if (violations.isOver || cluster.state.levelOf(leader.id) < CALENDAR_LEVEL) return;
   const host = cluster.at(voters.find((id) => id !== leader.id)!);
   cluster.end(host.id, false);
-  // Its state is meant to differ.
+  // Do not observe its machine, whose state is meant to differ.
   host.observers = { ...cluster.observersOf(host), machine: unobserved().machine };
   cluster.start(host.id, code.machines);
 

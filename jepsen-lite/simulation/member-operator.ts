@@ -48,7 +48,7 @@ export class MemberOperator {
     return this.#cluster.configuration.settings.electionTimeoutMs ?? 1_000;
   }
 
-  /** Whether a requested change may still be carried out. */
+  /** Whether a requested change may still take effect. */
   get isWaiting(): boolean {
     return [...this.#asked].some(({ node }) => !node.life.over);
   }

@@ -42,14 +42,14 @@ export class RestartTrial {
     const { configuration, sometimes, violations } = this.#cluster;
     if (configuration.extras?.includes('slowApplying') !== true || this.#isOver()) return;
     const { id: leader, openChannel } = this.#cluster.leader() ?? {};
-    // Only the registry applies commands in steps, and serves clients of this kind.
+    // Only the registry applies commands in steps, and serves registry clients.
     if (leader === undefined || openChannel === undefined) return;
     const others = this.#voters().filter((id) => id !== leader);
     if (others.length < 2) return;
     await this.#passes(APPLYING_TIMEOUTS, this.#write([leader, ...others], WRITES));
     const late = this.#dice.pick(others);
-    // Writes go on without a slow follower. But while one lacks most of the log, it could not lead,
-    // and the next leader could commit nothing without it.
+    // Writes continue without a slow follower. But while one lacks most of the log, it could not
+    // lead, and the next leader could commit nothing without it.
     const areReady = (): boolean => others.every((id) => this.#hasApplied(id, leader));
     await this.#passes(APPLYING_TIMEOUTS, areReady);
     if (!areReady() || !(await this.#restart(late))) return;

@@ -104,7 +104,7 @@ export class RetrySafety {
       if (isEarly) this.#report(part, 'was rejected as acknowledged, which it was not');
       return;
     }
-    // The level of the cluster decides how much of a result is encoded.
+    // Compare only a summary: the cluster's level decides how much of a result is encoded.
     const text =
       result.type === 'error' ? result.code : `${result.type} at revision ${result.revision}`;
     const command = session.commands.get(header.sequence)!;

@@ -105,7 +105,7 @@ class SimulationRun {
     this.#clients = new ClientNetwork(this.#cluster);
     this.#operator = new Operator(this.#cluster, this.#clients);
     const { members } = this.#operator;
-    // The neighbouring cluster runs the registry, and its hosts have to fit into both.
+    // The neighbouring cluster runs the registry, and its hosts have to work in both clusters.
     const isRegistry = this.#cluster.createApplication().backup !== undefined;
     if (isRegistry && configuration.extras?.includes('neighbour') === true) {
       this.#neighbour = new Neighbour(this.#cluster, (host) => members.admit(host));

@@ -27,7 +27,9 @@ export interface SimulateClusterOptions extends RunChoice, ClusterTest {}
  *
  * With `machines` in place of `stateMachine`, the nodes have the registry and these state machines,
  * and each client calls `machine(definition)` and `registry`. In these, `apply` may throw.
+ *
  * @throws HoldfastError `invalid-argument` for invalid options; the message names every broken rule
+ *
  * @example
  * const { passed, summary } = await simulate({
  *   stateMachine: () => new Counters(),

@@ -1,6 +1,6 @@
 /**
- * The common part of all lock workloads: take a lock, act on it for a while, and release it, or
- * not.
+ * The common part of all lock workloads: acquire a lock, use it for a while, and then release or
+ * abandon it.
  */
 import {
   HoldfastError,

@@ -131,7 +131,7 @@ async function inTransaction(
   }
 }
 
-/** Only a command that acts for the holder of the lock may change the account. */
+/** Only a command of the lock holder's session may change the account. */
 async function transferUnderLock(context: WorkloadContext): Promise<void> {
   const outside = pick(context, OUTSIDE);
   const session = await openSession(context, { keepAlive: true });

@@ -64,7 +64,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
       const lastEvent = (found?.events ?? 0) - 1;
       for (let i = 0; i < DELIVERY.rounds && follower.last < lastEvent; i++) {
         await context.pause(DELIVERY.pauseMs);
-        // After a compaction the watch goes on with new events only.
+        // Cause a new event, since after a compaction the watch delivers only new events.
         await send(context, 'break', {}, { type: 'break', isBroken: false });
       }
       await following.stop();
@@ -96,7 +96,7 @@ class JobClients {
   /** Ends all schedules, and sets the last timers. */
   async end(context: WorkloadContext): Promise<{ probe: string; hasDeadLetters: boolean }> {
     for (const name of this.#schedules) await unschedule(context, name);
-    // Dates and dead letters come with the same level.
+    // Dated timers and dead letters need the same cluster level, so this probes for both.
     const dated = await add(context, { ...this.#newJob(context, 'at'), delayMs: 0 });
     const probe = { ...this.#newJob(context, 'after'), delayMs: 0 };
     await add(context, probe);

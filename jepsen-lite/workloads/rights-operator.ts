@@ -61,7 +61,8 @@ export class RightsOperator {
     if (records !== undefined && missing !== undefined) {
       const code = await failureOf(this.#send({ ...missing, at: records.at }));
       if (code === undefined) return undefined;
-      // Real processes hold their level. A simulation raises it as one of its faults.
+      // Real processes stay at their level until it is raised here. A simulation raises it as a
+      // fault.
       if (code === 'invalid-command' && !hasPrograms) {
         const raise = { type: 'member', change: { type: 'raiseLevel' } } as const;
         await this.#context.invoke('raise-level', {}, () => this.#node().call(raise));

@@ -97,7 +97,7 @@ class RightsRun {
     this.#token = (await operator.createToken(TOKEN_LIFETIME_MS)) ?? this.#token;
   }
 
-  /** Reads need no leader, so they go on while writes wait for one. */
+  /** These reads need no leader, so they continue while writes wait for one. */
   async #read(context: LoginContext, node: string): Promise<void> {
     const probe = new RightsProbe(context, node);
     let token: TokenLogin | undefined;

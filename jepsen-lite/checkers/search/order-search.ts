@@ -101,8 +101,9 @@ export class OrderSearch {
   }
 
   /**
-   * Whether the search need not place the operation here: it is an open call that changes nothing,
-   * or it leads to the same state without the open call before it. The search tries that order too.
+   * Whether the search can skip the operation here: it is an open call (one of unknown outcome)
+   * that changes nothing, or it leads to the same state without the open call before it. The search
+   * tries that order too.
    */
   #isNeedless(operation: number, next: number): boolean {
     if (next === this.#state && this.#operations[operation]!.return === null) return true;

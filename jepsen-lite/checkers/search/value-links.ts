@@ -62,7 +62,7 @@ export class ValueLinks {
     let [end, start] = [Infinity, -Infinity];
     if (writer !== NONE) [end, start] = [endOf(operations[writer]!), operations[writer]!.call];
     for (let state = from; ;) {
-      // All that comes before this state was called by then.
+      // The latest call among the operations that precede this state.
       const called = start;
       for (let i = this.#reader[state]!; i !== NONE; i = this.#nextReader[i]!) {
         const one = operations[i]!;

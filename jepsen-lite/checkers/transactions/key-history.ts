@@ -138,7 +138,8 @@ function follow(known: Known, { f, value }: Access, history: KeyHistory, by: Tra
     if (written.length > 0 && !history.isList) return true;
     if (reads.length > 0 && areSame(others, reads.at(-1)!.values)) return true;
   }
-  // Weak levels allow a read that misses the transaction's own writes, but not every value in it.
+  // Weak levels allow a read to miss the transaction's own writes, but its values are still
+  // checked.
   const read = { by, key: history.key, values: others ?? whole, written: others && written[0] };
   history.reads.push(read);
   return reads.push(read) === 1 && others !== undefined;

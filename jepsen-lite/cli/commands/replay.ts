@@ -35,7 +35,7 @@ const EXAMPLES = examples(
   'jepsen-lite replay --seed 7 --nodes 5 --report seed-7.html',
 );
 
-/** The file does not name the log stores of the run. */
+/** Also mentions custom log stores, since the file does not record which stores the run used. */
 const OTHER_RUN =
   'This is not the saved run: the code or the file has changed since. A run on your own log\n' +
   'store is repeated with testLogStoreUnderFaults({ ..., replay: FILE }).';

@@ -134,7 +134,7 @@ async function startOwnMachine(options: RegistryNodeOptions): Promise<StateMachi
   const noted = new NotedMachine(own, send);
   const node = await Holdfast.start({ ...options, stateMachine: own });
   serveRpc(methodsOf(node, noted));
-  // It may return the promise of `effects`, which is pending as long as the node runs.
+  // Not awaited: `onStart` may return the promise of `effects`, pending while the node runs.
   Promise.resolve(onStart?.(node)).catch(fail);
   return node;
 }
