@@ -175,7 +175,7 @@ test('no file is longer than 500 lines and no line wider than 100 columns', () =
   assert.deepEqual(faults, []);
 });
 
-test('rooms import only the rooms that ARCHITECTURE.md allows', () => {
+test('modules import only the modules that ARCHITECTURE.md allows', () => {
   const faults: string[] = [];
   for (const file of files) {
     const module = moduleOf(file.path);
@@ -215,7 +215,7 @@ test('the tables of ARCHITECTURE.md list each module with the imports that it is
   assert.deepEqual(listed, Object.fromEntries(allowed));
 });
 
-test("a room's tsconfig references only rooms that it may import", () => {
+test("a module's tsconfig references only modules that it may import", () => {
   for (const [module, allowed] of Object.entries(ARROWS)) {
     const config: unknown = JSON.parse(readFileSync(join(module, 'tsconfig.json'), 'utf8'));
     assert.ok(typeof config === 'object' && config !== null && 'references' in config);
@@ -240,7 +240,7 @@ test('no files outside the tests import each other in a circle, types included',
   assert.deepEqual(circlesIn(graph), []);
 });
 
-test('no folders of a large room import each other in a circle', () => {
+test('no folders of a large module import each other in a circle', () => {
   for (const module of [
     'src/client',
     'src/registry',
@@ -285,7 +285,7 @@ test('importing the client loads no file of the registry but its schema', () => 
   );
 });
 
-test('the pure rooms use no async, clock, randomness or timers', () => {
+test('the pure modules use no async, clock, randomness or timers', () => {
   const faults: string[] = [];
   for (const file of files.filter((one) => PURE_MODULES.includes(moduleOf(one.path)))) {
     file.code.forEach((line, i) => {
@@ -296,7 +296,7 @@ test('the pure rooms use no async, clock, randomness or timers', () => {
   assert.deepEqual(faults, []);
 });
 
-test('only the environment of the node room uses a clock, randomness or timers', () => {
+test('only the environment of src/node uses a clock, randomness or timers', () => {
   const faults: string[] = [];
   for (const file of files.filter((one) => moduleOf(one.path) === 'src/node')) {
     if (file.path === 'src/node/runtime/system-environment.ts') continue;

@@ -69,7 +69,7 @@ test('a byte string is read right whatever was expected', () => {
   }
 });
 
-test('truncated bytes are refused at every length', () => {
+test('truncated bytes are rejected at every length', () => {
   const whole = new ByteWriter().varint(300).text('grüße').f64(1.5).u32(7).finish();
   for (let length = 0; length < whole.length; length++) {
     const reader = new ByteReader(whole.subarray(0, length));
@@ -82,7 +82,7 @@ test('truncated bytes are refused at every length', () => {
   }
 });
 
-test('invalid fields and left-over bytes are refused', () => {
+test('invalid fields and left-over bytes are rejected', () => {
   const tooBig = new Uint8Array(8).fill(0xff);
   assert.throws(() => new ByteReader(tooBig).varint(), MalformedBytesError);
   assert.throws(() => new ByteReader(Uint8Array.of(0x80, 0x80)).varint(), MalformedBytesError);

@@ -17,7 +17,7 @@ function run(...flags: readonly string[]): Promise<{ code: unknown; out: string;
   });
 }
 
-test('an invalid option is refused with its name and the valid values', () => {
+test('an invalid option is rejected with its name and the valid values', () => {
   const cases: readonly (readonly [RawOptions, RegExp])[] = [
     [{ rows: 'put,gets' }, /--rows: there is no 'gets'; choose from put, get, locks/],
     [{ store: 'memory' }, /--store: there is no 'memory'; choose from sqlite, level, file/],

@@ -51,7 +51,7 @@ test('a row of the table shows its medians, and the factors to peer and limit', 
   assert.match(lines[1] ?? '', /x etcd 3\.5\.30 +x limit$/);
 });
 
-test('goals are judged by the measured rows, and goals without rows are left out', () => {
+test('goals are checked by the measured rows, and goals without rows are left out', () => {
   const table = goalTable(ROWS);
   assert.match(table, /100 in flight, against etcd 3\.5\.30 +4\.00x +3\.50x +5\.00x +must/);
   assert.equal(table.trimEnd().split('\n').length, 2);
@@ -85,7 +85,7 @@ test('less is better for some goals', () => {
   assert.equal(verdictOf(failover, undefined), 'not measured');
 });
 
-test('every goal can be judged by some row of some family', () => {
+test('every goal can be checked by some row of some family', () => {
   const everything = GOALS.map((goal) => {
     // Rows of every possible family and contestant, with all figures.
     return [goal, goal.measured(allRows())] as const;

@@ -155,7 +155,7 @@ test('[PAGE-3] the slider goes back in time, by keyboard too', async () => {
   assert.equal(await value.getAttribute('readonly'), '');
 });
 
-test('[PAGE-4] a time that history no longer has is refused with the earliest one', async () => {
+test('[PAGE-4] a time that history no longer has is rejected with the earliest one', async () => {
   await using opened = await open();
   const { page } = opened;
   const field = page.getByRole('textbox', { name: /Go to a time/ });
@@ -263,7 +263,7 @@ test('[PAGE-8] a value is saved only over the one that was read', async () => {
   assert.equal(latest(), 'mine again');
 });
 
-test('[PAGE-8] a change in the moment of saving is refused, and nothing is lost', async () => {
+test('[PAGE-8] a change in the moment of saving is rejected, and nothing is lost', async () => {
   await using opened = await open('#keys?open=config/flags/mail');
   const { page, mock } = opened;
   const value = page.getByRole('textbox', { name: 'Value' });
@@ -334,7 +334,7 @@ test('[PAGE-11] when the node stops, the page says so, and goes on when it is ba
   await again.stop();
 });
 
-test("[PAGE-12] a missing right is told in the node's own words", async () => {
+test("[PAGE-12] a missing right is reported in the node's own words", async () => {
   await using opened = await open('#keys?open=config/flags/mail');
   const { page, mock } = opened;
   mock.rejectsChange = 'To change something, connect with a client certificate.';

@@ -75,7 +75,7 @@ test('[CLI-521] access is closed by an admin who has logged in, and only on purp
   assert.match(await ok('status'), /no certificates: whoever reaches this port/);
 });
 
-test('[CLI-522] a refusal says which right is missing, and who gives it how', async () => {
+test('[CLI-522] a rejection says which right is missing, and how to grant it', async () => {
   await rejected(1, /log in, with --user NAME/, 'put', 'billing/1', 'x');
   await rejected(1, /log in, with --user NAME/, 'get', 'billing/1');
   await ok('put', 'billing/1', 'x', ...ADA);
@@ -130,7 +130,7 @@ test('[CLI-523] commands log in by options or variables, with a password or a to
   );
 });
 
-test('[CLI-528] a secret that everybody can read gives a warning', async () => {
+test('[CLI-528] a world-readable secret gives a warning', async () => {
   const path = file('shown', 'o\n');
   const asking = ['whoami', '--endpoints', cluster.endpoint, '--user', 'ops'];
   const ask = async (): Promise<string> =>
@@ -140,7 +140,7 @@ test('[CLI-528] a secret that everybody can read gives a warning', async () => {
   assert.match(await ask(), /^warning: everybody can read the password in '.*shown': run `chmod/);
 });
 
-test('[CLI-524] passwords of others and of oneself are told apart by their place', async () => {
+test("[CLI-524] own and other users' passwords are distinguished by position", async () => {
   const own = ['--endpoints', cluster.endpoint, ...OPS_BY_PASSWORD];
   const adding = ['user', 'add', 'bob', '--password-file', file('bob', 'b')];
   assert.deepEqual(await runCli([...own, ...adding]), { code: 0, stdout: 'OK\n', stderr: '' });

@@ -55,7 +55,7 @@ test('[CLI-530] serve does so with the name and password in a file', async () =>
   assert.equal((await node.result).code, 0);
 });
 
-test('[CLI-530] a file that others may use, or that is not whole, is refused', async () => {
+test('[CLI-530] a file that others may use, or that is not whole, is rejected', async () => {
   const cases: readonly (readonly [string, RegExp])[] = [
     [file('open', 'ops\npass\n', 0o640), /others may use the admin file .*chmod 600/],
     [file('short', 'ops\n'), /has two lines: the name of a user, and a password/],

@@ -64,7 +64,7 @@ function flags(id: string, listen: string, store: string, data?: string): string
 }
 
 for (const store of ['sqlite', 'level']) {
-  test(`[CLI-21] ${store}: an unusable data directory is refused`, async () => {
+  test(`[CLI-21] ${store}: an unusable data directory is rejected`, async () => {
     await writeFile(join(directory, `file-${store}`), 'not a directory');
     const at = await address();
     await rejected(1, /data-directory/, ...flags('a', at, store, `file-${store}/inside`));
@@ -80,7 +80,7 @@ for (const store of ['sqlite', 'level']) {
     await stop(first);
   });
 
-  test(`[CLI-23] ${store}: the directory of another node id is refused`, async () => {
+  test(`[CLI-23] ${store}: the directory of another node id is rejected`, async () => {
     const data = `renamed-${store}`;
     const at = await address();
     const first = start(...flags('a', at, store, data));
@@ -93,7 +93,7 @@ for (const store of ['sqlite', 'level']) {
   });
 }
 
-test('[CLI-24] the directory of another kind of store is refused', async () => {
+test('[CLI-24] the directory of another kind of store is rejected', async () => {
   const first = start(...flags('a', await address(), 'sqlite', 'kind'));
   await first.printed(/a serves/);
   await stop(first);
@@ -115,7 +115,7 @@ test('[CLI-207] a node whose files were deleted under it says so when it ends', 
   }
 });
 
-test('[CLI-25] a port that is in use is refused', async () => {
+test('[CLI-25] a port that is in use is rejected', async () => {
   const server = createServer();
   const at = await address();
   await new Promise<void>((resolve) => {
@@ -125,7 +125,7 @@ test('[CLI-25] a port that is in use is refused', async () => {
   await new Promise((resolve) => server.close(resolve));
 });
 
-test('[CLI-26] a peer list that differs from the membership on disk is refused', async () => {
+test('[CLI-26] a peer list that differs from the membership on disk is rejected', async () => {
   const [one, two] = [await address(), await address()];
   const first = start(...flags('a', one, 'sqlite', 'peers'), '--peers', `a=${one}`);
   await first.printed(/a serves/);
@@ -135,7 +135,7 @@ test('[CLI-26] a peer list that differs from the membership on disk is refused',
   await rejected(1, /configuration-mismatch.*b/, ...again);
 });
 
-test('[CLI-27] invalid peer lists are refused', async () => {
+test('[CLI-27] invalid peer lists are rejected', async () => {
   const at = await address();
   const node = flags('a', at, 'memory');
   await rejected(2, /--peers.*id=host:port/, ...node, '--peers', 'a');
@@ -172,7 +172,7 @@ test('[CLI-28] without a quorum a read times out with no-quorum, and says so', a
   assert.equal(local.stdout, 'v\n', local.stderr);
 });
 
-test('[CLI-29] two nodes with one id, and two clusters on one port, are told apart', async () => {
+test('[CLI-29] two nodes with one id, and two clusters on one port, are detected', async () => {
   const [one, two] = [await address(), await address()];
   const first = start(...flags('a', one, 'memory'), '--peers', `a=${one},b=${two}`);
   const impostor = start(...flags('a', two, 'memory'), '--peers', `a=${two},b=${one}`);

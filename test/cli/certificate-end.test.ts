@@ -24,7 +24,7 @@ function start(
   });
 }
 
-test('[CONF-18] log, metric, status and live page tell of the end of the authority', async () => {
+test('[CONF-18] log, metric, status and live page report the expiry of the CA', async () => {
   await using files = new SecuredCluster(undefined);
   // The certificates that it signs are valid for a year.
   files.authority('ca', 2);

@@ -91,7 +91,7 @@ test('[CLI-3] list prints keys under a prefix in order, in every format', async 
   assert.match(await ok('list', 'list/', '-w', 'table'), /^KEY +VALUE[\s\S]+list\/a +of list\/a/);
 });
 
-test('[CLI-4] lock, refused attempts of other sessions, unlock', async () => {
+test('[CLI-4] lock, rejected attempts of other sessions, unlock', async () => {
   const held: LockOutput = JSON.parse(await ok('lock', 'jobs/x', '--ttl', '1m', '-w', 'json'));
   await rejected(1, /locked/, 'lock', 'jobs/x', '--try');
   await rejected(1, /lock-timeout|locked/, 'lock', 'jobs/x', '--wait', '50ms');
@@ -249,7 +249,7 @@ test('[CLI-10] status shows every endpoint, including unreachable ones', async (
   assert.match(await ok('member', 'list'), /^a\t127\.0\.0\.1:\d+\tvoter\n$/);
 });
 
-test('[CLI-11] input that the registry refuses as invalid is bad usage', async () => {
+test('[CLI-11] input that the registry rejects as invalid is bad usage', async () => {
   await rejected(2, /ttl/, 'put', 'k', 'v', '--ttl', '0s');
   await rejected(2, /ttl/, 'put', 'k', 'v', '--ttl', 'soon');
   await rejected(2, /key/, 'put', '', 'v');

@@ -167,7 +167,7 @@ test('[CONF-4] the example of the manual works as it stands', async () => {
   assert.deepEqual(await config(args), { code: 0, stdout: '', stderr: '' });
 });
 
-test('[CONF-5] a wrong name or value is refused with its place and the rule', async () => {
+test('[CONF-5] a wrong name or value is rejected with its source and the rule', async () => {
   const at = (text: string): string[] => [...OWN, '--config', save('wrong.yaml', text)];
   await rejected(
     /wrong\.yaml:2: there is no setting 'advertize'; did you mean 'adv/,
@@ -203,7 +203,7 @@ test('[CONF-5] a wrong name or value is refused with its place and the rule', as
   await rejected(/serve needs --listen.*HOLDFAST_LISTEN/, OWN.slice(0, 2));
 });
 
-test('[CONF-6] a misspelt variable is refused; those of Kubernetes and of scripts are not', () => {
+test('[CONF-6] a misspelt variable is rejected; those of Kubernetes and of scripts are not', () => {
   const misspelt = { HOLDFAST_TLSCA: 'ca.pem' };
   assert.throws(
     () => variables(misspelt),

@@ -50,7 +50,7 @@ test('[CLI-204] log-level shows and changes the level of running nodes', async (
   assert.equal((await holdfast('log-level', 'info')).code, 0);
 });
 
-test('[CLI-205] debug packs what nodes tell, without values, and names silent ones', async () => {
+test('[CLI-205] debug packs what nodes report, without values, and names silent ones', async () => {
   const [a, , c] = cluster.nodes;
   await a!.registry.put('config/name', 'value-of-the-key');
   await c!.stop();
@@ -91,7 +91,7 @@ test('[CLI-205] debug packs what nodes tell, without values, and names silent on
   assert.match(long.stderr, /--duration takes at most 60 s, not '61s'/);
 });
 
-test('[CLI-205] debug writes to standard output, and nothing when no node answers', async () => {
+test('[CLI-205] debug writes to standard output, and nothing when no node responds', async () => {
   const endpoints = ['--endpoints', cluster.endpoints[1]!];
   const piped = startCli(['debug', '--duration', '50ms', '-o', '-', ...endpoints]);
   const { code, stdout, stderr } = await piped.result;

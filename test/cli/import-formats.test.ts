@@ -34,7 +34,7 @@ test('[CLI-7] import reads what Consul and etcd export', async () => {
   assert.deepEqual(Object.fromEntries(texts), pairs);
 });
 
-test('[CLI-8] a record that may be text or of Consul is refused, with a remedy', async () => {
+test('[CLI-8] a record that may be text or of Consul is rejected, with a remedy', async () => {
   const [record] = [{ key: 'a', value: 'hi, you', flags: 1 }];
   const { faults } = await read(JSON.stringify(record));
   assert.match(faults.join(), /^1: .*Consul.* add "valueEncoding":""$/);
@@ -59,7 +59,7 @@ test('[CLI-170] import reads the encodings and line ends of editors and spreadsh
   await reads('a\tone\u2028two\n', { a: 'one\u2028two' });
 });
 
-test('[CLI-170] text in another encoding is refused, or read with --encoding', async () => {
+test('[CLI-170] text in another encoding is rejected, or read with --encoding', async () => {
   const windows = Buffer.from('plain\t1\ncity/1\tM\xe1laga\ncity/2\t5 \x80\n', 'latin1');
   const { pairs, faults } = await read(windows);
   assert.deepEqual(pairs, { plain: '1' });
@@ -223,7 +223,7 @@ test('[CLI-175] in an export for spreadsheets no cell becomes a formula', () => 
   assert.ok(exportHead('spreadsheet').startsWith(`${MARK}key,value`));
 });
 
-test('[CLI-501] files that are no text are refused as a whole, with the way out', async () => {
+test('[CLI-501] files that are no text are rejected as a whole, with a remedy', async () => {
   const lines = 'a\tb\n'.repeat(20);
   const cases: readonly (readonly [Uint8Array, RegExp])[] = [
     [gzipSync(lines), /compressed.*gunzip -c/],

@@ -14,7 +14,7 @@ import { oneNode } from './one-node.ts';
 
 const node = oneNode();
 
-test('[CLI-179] refusals for limits of the cluster and of a node name the remedy', async () => {
+test('[CLI-179] rejections for limits of the cluster and of a node name the remedy', async () => {
   await using client = await connect({ endpoints: [node.endpoint], requestTimeout: '20s' });
   const { registry } = client;
   const cases: readonly (readonly [number, string, () => Promise<unknown>])[] = [
@@ -50,7 +50,7 @@ test('[CLI-179] a transaction that cannot be encoded is too large, too', async (
   assert.match(message, /maxTxnDepth/);
 });
 
-test('[CLI-179] a client for which a node has no room is told the setting', async () => {
+test('[CLI-179] a client rejected by a full node gets the name of the setting', async () => {
   await using full = await Holdfast.start({
     id: 'a',
     listen: '127.0.0.1:0',
@@ -83,7 +83,7 @@ test('[API-510] a key lives as long as the limit for TTLs allows', async () => {
   await node.rejected(2, /--ttl takes a duration/, 'put', 'k', 'v', '--ttl', '40000d');
 });
 
-test('[CLI-500] refusals that no setting can lift say so, with the value', async () => {
+test('[CLI-500] rejections that no setting can lift say so, with the value', async () => {
   await using client = await connect({ endpoints: [node.endpoint], requestTimeout: '20s' });
   const { registry } = client;
   let inner: Operation<unknown> = op.get('a');

@@ -18,7 +18,7 @@ const EMPTY = {
   divergedAt: 0,
 };
 
-test('[SM-116] status shows the machines in force, and which member holds one up', async () => {
+test('[SM-116] status shows the active machines, and which member holds one up', async () => {
   const queue = machineOf('queue', 1);
   const lines: string[] = [];
   await using cluster = await startCluster((id) => ({
@@ -98,7 +98,7 @@ test('[SM-106] `machine drop` says what is lost, asks, and waits for all members
   assert.deepEqual([late.stdout, late.code], ['OK\n', 4]);
 });
 
-test('[SM-107] status and log tell of effects that nobody handles', async () => {
+test('[SM-107] status and log report effects that have no handler', async () => {
   const lines: string[] = [];
   await using node = await Holdfast.start({
     id: 'a',

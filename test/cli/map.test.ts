@@ -67,7 +67,7 @@ test('[CLI-72] map watch prints a snapshot or the past, then changes', async () 
   assert.deepEqual(event, expected, 'what was in the other map is not told');
 });
 
-test('[CLI-73] invalid input and absent maps or keys are refused by name', async () => {
+test('[CLI-73] invalid input and absent maps or keys are rejected by name', async () => {
   await using connected = await client();
   const { registry } = connected;
   const absent = /no-such-map:.*"none".*holdfast map list/;

@@ -24,7 +24,7 @@ before(async () => {
 });
 after(() => rm(directory, { recursive: true }));
 
-test('[CLI-130] what a lone survivor has becomes a new cluster, only when told to', async () => {
+test("[CLI-130] a lone survivor's data becomes a new cluster, only on request", async () => {
   const ports = await freePorts(3);
   const addressOf = (at: number): string => `127.0.0.1:${ports[at]}`;
   const peers = ['a', 'b', 'c'].map((id, at) => `${id}=${addressOf(at)}`).join(',');
@@ -158,7 +158,7 @@ test('[CLI-132] of several survivors, the last entry decides as in an election',
   assert.ok(!existsSync(`${alone}.before-recovery`));
 });
 
-test('[CLI-130] recover tells what to do with the store of an embedded node', async () => {
+test('[CLI-130] recover says what to do with the store of an embedded node', async () => {
   const sum = defineStateMachine({
     name: 'sum',
     state: () => ({ sum: 0 }),

@@ -35,7 +35,7 @@ async function rejected(code: number, message: RegExp, ...args: readonly string[
   assert.match(result.stderr, message);
 }
 
-test('[CLI-120] snapshot save writes a file, and replaces one only when told to', async () => {
+test('[CLI-120] snapshot save writes a file, and replaces one only on request', async () => {
   await node.ok('put', 'k1', 'v1');
   await node.ok('put', 'k2', 'v2', '--ttl', '1h');
   await node.ok('lock', 'job', '--ttl', '1m');
@@ -116,7 +116,7 @@ test('[BACKUP-701] a restore from etcd names the users who need a password', asy
   );
 });
 
-test('[CLI-123] restore refuses a directory in use and invalid options', async () => {
+test('[CLI-123] restore rejects a directory in use and invalid options', async () => {
   const used = join(directory, 'used');
   await mkdir(used);
   await writeFile(join(used, 'notes'), 'precious');
@@ -165,7 +165,7 @@ for (const [kind, Store] of Object.entries(STORES)) {
   });
 }
 
-test('[CLI-571] serve founds no new cluster inside the store of an embedded node', async () => {
+test('[CLI-571] serve bootstraps no cluster inside the store of an embedded node', async () => {
   const path = join(directory, 'of-a-program');
   const peers = { a: '127.0.0.1:7400' };
   await restoreBackup({ file: saved, store: new FileLogStore({ path }), id: 'a', peers });

@@ -127,7 +127,7 @@ test('[WHO-7] session list shows client, host and pid of each session', async ()
   assert.match(await ok('session', 'list', '-w', 'table'), /CLIENT +HOST +PID/);
 });
 
-test('[SM-167] session show tells the time left and names the keys', async () => {
+test('[SM-167] session show shows the time left and names the keys', async () => {
   const id = await openSession('--label', 'nightly');
   for (const key of ['b', 'a']) await ok('put', key, 'v', '--session', id, '--ephemeral');
   const lines = (await ok('session', 'show', id)).trimEnd().split('\n');

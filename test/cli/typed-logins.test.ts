@@ -86,7 +86,7 @@ test('[CLI-770] a password that was stored as misread goes on working', async ()
   }
 });
 
-test('[CLI-771] a name may have a colon, but nothing that nobody can type', async () => {
+test('[CLI-771] a name may have a colon, but no untypable characters', async () => {
   await holdfast('user', 'add', 'system:master', '--password-file', file('m'));
   assert.match((await whoami('system:master', 'm')).stdout, /^system:master, /);
   assert.doesNotMatch((await whoami('ada:secret', 'm')).stderr, /secret/);

@@ -141,7 +141,7 @@ test('[LOCK-115] a campaign with a value that cannot be stored never waits', asy
   await time.until(leader.resign());
 });
 
-test('[API-164] a map without rules refuses what JSON would leave out', async () => {
+test('[API-164] a map without rules rejects what JSON would leave out', async () => {
   const { time, registry } = harness();
   const map = await time.until(registry.map<unknown>('m'));
   for (const value of [{ a: undefined }, { a: () => 1 }]) {
@@ -181,7 +181,7 @@ test('[LOCK-122] waiting for others, with a limit or as a candidate is no mistak
   await time.until((await time.until(next)).resign());
 });
 
-test('[LOCK-62] withLock without a function is refused before the lock is taken', async () => {
+test('[LOCK-62] withLock without a function is rejected before the lock is taken', async () => {
   const { time, cluster, registry } = harness();
   const { withLock } = registry as unknown as { withLock: (...given: unknown[]) => Promise<void> };
   for (const given of [[{}], [failure]]) {

@@ -134,7 +134,7 @@ test('[BACKUP-11] any flipped bit and any truncation is found, with the position
   assert.match((await rejection(bytes.subarray(0, -1))).message, /cut off/);
 });
 
-test('[BACKUP-11] valid parts in the wrong order are refused', async () => {
+test('[BACKUP-11] valid parts in the wrong order are rejected', async () => {
   const bytes = await whole();
   assert.match((await rejection(Buffer.concat([bytes, bytes]))).message, /more after the end/);
   const opening = bytes.subarray(0, 12);
@@ -157,7 +157,7 @@ test('[BACKUP-11] valid parts in the wrong order are refused', async () => {
   );
 });
 
-test('[BACKUP-11] other files, and contents that contradict metadata, are refused', async () => {
+test('[BACKUP-11] other files, and contents that contradict metadata, are rejected', async () => {
   assert.match((await rejection(Buffer.from('SQLite format 3'))).message, /begin like a backup/);
   assert.match((await rejection(new Uint8Array(0))).message, /too short/);
   const ofEtcd = Buffer.from(`${'00'.repeat(16)}edda0ced02000000`, 'hex');

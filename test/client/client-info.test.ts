@@ -35,7 +35,7 @@ test('[WHO-2] the option name replaces the file name of the program', async () =
   assert.throws(() => another({ name: 'n'.repeat(256) }), { code: 'invalid-argument' });
 });
 
-test('[WHO-3] a description for which there is no room is left out', async () => {
+test('[WHO-3] a description that does not fit is left out', async () => {
   const { time, registry } = described();
   const { maxLabelBytes } = await time.until(registry.limits.get());
   const metadata = new Uint8Array(maxLabelBytes).fill(7);

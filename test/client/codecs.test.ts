@@ -55,7 +55,7 @@ test('[API-90] each codec decodes what it has encoded to an equal value', () => 
   assert.deepEqual(codecs.zod(user).decode(sent), ada);
 });
 
-test("[API-91] encoding and decoding refuse an invalid value with zod's issues", () => {
+test("[API-91] encoding and decoding reject an invalid value with zod's issues", () => {
   const codec = codecs.zod(user);
   const wrong = { name: '', age: 'old' as unknown as number, at: new Date(0) };
   const stored = bytesOf('{"name":"","age":"old","at":"1970-01-01T00:00:00.000Z"}');
@@ -76,7 +76,7 @@ test("[API-91] encoding and decoding refuse an invalid value with zod's issues",
   assert.match(more.message, /not JSON/);
 });
 
-test('[API-91] encoding and decoding refuse what bytes, text or JSON cannot express', () => {
+test('[API-91] encoding and decoding reject what bytes, text or JSON cannot express', () => {
   const cases: readonly (readonly [() => unknown, RegExp])[] = [
     [() => codecs.bytes.encode('text' as unknown as Uint8Array), /must be a Uint8Array/],
     [() => codecs.text.encode(7 as unknown as string), /must be text/],
@@ -98,7 +98,7 @@ test('[API-91] encoding and decoding refuse what bytes, text or JSON cannot expr
   }
 });
 
-test('[API-91] one-way and asynchronous schemas are refused', () => {
+test('[API-91] one-way and asynchronous schemas are rejected', () => {
   const length = z.string().transform((text) => text.length);
   assert.equal(
     code(() => codecs.zod(length).encode(3)),

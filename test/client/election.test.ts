@@ -184,7 +184,7 @@ test('[LOCK-93] a leadership in a given session leaves that session open', async
   assert.ok(second.token > first.token);
 });
 
-test("[LOCK-90] an expired leader's lock-delay stays in force", async () => {
+test("[LOCK-90] an expired leader's lock-delay stays active", async () => {
   const { time, cluster, registry, another } = harness();
   const options = { ttl: '5s', lockDelay: '3s' } as const;
   const leadership = await time.until(registry.election('svc').campaign('one', options));
@@ -214,7 +214,7 @@ test('[LOCK-104] a former leader that does not know it proclaims nothing', async
   assert.equal(await time.until(other.get('n')), undefined, 'its session took the rest along');
 });
 
-test('[LOCK-105] a proclamation answered after its leadership ended is in doubt', async () => {
+test('[LOCK-105] a proclamation confirmed after its leadership ended is in doubt', async () => {
   const { time, cluster, registry, another } = harness();
   const session = await time.until(registry.openSession({ ttl: '2s', keepAlive: false }));
   const leadership = await time.until(registry.election('n').campaign('one', { session }));

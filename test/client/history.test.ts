@@ -53,7 +53,7 @@ test('[PAST-1] [PAST-5] locks and sessions are read as of a date', async () => {
   assert.ok(now.every(({ id }) => id !== session.id));
 });
 
-test('[PAST-5] a date before history is refused with what is left', async () => {
+test('[PAST-5] a date before history is rejected with what is left', async () => {
   const { time, registry } = await dated();
   const timeline = await time.until(registry.timeline());
   assert.ok(timeline.oldest.date >= new Date(ORIGIN) && timeline.now >= timeline.newest.date);

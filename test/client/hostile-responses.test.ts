@@ -109,7 +109,7 @@ function garbled(seed: number): ReturnType<typeof harness> & { readonly garbler:
   return { ...parts, garbler };
 }
 
-test('[API-140] damaged answers end calls with a documented error', async () => {
+test('[API-140] damaged responses end calls with a documented error', async () => {
   const only = Number(process.env['HOSTILE_SEED'] ?? 0);
   const seeds = only > 0 ? [only] : Array.from({ length: SEEDS }, (_, i) => i + 1);
   for (const seed of seeds) await run(seed);

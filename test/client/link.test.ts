@@ -33,7 +33,7 @@ test('[API-11] a lost connection is replaced, and numbered writes are applied on
   assert.equal(cluster.count('put'), 5);
 });
 
-test('[API-12] an unnumbered write whose answer is lost is in doubt; reads repeat', async () => {
+test('[API-12] an unnumbered write with a lost response is in doubt; reads retry', async () => {
   const { time, cluster, registry } = harness({ exactlyOnce: false });
   let cut = true;
   cluster.fateOf = () => {
@@ -114,7 +114,7 @@ test('[API-16] a client leaves a silent node for another', async () => {
   assert.ok(time.now() - before < 4_000);
 });
 
-test('[API-16] a client leaves a node that answers no call, even if it is alive', async () => {
+test('[API-16] a client leaves a node that responds to no call, even a live one', async () => {
   const { time, cluster, registry } = harness({ requestTimeout: '1s' });
   await time.until(registry.put('k', 'v'));
   cluster.leader = 'b:1';

@@ -144,7 +144,7 @@ for (const [mode, holds, waits] of [
   });
 }
 
-test('[LOCK-83] contradicting options are refused before anything is sent', async () => {
+test('[LOCK-83] contradicting options are rejected before anything is sent', async () => {
   const { time, cluster, registry } = harness();
   const mistakes: readonly [LockOptions, RegExp][] = [
     [{ permits: 2 }, /permits need a limit/],

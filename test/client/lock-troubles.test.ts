@@ -10,7 +10,7 @@ import { decodeResult, encodeCommand, type SessionId } from '../../src/registry/
 import { callsOver } from './support/calls.ts';
 import { failure, harness } from './support/harness.ts';
 
-test("[LOCK-102] a lock waits for room in its session's window of answers", async () => {
+test("[LOCK-102] a lock waits for space in its session's window of results", async () => {
   const { time, cluster, registry } = harness({ requestTimeout: '60s' });
   await time.until(registry.put('warm', ''));
   const large = new Uint8Array(1_048_576);

@@ -16,7 +16,7 @@ async function queueOf({ time, another }: Harness, name: string): Promise<readon
   return queue.map(refOf);
 }
 
-test('[M4] [LOCK-50] `try` acquires a free lock, and is refused a held one at once', async () => {
+test('[M4] [LOCK-50] `try` acquires a free lock, and is rejected a held one at once', async () => {
   const { time, registry, another } = harness();
   const lock = await time.until(registry.lock('n', { try: true }));
   const again = await time.until(registry.lock('n', { try: true }));
@@ -318,7 +318,7 @@ test('[LOCK-61] a waiter whose node is silent queries the cluster after a while'
   assert.equal((await queueOf(harnessed, 'n'))[0]?.token, lock.token);
 });
 
-test('[LOCK-61] a waiter that its node refuses waits again, there or elsewhere', async () => {
+test('[LOCK-61] a waiter that its node rejects waits again, there or elsewhere', async () => {
   const { time, cluster, registry, another } = harness();
   const holder = await time.until(registry.lock('n'));
   let rejections = 0;

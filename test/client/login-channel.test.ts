@@ -86,7 +86,7 @@ test('[API-525] a client proves nothing to a node that asks for a cheap hash', a
   assert.deepEqual(connection.types, ['login']);
 });
 
-test('[API-528] a login that is refused ends the connection with the reason', async () => {
+test('[API-528] a login that is rejected ends the connection with the reason', async () => {
   const connection = new Connection();
   await connection.respond({ type: 'challenge', nonce: randomBytes(16), hash: undefined });
   await connection.respond('not-logged-in');

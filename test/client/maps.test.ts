@@ -146,7 +146,7 @@ test('[MAP-34] a map opened for a session ends with it', async () => {
   assert.equal((await time.until(registry.rawMap('m').details())).name, 'm');
 });
 
-test('[MAP-35] a put whose answer is lost happens once', async () => {
+test('[MAP-35] a put whose response is lost happens once', async () => {
   const { time, cluster, registry } = harness();
   const map = await time.until(registry.map<number>('m'));
   let lost = 0;
@@ -250,7 +250,7 @@ test('[MAP-40] a change that a subscription yielded is visible in the map', asyn
   assert.equal((await time.until(iterator.next())).done, true);
 });
 
-test('[MAP-41] invalid options and keys are refused, and nothing is sent', async () => {
+test('[MAP-41] invalid options and keys are rejected, and nothing is sent', async () => {
   const { time, cluster, registry } = harness();
   const map = await time.until(registry.map<number>('m'));
   const before = cluster.applied.length;
@@ -279,7 +279,7 @@ test('[MAP-41] invalid options and keys are refused, and nothing is sent', async
   assert.equal(cluster.applied.length, before);
 });
 
-test('[MAP-42] reads leave out binary keys and values that the codec refuses', async () => {
+test('[MAP-42] reads leave out binary keys and values that the codec rejects', async () => {
   const harnessed = harness();
   const { time, registry } = harnessed;
   const received: string[] = [];

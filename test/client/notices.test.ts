@@ -69,7 +69,7 @@ test('[TABLE-60] notices continue after a time without a leader', async () => {
   assert.deepEqual(connectionIds(seen), ids);
 });
 
-test('[TABLE-60] several calls of next are answered in order, then the end', async () => {
+test('[TABLE-60] several calls of next are resolved in order, then the end', async () => {
   const harnessed = harness();
   const { time, registry } = harnessed;
   const { erase, ids } = await makeEdges(harnessed, 2);
@@ -326,7 +326,7 @@ function holdBack(request: Request): Fate {
 /** More turns than pass between an answer and the code that waits for its effects. */
 const MOST_TURNS = 30;
 
-test('[TABLE-69] a page and the answer to a disconnect may arrive together', async () => {
+test('[TABLE-69] a page and the response to a disconnect may arrive together', async () => {
   const harnessed = harness();
   const { time, cluster, registry } = harnessed;
   const table = await time.until(registry.table('jobs'));

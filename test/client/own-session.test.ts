@@ -25,7 +25,7 @@ test('[API-20] a write that waits for a first session ends when the registry clo
   assert.equal(time.timers, 0);
 });
 
-test('[SESS-510] without room for another session writes that need none go on', async () => {
+test('[SESS-510] at the session limit, writes that need no session go on', async () => {
   const { time, cluster, registry, another } = harness();
   cluster.registry.levelRaised(2, { index: 1, term: 1, time: 0 });
   await time.until(registry.limits.set({ maxSessions: 1 }));

@@ -34,7 +34,7 @@ function page(views: number, next: string | undefined, revision = NOW): QueryRes
   return { type: 'range', revision, time: 0, views: some, more, next };
 }
 
-test('[API-121] a page is filled from several answers, all of one revision', async () => {
+test('[API-121] a page is filled from several responses, all of one revision', async () => {
   const { asked, ask } = responding(page(0, 'd'), page(2, 'g', 11 as Revision), page(1, 'k'));
   const read = await readPage({ ...query, limit: 3 }, ask);
   assert.deepEqual([read.views.length, read.revision, read.more], [3, NOW, true]);
@@ -48,7 +48,7 @@ test('[API-121] a page is filled from several answers, all of one revision', asy
   );
 });
 
-test('[API-121] without a limit a page is the first answer that is not empty', async () => {
+test('[API-121] without a limit a page is the first response that is not empty', async () => {
   const { asked, ask } = responding(page(0, 'd'), page(2, 'g'));
   const read = await readPage({ ...query, revision: 5 as Revision }, ask);
   assert.deepEqual([read.views.length, read.more], [2, true]);

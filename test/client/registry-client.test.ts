@@ -38,7 +38,7 @@ test('[M1] [M3] a record has its revisions, writer and time; delete returns it',
   assert.equal(await time.until(registry.delete('k')), undefined);
 });
 
-test('[API-2] [M8] invalid input is refused with the rule', async () => {
+test('[API-2] [M8] invalid input is rejected with the rule', async () => {
   const { registry } = harness();
   const rules: [promise: () => Promise<unknown>, code: string, rule: RegExp][] = [
     [() => registry.get(''), 'invalid-key', /key is '': a key is a string or Uint8Array of at/],
@@ -68,7 +68,7 @@ test('[API-2] [M8] invalid input is refused with the rule', async () => {
   assert.throws(() => registry.watch({ key: 'a', prefix: 'b' }), /only one of these/);
 });
 
-test('[API-2] a value that JSON would alter or drop is refused', async () => {
+test('[API-2] a value that JSON would alter or drop is rejected', async () => {
   const { time, registry } = harness();
   const falsified: [value: unknown, rule: RegExp][] = [
     [new Map([[1, 2]]), /it is no plain object but Map/],

@@ -94,7 +94,7 @@ function slowEndpoints(
   return { open, triedAt };
 }
 
-test('[API-511] a node that answers late because it is busy gets more time', async () => {
+test('[API-511] a node that responds late because it is busy gets more time', async () => {
   const time = new VirtualTime();
   const { open, triedAt } = slowEndpoints(time, 3_000, true);
   const link = linkTo(['busy'], open, time);
@@ -113,7 +113,7 @@ test('[API-511] a machine that cannot be reached gets no more time', async () =>
   link.close();
 });
 
-test('[API-511] a client that stood still waits again for the answer', async () => {
+test('[API-511] a client that stood still waits again for the response', async () => {
   const time = new VirtualTime();
   const { open, triedAt } = slowEndpoints(time, 600, false);
   const link = linkTo(['a'], open, time);

@@ -41,7 +41,7 @@ test('[API-540] a write without a number that is rejected at once is not applied
   assert.equal(error.outcome, 'not-applied');
 });
 
-test('a call that is told to wait is sent again once, after that time', () => {
+test('a call that gets a retry-after is resent once, after that time', () => {
   const pauses: (number | undefined)[] = [];
   const host = { now: () => 0, again: (_call, _pause, ms) => void pauses.push(ms) } as CallHost;
   const call = { request: { type: 'status' }, repeatable: true, timeoutMs: 1_000 } as const;

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sequencer } from '../../src/client/calls/write-sequencer.ts';
 
-test('[SESS-59] answers to later writes do not acknowledge an unanswered one', () => {
+test('[SESS-59] results of later writes do not acknowledge a pending one', () => {
   const sequencer = new Sequencer(4);
   for (const expected of [1, 2, 3, 4, undefined]) assert.equal(sequencer.next(), expected);
   sequencer.settle(3);

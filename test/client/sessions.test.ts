@@ -65,7 +65,7 @@ test('[SESS-51] without a renewal the signal aborts before the cluster ends it',
   assert.equal((await failure(session.keepAlive())).code, 'session-expired');
 });
 
-test('[SESS-52] the deadline counts from when a renewal was sent, not answered', async () => {
+test('[SESS-52] the deadline counts from when a renewal was sent, not confirmed', async () => {
   const { time, cluster, registry } = harness();
   const session = await time.until(registry.openSession({ ttl: '3s', keepAlive: false }));
   await time.advance(1_000);
@@ -187,7 +187,7 @@ test('[SESS-57] after the own session ended, later writes get a new one', async 
   assert.equal(cluster.count('openSession'), 2);
 });
 
-test('[SESS-58] a write refused because its session ended is sent with a new one', async () => {
+test('[SESS-58] a write rejected because its session ended is sent with a new one', async () => {
   const { time, cluster, registry } = harness();
   await time.until(registry.put('k', 'one'));
   const [opened] = await time.until(registry.sessions());
@@ -227,7 +227,7 @@ test('[SESS-58] a write that needs the ended session rejects with session-expire
   assert.deepEqual([error.code, error.outcome], ['session-expired', 'not-applied']);
 });
 
-test('[SESS-59] unanswered writes of a session stay within the window', async () => {
+test('[SESS-59] pending writes of a session stay within the window', async () => {
   const { time, cluster, registry } = harness({ requestTimeout: '60s' });
   await time.until(registry.put('warm', ''));
   let held = true;
@@ -246,7 +246,7 @@ test('[SESS-59] unanswered writes of a session stay within the window', async ()
   assert.equal(total, 5_000);
 });
 
-test('[SESS-59] writes succeed though the registry cannot keep all answers at once', async () => {
+test('[SESS-59] writes succeed though the registry cannot keep all results at once', async () => {
   const { time, cluster, registry } = harness();
   await time.until(registry.put('warm', ''));
   const large = new Uint8Array(1_048_576);
@@ -295,7 +295,7 @@ test('[SM-167] a session is shown with its keys and time left, and not renewed',
   assert.equal(wrong.code, 'invalid-argument');
 });
 
-test('[SM-167] a leader of an earlier release does not tell the time left', async () => {
+test('[SM-167] a leader of an earlier release does not report the time left', async () => {
   const { time, cluster, registry } = harness();
   const session = await time.until(registry.openSession({ ttl: '9s', keepAlive: false }));
   // Leaders of earlier releases answer so.

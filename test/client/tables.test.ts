@@ -64,7 +64,7 @@ test('[TABLE-51] entries are read in pages, as of one revision', async () => {
   );
 });
 
-test('[TABLE-52] calls on a table that is not open are refused, reads too', async () => {
+test('[TABLE-52] calls on a table that is not open are rejected, reads too', async () => {
   const harnessed = harness();
   const { time, registry } = harnessed;
   const none = await time.until(failure(registry.table('jobs', { create: false })));
@@ -89,7 +89,7 @@ test('[TABLE-52] calls on a table that is not open are refused, reads too', asyn
   }
 });
 
-test('[TABLE-53] invalid input is refused with the rule before anything is sent', async () => {
+test('[TABLE-53] invalid input is rejected with the rule before anything is sent', async () => {
   const harnessed = harness();
   const { time, registry, cluster } = harnessed;
   const table = await openTable(harnessed);
@@ -121,7 +121,7 @@ test('[TABLE-53] invalid input is refused with the rule before anything is sent'
   assert.equal(cluster.applied.length, applied + 2, 'other was opened, and connected');
 });
 
-test('[TABLE-54] a store whose answer is lost is sent again and reports success', async () => {
+test('[TABLE-54] a store whose response is lost is sent again and reports success', async () => {
   const harnessed = harness();
   const { time, cluster } = harnessed;
   const table = await openTable(harnessed);
@@ -139,7 +139,7 @@ test('[TABLE-54] a store whose answer is lost is sent again and reports success'
   assert.equal(outcome.connection?.type, 'link');
 });
 
-test('[TABLE-59] a full table or session refuses a write at once', async () => {
+test('[TABLE-59] a full table or session rejects a write at once', async () => {
   const harnessed = harness();
   const { time, cluster } = harnessed;
   // Refusals name the table, and its name must not look like a limit that clears by itself.

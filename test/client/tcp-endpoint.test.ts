@@ -134,7 +134,7 @@ test('[API-70] a connection begins with a hello; the welcome names node and lead
   channel.close();
 });
 
-test('[API-71] requests of one turn are sent in one write, answered in any order', async () => {
+test('[API-71] requests of one turn share one write, and settle in any order', async () => {
   let chunks = 0;
   const waiting: number[] = [];
   await using server = await listen((socket) => {
@@ -182,7 +182,7 @@ test('[API-128] a client stays with the first cluster it reaches', async () => {
   assert.deepEqual(early, { reason: 'it is in no cluster yet', code: undefined });
 });
 
-test('[API-72] a refusal, unreadable data and a loss end a channel with a reason', async () => {
+test('[API-72] a rejection, unreadable data and a loss end a channel with a reason', async () => {
   await using rejecting = await listen((socket) => {
     readHello(socket, {}, () => {
       const rejection = { code: 'wrong-cluster', reason: "this is cluster 'other'" };
@@ -271,7 +271,7 @@ test('[API-140] a damaged welcome ends the connection', async () => {
   for (let i = 0; i < 200; i++) await connectTo(server.address).closed;
 });
 
-test('[API-73] only the request that exceeds the frame limit is refused', async () => {
+test('[API-73] only the request that exceeds the frame limit is rejected', async () => {
   await using server = await listen(
     node(({ id }) => ({ type: 'ok', id, payload: new Uint8Array() })),
   );

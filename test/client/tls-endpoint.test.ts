@@ -40,7 +40,7 @@ test('[NET-40] a client checks certificates though the environment disables it',
   }
 });
 
-test('[API-123] an IP address as serverName is refused with what to do', async () => {
+test('[API-123] an IP address as serverName is rejected with what to do', async () => {
   const endpoints = ['127.0.0.1:1'];
   for (const serverName of ['127.0.0.1', '::1']) {
     const error = await connect({ endpoints, tls: { serverName } }).catch((thrown) => thrown);

@@ -60,7 +60,7 @@ test('[API-95] a typed registry swaps against a record, a value or an absent key
   assert.equal((await time.until(typed.compareAndSwap('u', undefined, ada))).swapped, false);
 });
 
-test('[API-95] a value that its codec refuses is not sent, and breaks no list', async () => {
+test('[API-95] a value that its codec rejects is not sent, and breaks no list', async () => {
   const { time, cluster, registry } = harness();
   const typed = registry.as(users);
   const nameless = await failure(time.until(typed.put('u/1', { name: '', age: 1 })));
@@ -161,7 +161,7 @@ test('[API-96] keys are ordered by their bytes, not by UTF-16', async () => {
   assert.equal(value?.key, '\uffee');
 });
 
-test('[API-96] unpaired surrogates are refused, and any bytes are kept', async () => {
+test('[API-96] unpaired surrogates are rejected, and any bytes are kept', async () => {
   const { time, registry } = harness();
   const key = await failure(time.until(registry.put('a\ud800', 'x')));
   assert.deepEqual([key.code, key.outcome], ['invalid-key', 'not-applied']);

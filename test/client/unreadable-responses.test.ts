@@ -26,7 +26,7 @@ function responding(payload: Uint8Array): Link {
   };
 }
 
-test('[API-124] an unreadable answer is an error of its own, with the right outcome', async () => {
+test('[API-124] an unreadable response is a distinct error, with the right outcome', async () => {
   const calls = callsOver(responding(new Uint8Array([255, 1, 2])), systemClientEnvironment);
   const { requestTimeoutMs } = registrySettings({});
   const deadline = { deadlineMs: performance.now() + requestTimeoutMs, signal: undefined };

@@ -102,7 +102,7 @@ test("[TREE-49] if the trees' lock is lost, no member counts as diverged", async
   }
 });
 
-test('[TREE-49] a member that refuses a lock held the whole time has diverged', async () => {
+test('[TREE-49] a member that rejects a lock held the whole time has diverged', async () => {
   const found = await run({ locks: [LOCKED], reports: withoutC });
   assert.equal(shown(found), 'true a equal b equal c diverged');
 });

@@ -68,7 +68,7 @@ test('[API-92] the server sends only events of the requested types and causes', 
   assert.ok(cluster.sentToWatches > 0);
 });
 
-test('[API-92] invalid options of a watch are refused at once', () => {
+test('[API-92] invalid options of a watch are rejected at once', () => {
   const { registry } = harness();
   const cases: readonly (readonly [WatchOptions, string, RegExp])[] = [
     [{ key: 'a', prefix: 'b' }, 'invalid-argument', /only one of these/],

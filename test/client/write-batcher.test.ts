@@ -106,7 +106,7 @@ test('[API-523] writes arrive in the order in which they were made', async () =>
   assert.deepEqual([record?.text(), record?.version], ['5', 5]);
 });
 
-test('[API-523] if a node refuses the request, each write asks by itself', async () => {
+test('[API-523] if a node rejects the request, each write asks by itself', async () => {
   const { time, cluster, registry } = await batching();
   cluster.fateOf = (request) =>
     request.type === 'propose' && decodeCommand(request.command).command.type === 'joined'

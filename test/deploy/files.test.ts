@@ -69,7 +69,7 @@ test('serve takes the settings of the pods', () => {
   }
 });
 
-test('[NODE-88] each supervisor waits for as long as it tells its nodes', () => {
+test('[NODE-88] each supervisor waits as long as it allows its nodes to stop', () => {
   const graceOf = {
     'systemd/holdfast@.service': /^TimeoutStopSec=(\d+)$/m,
     'docker/compose.yaml': /stop_grace_period: (\d+)s$/m,

@@ -60,7 +60,7 @@ test('every program compiles', async () => {
   );
 });
 
-test('a wrong name, option or type is told with its page and line', async () => {
+test('a wrong name, option or type is reported with its page and line', async () => {
   const faults = (await compiled).filter(isOfWrong).toSorted();
   const wanted = [
     /^a page:12: .*'tll' does not exist in type 'PutOptions'/,
@@ -131,7 +131,7 @@ describe('what a page says is printed', { concurrency: 3 }, () => {
   }
 });
 
-test('a wrong command line is told with its page and line', async () => {
+test('a wrong command line is reported with its page and line', async () => {
   const script = `holdfast put one two --ttl 5s
 holdfast put one
 A=b holdfast get "$A" --tll 5s

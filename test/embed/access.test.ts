@@ -165,7 +165,7 @@ test('[API-533] who asks, and whose sessions are open, can be read', async () =>
   ]);
 });
 
-test('[API-534] wrong rights and names are refused with the rule', async () => {
+test('[API-534] wrong rights and names are rejected with the rule', async () => {
   const { access } = node().registry;
   await access.addRole('plain');
   const wrong: readonly (readonly [unknown, RegExp])[] = [

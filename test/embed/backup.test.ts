@@ -185,7 +185,7 @@ test('[BACKUP-7] nodes of the old cluster cannot talk to the restored one', asyn
   }
 });
 
-test('[BACKUP-11] a refused restore does not open the store', async () => {
+test('[BACKUP-11] a rejected restore does not open the store', async () => {
   const node = await startNode('a', { a: (await freeAddresses(1))[0] ?? '' }, new MemoryLogStore());
   await node.registry.put('k', 'v');
   const file = join(directory, 'small.hfb');
@@ -252,7 +252,7 @@ function stopAll(nodes: readonly HoldfastNode[]): Promise<unknown> {
   return Promise.all(nodes.map((node) => node.stop()));
 }
 
-test('[BACKUP-500] a local backup is refused only while it may lack old writes', async (t) => {
+test('[BACKUP-500] a local backup is rejected only while it may lack old writes', async (t) => {
   const addresses = await freeAddresses(3);
   const peers = Object.fromEntries(IDS.map((id, at) => [id, addresses[at]!]));
   const stores = new Map(IDS.map((id) => [id, new MemoryLogStore()]));

@@ -265,7 +265,7 @@ async function failureOf(call: () => Promise<unknown>): Promise<unknown> {
 }
 
 for (const [what, rows] of Object.entries({ keys, ranges, transactions, locks })) {
-  test(`[REG-10] [API-123] bad ${what} are refused with the rule, and change nothing`, async () => {
+  test(`[REG-10] [API-123] bad ${what} are rejected with the rule, changing nothing`, async () => {
     const start = await seen();
     for (const registry of [node.registry, client.registry]) {
       for (const [name, call, code, rule] of rows) {

@@ -100,7 +100,7 @@ test('[CONF-18] after a renewal the end is that of the new certificate', () => {
   assert.equal(tls.expiresAt, endOf(first));
 });
 
-test('[CONF-13] a certificate that others would refuse is not taken, and the old one stays', () => {
+test('[CONF-13] a certificate that others would reject is not taken, and the old one stays', () => {
   const tls = new RenewableTls({ ...first, ca });
   const owner = { id: 'a', address: '127.0.0.1:7400' };
   const outsider = { key: read('stranger.key'), cert: read('stranger.pem') };

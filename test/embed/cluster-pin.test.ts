@@ -12,7 +12,7 @@ async function startAlone(listen: string): Promise<HoldfastNode> {
   return await Holdfast.start({ id: 'a', listen, store, settings: SETTINGS });
 }
 
-test('[API-128] a client refuses another cluster of the same address and name', async () => {
+test('[API-128] a client rejects another cluster of the same address and name', async () => {
   const [address] = await freeAddresses(1);
   assert.ok(address !== undefined);
   const first = await startAlone(address);

@@ -60,7 +60,7 @@ test('[OWN-11] verify names the replica that differs, and the one that fails', a
   assert.match(line, /^a warn .*replicas differ at log index \d+: a and b differ$/);
 });
 
-test('[OWN-11] verify tells which member did not answer in time', async () => {
+test('[OWN-11] verify reports which member did not respond in time', async () => {
   await using cluster = await startMachines(() => new Texts());
   const leader = await cluster.leader();
   const gone = await cluster.follower();

@@ -149,7 +149,7 @@ test('[API-55] a node is added through a client, and removed again', async () =>
   assert.equal((await other.registry.get('k'))?.text(), 'v');
 });
 
-test('[API-56] a client refuses another cluster, and names an unused address', async () => {
+test('[API-56] a client rejects another cluster, and names an unused address', async () => {
   await using cluster = await startCluster();
   const wrong = await failure(
     connect({ endpoints: cluster.endpoints, clusterName: 'other', requestTimeout: '10s' }),

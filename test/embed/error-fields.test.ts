@@ -42,7 +42,7 @@ test('[API-900] [API-901] only a limit counts as a limit, whatever a lock is cal
   assert.deepEqual(counted(), [['maxValueBytes', 1]]);
 });
 
-test('[SRV-870] refusals by quotas and limits of users have fields, and are counted', async () => {
+test('[SRV-870] rejections by quotas and user limits have fields, and are counted', async () => {
   const store = new MemoryLogStore();
   await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store });
   const { access } = node.registry;

@@ -225,7 +225,7 @@ test('[H9] a restarted node has a tree again after the next lock', async () => {
   });
 });
 
-test('[TREE-47] bad input is refused with the rule', async () => {
+test('[TREE-47] bad input is rejected with the rule', async () => {
   await bothWays(async ({ hashTree }) => {
     const path = ['a', 'b', 'c'] as unknown as ['a'];
     const deep = await failure(hashTree.prefixHash(path, { node: 'a' }));

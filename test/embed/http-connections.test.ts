@@ -56,7 +56,7 @@ async function result(socket: Socket, request: string): Promise<string> {
   return String(data);
 }
 
-test('[HTTP-5] idle connections make room for new ones', async () => {
+test('[HTTP-5] idle connections make way for new ones', async () => {
   const dial = await open({ maxPendingConnections: 2 });
   const idle = [await dial(), await dial()];
   for (const socket of idle) assert.match(await result(socket, PROBE), OK);
@@ -65,7 +65,7 @@ test('[HTTP-5] idle connections make room for new ones', async () => {
   await Promise.all(closed);
 });
 
-test('[HTTP-5] connections of another API take no room, however long they last', async () => {
+test('[HTTP-5] connections of another API take no slot, however long they last', async () => {
   const dial = await open(
     { maxPendingConnections: 1 },
     {

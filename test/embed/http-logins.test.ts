@@ -108,7 +108,7 @@ async function enter(user: string, password = PASSWORD, node = follower): Promis
   return await ask('POST /login', { body: { user, password }, node });
 }
 
-test('[HTTP-30] while guests have all rights, nobody has to log in', async () => {
+test('[HTTP-30] while guests have all rights, no client has to log in', async () => {
   assert.equal((await ask('GET /ui/key?key=secret/1')).status, 200);
   assert.equal((await ask('GET /ui/key?key=secret/1', { headers: ELSEWHERE })).status, 403);
   // A header for somebody else, such as a proxy, is no reason to refuse.
@@ -192,7 +192,7 @@ test('[HTTP-32] a password gives a cookie that holds at all nodes, until logout'
   assert.match(stale.setCookie, /Max-Age=0;/);
 });
 
-test('[HTTP-33] lists show what a user may read, and no answer of another user', async () => {
+test('[HTTP-33] lists show what a user may read, and no result of another user', async () => {
   const headers = basic('ada');
   const [all, own] = await Promise.all([
     ask('GET /ui/keys?fold=/', { headers: basic('ops') }),

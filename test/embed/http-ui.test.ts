@@ -128,7 +128,7 @@ test('[HTTP-22] a key is changed only as it was read, and keeps its time to live
   assert.equal((await get('keys?at=1')).status, 410);
 });
 
-test('[HTTP-22] after a refused change, the next answer shows the present value', async () => {
+test('[HTTP-22] after a rejected change, the next response shows the present value', async () => {
   const { modRevision } = await client.registry.put('contested', '1');
   const local = { consistency: 'local' } as const;
   const isThere = async (value: string): Promise<boolean> =>
@@ -170,7 +170,7 @@ test('[HTTP-24] changes are listed up to a moment, with the reason of an operato
   assert.equal((await get('key?key=value&revision=0')).record, undefined);
 });
 
-test('[HTTP-24] changes for which there was no room are counted', async () => {
+test('[HTTP-24] changes that did not fit are counted', async () => {
   const writes = ['l/1', 'l/2', 'l/3'].map((key) => op.put(key, 'x'.repeat(600_000)));
   const { revision } = await client.registry
     .txn()
@@ -184,7 +184,7 @@ test('[HTTP-24] changes for which there was no room are counted', async () => {
   );
 });
 
-test('[HTTP-22] a value that is too long is refused with the reason', async () => {
+test('[HTTP-22] a value that is too long is rejected with the reason', async () => {
   const { status, text } = await ask('PUT', 'key', { key: 'long', value: 'x'.repeat(5_000_000) });
   assert.equal(status, 413);
   assert.match(text, /at most 4194304 bytes/);

@@ -42,7 +42,7 @@ async function get(address: string, path: string): Promise<[number, string]> {
   return [response.status, await response.text()];
 }
 
-test('[HTTP-1] a node answers probes on its own port, beside its peers and clients', async () => {
+test('[HTTP-1] a node serves probes on its own port, beside its peers and clients', async () => {
   const { address, registry } = await start({ http: true });
   await registry.put('k', 'v');
   assert.deepEqual(await get(address, '/livez'), [200, 'ok\n']);
@@ -76,7 +76,7 @@ test('[HTTP-26] probes and metrics are there without the live page', async () =>
   await assert.rejects(start({ http: {} }), /http: .*or { page: false }/);
 });
 
-test('[HTTP-2] a node that waits for its founding peers lives, and is not ready', async () => {
+test('[HTTP-2] a node that waits for the initial members is live, but not ready', async () => {
   const [listen = '', other = ''] = await freeAddresses(2);
   const abort = new AbortController();
   const peers = { a: listen, b: other };

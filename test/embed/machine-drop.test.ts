@@ -65,7 +65,7 @@ test('[SM-104] a watch ends once it has delivered all events of a dropped machin
   }
 });
 
-test('[SM-105] a dropped machine has no effects, and its handler is told to end', async () => {
+test('[SM-105] a dropped machine has no effects, and its handler is aborted', async () => {
   await using node = await startNode();
   const signals: AbortSignal[] = [];
   let isOver = false;

@@ -27,7 +27,7 @@ for (const [what, result, says] of [
   ['an object', () => ({}), /returned an object\. Return a Uint8Array/],
   ['a promise', () => Promise.reject(new Error('later')), /is asynchronous: it returned a promise/],
 ] as const) {
-  test(`[OWN-4] an apply that returns ${what} is told so, and no node stops`, async () => {
+  test(`[OWN-4] an apply that returns ${what} gets an error, and no node stops`, async () => {
     await using cluster = await startMachines(() => responding(result));
     await cluster.leader();
     for (const node of cluster.nodes) {

@@ -75,7 +75,7 @@ test('[SM-56] every node and every client reaches the machines beside the regist
   await failure(client.machine(unknown).propose(1), 'no-such-machine');
 });
 
-test('[SM-57] a command counts once, though answers are lost and the leader changes', async () => {
+test('[SM-57] a command counts once, though results are lost and the leader changes', async () => {
   await using cluster = await startBehindProxies({ machines });
   await using client = await connect({ endpoints: cluster.endpoints });
   const machine = client.machine(counters);
@@ -127,7 +127,7 @@ test('[SM-58] a backup has the states of machines, and needs no code of theirs',
   }
 });
 
-test('[SM-59] definitions without a name, or under another one, are refused', async () => {
+test('[SM-59] definitions without a name, or under another one, are rejected', async () => {
   const nameless = defineStateMachine({ state: () => ({}), apply: () => 0 });
   const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore() };
   const rejected: [object, RegExp][] = [

@@ -155,7 +155,7 @@ test('[TREE-51] [TREE-54] reinstall empties stores on disk, and survives a stop'
   }
 });
 
-test('[TREE-53] reinstall is refused for a single node, or while another is away', async () => {
+test('[TREE-53] reinstall is rejected for a single node, or while another is away', async () => {
   await using cluster = await startCluster();
   await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '5s' });
   const [one, two] = cluster.nodes;

@@ -73,7 +73,7 @@ async function take<T>(subscription: MapSubscription<T>, count: number): Promise
   return seen;
 }
 
-test('[B1] opening a map again returns the same one, and refuses other options', () =>
+test('[B1] opening a map again returns the same one, and rejects other options', () =>
   bothWays(async (one, two, name) => {
     const [map, again] = await Promise.all([one.map(name, { schema }), one.map(name, { schema })]);
     assert.equal(again, map);
@@ -205,7 +205,7 @@ function pairs<T>(entries: readonly { readonly key: string; readonly value: T }[
   return entries.map(({ key, value }) => [key, value]);
 }
 
-test('[B7] [MAP-22] a schema refuses invalid values, and reads leave out stored ones', () =>
+test('[B7] [MAP-22] a schema rejects invalid values, and reads leave out stored ones', () =>
   bothWays(async (one, two, name) => {
     const [mine, theirs] = [await one.map(name, { schema }), await two.map(name, { schema })];
     const start = await one.revision();
@@ -239,7 +239,7 @@ function validate(value: unknown): value is number {
   return typeof value === 'number';
 }
 
-test('[B7] a validate function refuses a value by returning false or throwing', () =>
+test('[B7] a validate function rejects a value by returning false or throwing', () =>
   bothWays(async (one, _two, name) => {
     const map = await one.map(name, { validate });
     const { value } = await map.put('k', 7);

@@ -38,7 +38,7 @@ function linesOf(metrics: readonly Pick<Metric, 'name' | 'help'>[]): string[] {
   return metrics.map((metric) => JSON.stringify([metric.name, metric.help])).toSorted();
 }
 
-test('[METRIC-5] a node tells what its registry holds and what its clients do', async () => {
+test('[METRIC-5] a node reports what its registry holds and what its clients do', async () => {
   await using node = await Holdfast.start({
     ...ALONE,
     store: new MemoryLogStore(),

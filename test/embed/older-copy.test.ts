@@ -23,7 +23,7 @@ const STORES: Readonly<Record<string, (path: string) => LogStore>> = {
 
 for (const [kind, createStore] of Object.entries(STORES)) {
   const dataOf = (id: string): string => join(directory, `${kind}-${id}`);
-  test(`[NODE-400] an older copy of a member's directory is refused: ${kind}`, async () => {
+  test(`[NODE-400] an older copy of a member's directory is rejected: ${kind}`, async () => {
     const addresses = await freeAddresses(3);
     const peers = { a: addresses[0]!, b: addresses[1]!, c: addresses[2]! };
     const running = new Set<HoldfastNode>();

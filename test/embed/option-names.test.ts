@@ -102,7 +102,7 @@ const LIMIT = { timeout: 10_000 };
 
 for (const [what, wrong, meant, call] of cases) {
   test(
-    `[API-97] ${what} refuses '${wrong}', and says that '${meant}' was meant`,
+    `[API-97] ${what} rejects '${wrong}', and says that '${meant}' was meant`,
     LIMIT,
     async () => {
       const options = { [wrong]: 1 } as never;
@@ -137,7 +137,7 @@ test('[API-97] nested options are checked, too', async () => {
   }
 });
 
-test('[API-97] an unknown name unlike any other is refused with the list of options', () => {
+test('[API-97] an unknown name unlike any other is rejected with the list of options', () => {
   const rule = "LevelLogStore: there is no option 'zzz'; the known ones: path";
   assert.throws(() => new LevelLogStore({ zzz: 1 } as never), { message: rule });
 });

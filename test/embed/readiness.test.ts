@@ -10,7 +10,7 @@ function faultsOf(status: Partial<NodeStatus>, quarantined?: string): string[] {
   return faults.map(({ name, fault }) => `${name}: ${fault}`);
 }
 
-test('[HTTP-7] probes are told each condition under which a node is ready', () => {
+test('[HTTP-7] probes report each condition under which a node is ready', () => {
   assert.deepEqual(faultsOf({}), []);
   assert.deepEqual(faultsOf({ role: 'joining' }), ['member: it is joining']);
   assert.deepEqual(faultsOf({ leader: undefined }), ['leader: it knows no leader']);

@@ -106,7 +106,7 @@ function isNewer(error: unknown): boolean {
   return true;
 }
 
-test('[LEVEL-1] a store of a later layout is refused and left unchanged', async () => {
+test('[LEVEL-1] a store of a later layout is rejected and left unchanged', async () => {
   const path = join(scratch, 'later.db');
   const sqlite = new SqliteLogStore({ path });
   await sqlite.open({ newStoreId: 'x' });
@@ -153,7 +153,7 @@ async function startedOn(store: LogStore): Promise<void> {
   await node.stop();
 }
 
-test('[LEVEL-1] a log with entries of a later release is refused and left unchanged', async () => {
+test('[LEVEL-1] a log with entries of a later release is rejected and left unchanged', async () => {
   const store = new MemoryLogStore();
   await startedOn(store);
   const last = (await entriesOf(store)).at(-1)!;

@@ -85,7 +85,7 @@ for (const rule of RULES) {
   });
 }
 
-test('[NODE-114] a node joins though none of the founding nodes is left', async () => {
+test('[NODE-114] a node joins though none of the initial members is left', async () => {
   const a = await start('a', ['a'], 'id');
   await a.registry.put('k', 'kept');
   await a.addMember({ id: 'b', address: listen.b! });

@@ -144,14 +144,14 @@ test('[SM-153] a node that was stopped in order serves its users without a leade
   assert.deepEqual(await waysIn(node.address, IN_VAIN_MS), []);
 });
 
-test('[SM-153] a restarted node serves everybody if access stays open', async () => {
+test('[SM-153] a restarted node serves all clients if access stays open', async () => {
   await using node = await restartedAlone(nothing, ({ registry }) =>
     registry.access.addRole('new'),
   );
   assert.deepEqual(await waysIn(node.address, PATIENT_MS), ALL_WAYS);
 });
 
-test('[SM-153] a node with an empty store is open to nobody before it is filled', async () => {
+test('[SM-153] a node with an empty store admits no client before it is filled', async () => {
   const [listen, other] = (await freeAddresses(2)) as [string, string];
   const controller = new AbortController();
   const { signal } = controller;

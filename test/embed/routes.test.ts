@@ -18,7 +18,7 @@ test('[REAL-3] a node reaches a peer by its route where its address leads nowher
   }
 });
 
-test('[REAL-3] a route that is not an address is refused', async () => {
+test('[REAL-3] a route that is not an address is rejected', async () => {
   const store = new MemoryLogStore();
   const start = Holdfast.start({ id: 'a', listen: '127.0.0.1:0', routes: { b: 'there' }, store });
   await assert.rejects(start, (error: unknown) => {

@@ -6,7 +6,7 @@ import type { HttpNode } from '../../src/gateways/http/http-node.ts';
 import { NearlyFull } from '../../src/gateways/http/ui/session-limit-warning.ts';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
 
-test('[METRIC-12] sessions that run out are told with the client that has most', async () => {
+test('[METRIC-12] a session shortage is reported with the client that has most', async () => {
   const node = await Holdfast.start({
     id: 'a',
     listen: '127.0.0.1:0',
@@ -32,7 +32,7 @@ test('[METRIC-12] sessions that run out are told with the client that has most',
   await node.stop();
 });
 
-test('[METRIC-12] sessions that run out are told by a replica that answers no reads', async () => {
+test('[METRIC-12] a session shortage is reported by a replica that serves no reads', async () => {
   const node = {
     metrics: () => [
       { name: 'holdfast_sessions', samples: [{ value: 9 }] },

@@ -137,7 +137,7 @@ function resultsByIteration(
   return all;
 }
 
-test('[OWN-8] slow queries that are ready together are answered in several turns', () => {
+test('[OWN-8] slow queries that are ready together are served in several turns', () => {
   const queries = [6, 6, 1, 30, 1, 0].map((tookMs) => ({ tookMs, isQuick: tookMs === 0 }));
   assert.deepEqual(resultsByIteration(queries, 4), [
     [0, 6, 6, true],
@@ -147,7 +147,7 @@ test('[OWN-8] slow queries that are ready together are answered in several turns
   ]);
 });
 
-test('[OWN-8] many gets of long values are answered in several turns', () => {
+test('[OWN-8] many gets of long values are served in several turns', () => {
   // 12 gets use up the time of quick queries. Then the slow query and the gets that are left share
   // 10 ms.
   const gets = Array.from({ length: 40 }, () => ({ tookMs: 1, isQuick: true }));
@@ -164,7 +164,7 @@ test('[OWN-8] many gets of long values are answered in several turns', () => {
   );
 });
 
-test('[OWN-8] a query that has to wait for another turn is answered there', async () => {
+test('[OWN-8] a query that has to wait for another turn is served in it', async () => {
   class Slow extends Texts {
     override query(): Uint8Array {
       const endAt = performance.now() + 12;

@@ -80,7 +80,7 @@ test('[API-57] a state machine of your own takes the place of the registry', asy
   assert.ok(stopped instanceof HoldfastError && stopped.code === 'stopped');
 });
 
-test('[API-62] a client is refused at once by a node with another state machine', async () => {
+test('[API-62] a client is rejected at once by a node with another state machine', async () => {
   await using node = await Holdfast.start({
     id: 'a',
     listen: '127.0.0.1:0',
@@ -129,7 +129,7 @@ test('[API-58] a single node that returns at another port says nothing of peers'
   assert.ok(lines.length > 0 && !lines.some((line) => line.includes('peer')), lines.join('; '));
 });
 
-test('[API-59] options that break a rule are refused with the rule', async () => {
+test('[API-59] options that break a rule are rejected with the rule', async () => {
   const store = new MemoryLogStore();
   const good = { id: 'a', listen: '127.0.0.1:7999', store };
   const wrong: [options: object, rule: RegExp][] = [
@@ -164,7 +164,7 @@ test('[API-59] options that break a rule are refused with the rule', async () =>
   }
 });
 
-test('[API-60] a start on a port in use is refused, and leaves nothing running', async () => {
+test('[API-60] a start on a port in use is rejected, and leaves nothing running', async () => {
   const options = { store: new MemoryLogStore(), settings: SETTINGS };
   await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', ...options });
   const taken = { id: 'a', listen: node.address, settings: SETTINGS };
@@ -210,7 +210,7 @@ test('[API-61] a start can be aborted in each of its first steps', async () => {
   }
 });
 
-test('a node listens at its address in peers, unless it is told where', async () => {
+test('a node listens at its address in peers, unless given another', async () => {
   const [address = ''] = await freeAddresses(1);
   const node = await Holdfast.start({
     id: 'a',

@@ -38,7 +38,7 @@ async function fill(registry: Registry): Promise<{ count: number; rejection: Hol
   return assert.fail('the state has no limit');
 }
 
-test('[SRV-60] at the memory limit, writes are refused until keys are deleted', async () => {
+test('[SRV-60] at the memory limit, writes are rejected until keys are deleted', async () => {
   const lines: string[] = [];
   // The node `c` has little memory for the state.
   await using cluster = await startCluster((id) => ({

@@ -23,7 +23,7 @@ const sum = defineStateMachine({
 });
 const machines = { sum };
 
-test('[SM-117] a store is backed up with the machines, and refused without them', async () => {
+test('[SM-117] a store is backed up with the machines, and rejected without them', async () => {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-stored-machines-'));
   try {
     const [listen = ''] = await freeAddresses(1);

@@ -147,7 +147,7 @@ test('[ETCD-32] access closes once there is a user root with the role root', asy
   await etcd.call('Put', { key: bytes('k') });
 });
 
-test('[ETCD-31] nobody gets an empty password, as by one that its client has hashed', async () => {
+test('[ETCD-31] no user gets an empty password, as from a client-hashed one', async () => {
   const { node, etcd } = both();
   const empty = { code: 3, message: /must not be empty/ };
   await assert.rejects(etcd.call('UserAdd', { name: 'anybody', hashedPassword: 'h' }), empty);

@@ -55,7 +55,7 @@ test('[ETCD-22] ids beyond 2^53 stay exact, as strings and as numbers', async ()
   close();
 });
 
-test('[ETCD-22] a long malformed body is refused as quickly as a short one', async () => {
+test('[ETCD-22] a long malformed body is rejected as quickly as a short one', async () => {
   const { callText, close } = on();
   const many = 1_000_000;
   for (const body of [
@@ -67,7 +67,7 @@ test('[ETCD-22] a long malformed body is refused as quickly as a short one', asy
   close();
 });
 
-test('[ETCD-22] what is refused has the code and text of etcd, and a status of HTTP', async () => {
+test('[ETCD-22] what is rejected has the code and text of etcd, and a status of HTTP', async () => {
   const { call, callText, close } = on();
   const rejected = async (path: string, body: object): Promise<unknown[]> => {
     const { status, body: said } = await call(path, body);
@@ -146,7 +146,7 @@ test('[ETCD-24] a body of very many messages leaves time for other clients', asy
   close();
 });
 
-test('[ETCD-24] many watches leave room for others, and count as clients', async () => {
+test('[ETCD-24] many watches leave slots for others, and count as clients', async () => {
   const { node } = both();
   const watches: JsonStream[] = [];
   const clients = Array.from({ length: 31 }, () => jsonClient(node.address));
@@ -203,7 +203,7 @@ test('[ETCD-25] pages of other sites cannot use the API', async () => {
   assert.equal(await ask(rebound), 421);
 });
 
-test('[ETCD-24] without the option http, only clients of etcd are answered', async () => {
+test('[ETCD-24] without the option http, only clients of etcd are served', async () => {
   const { call, close } = on();
   assert.equal((await call('/health', undefined)).status, 200);
   const metrics = await call('/metrics', undefined);

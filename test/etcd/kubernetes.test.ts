@@ -67,7 +67,7 @@ test('[ETCD-49] a list comes in pages of one revision, with the number that is l
   assert.equal(counted.count, 8);
 });
 
-test('[ETCD-49] a watch goes on from a list, and tells on request how far it is', async () => {
+test('[ETCD-49] a watch continues from a list, and reports progress on request', async () => {
   const { etcd } = both();
   await create('w', 'v1');
   const { header, kvs } = await etcd.call('Range', PODS);

@@ -99,7 +99,7 @@ test('[ETCD-2] a large range arrives whole', async () => {
   await etcd.call('DeleteRange', under('l/'));
 });
 
-test('[ETCD-3] a transaction runs one branch, and tells what it did', async () => {
+test('[ETCD-3] a transaction runs one branch, and reports what it did', async () => {
   const { etcd } = both();
   await put('t/old', 'before');
   const compare = [{ key: bytes('t/old'), target: SORT_BY.version, version: 1, result: 0 }];
@@ -169,7 +169,7 @@ test('[ETCD-3] compares know numbers below 0, and keys that cannot exist', async
   assert.equal(await holds({ key: bytes('\0'), target: CREATE, result: EQUAL }), true);
 });
 
-test('[ETCD-3] a put can keep the value of its key, and tell the one before', async () => {
+test('[ETCD-3] a put can keep the value of its key, and return the one before', async () => {
   const { etcd } = both();
   await put('p', 'kept');
   const kept = await etcd.call('Put', { key: bytes('p'), ignore_value: true, prev_kv: true });
@@ -178,7 +178,7 @@ test('[ETCD-3] a put can keep the value of its key, and tell the one before', as
   assert.deepEqual([text(kvs[0]?.value), kvs[0]?.version], ['kept', 2]);
 });
 
-test("[ETCD-4] refusals have etcd's own codes and texts", async () => {
+test("[ETCD-4] rejections have etcd's own codes and texts", async () => {
   const { etcd } = both();
   const key = bytes('e');
   const twice = [{ request_put: { key } }, { request_delete_range: { key } }];

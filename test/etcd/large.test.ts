@@ -10,7 +10,7 @@ const LARGE = { key: bytes('l/'), range_end: bytes('l0') };
 const VALUE_BYTES = 1_400_000;
 const KEYS = Array.from({ length: 13 }, (_, i) => `l/${String.fromCharCode(97 + i)}`);
 
-test('[ETCD-47] a stream has the keys of a range, and tells their number at the end', async () => {
+test('[ETCD-47] a stream has the keys of a range, and sends their number at the end', async () => {
   const { etcd } = both();
   await etcd.call('Put', { key: bytes('small') });
   const value = new Uint8Array(VALUE_BYTES).fill(7);
@@ -40,7 +40,7 @@ test('[ETCD-47] a stream has the keys of a range, and tells their number at the 
   await assert.rejects(sorted.next(), { code: 12 });
 });
 
-test('[ETCD-3] a range that a transaction cuts still tells the number of its keys', async () => {
+test('[ETCD-3] a range truncated in a transaction still reports its key count', async () => {
   const success = [{ request_put: { key: bytes('small') } }, { request_range: LARGE }];
   const { responses } = await both().etcd.call('Txn', { success });
   const { kvs, more, count } = responses[1]!.response_range!;

@@ -53,7 +53,7 @@ test('[ETCD-5] an id that a client chose is given to no other lease', async () =
   for (const ID of [...chosen, ...given]) await etcd.call('LeaseRevoke', { ID });
 });
 
-test('[ETCD-5] history tells the lease of a key beyond its end', async () => {
+test('[ETCD-5] history keeps the lease of a key beyond its end', async () => {
   const { etcd } = both();
   const { ID } = await etcd.call('LeaseGrant', { TTL: 60 });
   const { header } = await etcd.call('Put', { key: bytes('brief'), lease: ID });
@@ -77,7 +77,7 @@ test('[ETCD-5] a lease may last for years, unlike other sessions', async () => {
   await etcd.call('LeaseRevoke', { ID });
 });
 
-test('[ETCD-5] a lease lives as long as it is renewed, and each renewal is answered', async () => {
+test('[ETCD-5] a lease lives while it is renewed, and each renewal gets a response', async () => {
   const { etcd, node } = both();
   const { ID } = await etcd.call('LeaseGrant', { TTL: 2 });
   await etcd.call('Put', { key: bytes('short'), lease: ID });

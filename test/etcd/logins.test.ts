@@ -84,7 +84,7 @@ test('[ETCD-30] a token is good at all nodes', async () => {
   }
 });
 
-test('[ETCD-30] a watch whose user has lost the right tells clients why', async () => {
+test('[ETCD-30] a watch whose user has lost the right sends clients the reason', async () => {
   const { node, etcd } = both();
   const { access } = node.registry;
   await access.addUser('eve', { password: 'e' });

@@ -95,7 +95,7 @@ test('[ETCD-45] operators move the leader, and remove and promote members', asyn
   client.close();
 });
 
-test('[ETCD-45] requests that a node has no use for are answered clearly', async () => {
+test('[ETCD-45] requests that do not apply to a node get a clear response', async () => {
   const { etcd } = both();
   await etcd.call('Defragment', {});
   const [ACTIVATE, DEACTIVATE] = [1, 2];
@@ -106,7 +106,7 @@ test('[ETCD-45] requests that a node has no use for are answered clearly', async
   await assert.rejects(etcd.call('Downgrade', { action: 2 }), none);
 });
 
-test('[ETCD-46] health is told as load balancers ask for it', async () => {
+test('[ETCD-46] health is reported as load balancers ask for it', async () => {
   const { etcd } = both();
   const [SERVING, UNKNOWN] = [1, 3];
   assert.equal((await etcd.call('Check', {})).status, SERVING);

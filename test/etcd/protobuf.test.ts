@@ -57,7 +57,7 @@ test('[ETCD-20] repeated numbers may come packed or one by one', () => {
   assert.deepEqual(filters, [0, 1, 1]);
 });
 
-test('[ETCD-21] bytes that are no message are refused at once', () => {
+test('[ETCD-21] bytes that are no message are rejected at once', () => {
   for (const broken of [
     '0a',
     '0a05 61',

@@ -72,7 +72,7 @@ test('[ETCD-7] a client of etcd counts as a client of the node', async () => {
   last.close();
 });
 
-test('[ETCD-8] the state of the cluster is told as etcd tells it', async () => {
+test('[ETCD-8] the state of the cluster is reported as etcd reports it', async () => {
   const { node, etcd } = both();
   const { members, header } = await etcd.call('MemberList', { linearizable: true });
   const [member] = members;

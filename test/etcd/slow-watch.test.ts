@@ -60,7 +60,7 @@ test('[HTTP2-4] events wait for a slow client, which gets all of them in the end
   slow.close();
 });
 
-test('[ETCD-60] many watches of a connection catch up, and other answers do not wait', async () => {
+test('[ETCD-60] many watches of a connection catch up, and delay no other response', async () => {
   const { node, etcd } = both();
   const value = new Uint8Array(VALUE_BYTES / 2);
   const { header } = await etcd.call('Put', { key: bytes('many'), value });

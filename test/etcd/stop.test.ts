@@ -7,7 +7,7 @@ import { RawClient, Type } from '../http2/support/raw-client.ts';
 import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
 
-test('[HTTP2-7] a node that stops answers the calls under way, and says goodbye', async () => {
+test('[HTTP2-7] a stopping node completes the calls under way, and sends GOAWAY', async () => {
   const store = new MemoryLogStore();
   const common = { id: 'a', listen: '127.0.0.1:0', store, settings: SETTINGS, etcd: true };
   const node = await Holdfast.start(common);

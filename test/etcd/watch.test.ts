@@ -24,7 +24,7 @@ const under = (prefix: string): Draft<'WatchCreateRequest'> => ({
   range_end: bytes(`${prefix}0`),
 });
 
-test('[ETCD-6] a watch tells each change, once it has told that it was created', async () => {
+test('[ETCD-6] a watch confirms its creation, and then sends each change', async () => {
   const { etcd } = both();
   const watches = etcd.open('Watch');
   watches.send({ create_request: { ...under('a'), prev_kv: true } });
@@ -121,7 +121,7 @@ test('[ETCD-6] on request a client learns that it was sent everything', async ()
   watches.cancel();
 });
 
-test('[ETCD-6] no watch was sent more than a progress answer tells', async () => {
+test('[ETCD-6] no watch was sent more than a progress response reports', async () => {
   const { etcd } = both();
   const watches = etcd.open('Watch');
   for (const prefix of ['u', 'v', 'w']) watches.send({ create_request: under(prefix) });
@@ -143,7 +143,7 @@ test('[ETCD-6] no watch was sent more than a progress answer tells', async () =>
   watches.cancel();
 });
 
-test('[ETCD-6] a watch is told if the events of the latest revision are gone', async () => {
+test('[ETCD-6] a watch is notified if the events of the latest revision are gone', async () => {
   const { node, etcd } = both();
   await write('last/1', 'x');
   const { revision } = (await etcd.call('DeleteRange', { key: bytes('last/1') })).header!;

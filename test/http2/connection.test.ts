@@ -152,7 +152,7 @@ test('[HTTP2-3] headers may come in pieces, with padding and a priority', async 
   client.close();
 });
 
-test('[HTTP2-3] what is still sent on an answered stream is ignored', async () => {
+test('[HTTP2-3] what is still sent on a stream after its response is ignored', async () => {
   const { port } = await serve((stream) => {
     stream.end(Uint8Array.of(0x88));
     return () => assert.fail('the stream is over');
@@ -165,7 +165,7 @@ test('[HTTP2-3] what is still sent on an answered stream is ignored', async () =
   client.close();
 });
 
-test('[HTTP2-5] streams beyond the limit are refused, and change nothing for others', async () => {
+test('[HTTP2-5] streams beyond the limit are rejected, and change nothing for others', async () => {
   const { port, streams } = await serve();
   const client = new RawClient(port);
   const ids = Array.from({ length: 11 }, (_, i) => 2 * i + 1);
@@ -179,7 +179,7 @@ test('[HTTP2-5] streams beyond the limit are refused, and change nothing for oth
   client.close();
 });
 
-test('[HTTP2-5] headers without end, and too many of them, are refused', async () => {
+test('[HTTP2-5] headers without end, and too many of them, are rejected', async () => {
   const { port } = await serve();
   const calm = 11;
   const endless = new RawClient(port);
@@ -247,7 +247,7 @@ test('[HTTP2-7] a server that stops lets the streams under way end', async () =>
   assert.deepEqual(ended, { streams: 2, connections: 1 });
 });
 
-test('[HTTP2-7] a client that leaves gets the answers that it waits for', async () => {
+test('[HTTP2-7] a client that leaves gets the responses that it waits for', async () => {
   const { port } = await serve();
   const client = new RawClient(port);
   client.send(open, frame(Type.goAway, 0, 0, uint32(0) + uint32(0)));

@@ -94,7 +94,7 @@ test('[HTTP2-2] frames mean the same in whatever pieces they arrive', () => {
   );
 });
 
-test('[HTTP2-2] any bytes are read, or refused as an error of the connection', () => {
+test('[HTTP2-2] any bytes are read, or rejected as an error of the connection', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 200 }), anyFrames, (noise, frames) => {
       read([Buffer.concat([RawClient.opening(), ...frames, noise])]);

@@ -39,7 +39,7 @@ function arrived({ frames }: RawClient): Record<number, number> {
   return lengths;
 }
 
-test('[HTTP2-4] an answer waits for the windows, and tells when all of it has left', async () => {
+test('[HTTP2-4] a response waits for the windows, and reports when it is fully sent', async () => {
   const sent: number[] = [];
   const { port } = await serve((stream) => {
     stream.respond(OK);
@@ -87,7 +87,7 @@ test('[HTTP2-4] a change of the first window counts for the streams that are ope
   client.close();
 });
 
-test('[HTTP2-4] streams take turns, so a small answer overtakes a large one', async () => {
+test('[HTTP2-4] streams take turns, so a small response overtakes a large one', async () => {
   const { port } = await serve((stream) => {
     stream.respond(OK);
     stream.send(new Uint8Array(stream.id === 1 ? 1_000_000 : 10));
@@ -132,7 +132,7 @@ test('[HTTP2-4] a window that is too large ends its stream', async () => {
   client.close();
 });
 
-test('[HTTP2-6] a client that sends, but does not read its answers, is given up', async () => {
+test('[HTTP2-6] a client that sends, but reads no responses, is disconnected', async () => {
   const { port, ended } = await serve(sendMuch, { tracked: { clientStallMs: 100 } });
   const client = new RawClient(port, RawClient.opening(`0004${uint32(2 ** 30)}`));
   client.socket.pause();

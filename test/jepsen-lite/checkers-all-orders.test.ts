@@ -99,27 +99,27 @@ function checkedAgainstAllOrders(random: Random, object: SmallObject): Verdict['
   return expected;
 }
 
-test('[CHECK-27] registers: search and witness judge as all orders do', () => {
+test('[CHECK-27] registers: search and witness agree with brute force', () => {
   forEachHistory((random) => checkedAgainstAllOrders(random, registers));
 });
 
-test('[CHECK-27] registers without increments are judged as all orders do', () => {
+test('[CHECK-27] registers without increments: verdicts agree with brute force', () => {
   forEachHistory((random) => checkedAgainstAllOrders(random, cells));
 });
 
-test('[CHECK-27] registers whose values are distinct are judged as all orders do', () => {
+test('[CHECK-27] registers with distinct values: verdicts agree with brute force', () => {
   forEachHistory((random) => checkedAgainstAllOrders(random, distinctCells));
 });
 
-test('[CHECK-27] texts that grow are judged as all orders do', () => {
+test('[CHECK-27] texts that grow: verdicts agree with brute force', () => {
   forEachHistory((random) => checkedAgainstAllOrders(random, texts));
 });
 
-test('[CHECK-27] many equal calls of unknown outcome are judged as all orders do', () => {
+test('[CHECK-27] many equal calls of unknown outcome: verdicts agree with brute force', () => {
   forEachHistory((random) => checkedAgainstAllOrders(random, tallies));
 });
 
-test('[CHECK-27] accounts: search and witness judge as all orders do', () => {
+test('[CHECK-27] accounts: search and witness agree with brute force', () => {
   forEachHistory((random) => {
     const { history, isSound } = smallHistory(random, accounts);
     if (!history.some(reveals)) return 'unknown';
@@ -145,7 +145,7 @@ const slowMutex: SlowObject<string> = {
   },
 };
 
-test('[CHECK-27] locks without tokens are judged as all orders judge them', () => {
+test('[CHECK-27] locks without tokens: verdicts agree with brute force', () => {
   forEachHistory((random) => {
     const clocks = [0, 0, 0];
     const count = 2 + Math.floor(random() * 6);
@@ -185,7 +185,7 @@ for (const [checker, f] of [
   [set, 'add'],
   [append, 'append'],
 ] as const) {
-  test(`[CHECK-27] ${checker.name} judges as all orders do`, () => {
+  test(`[CHECK-27] ${checker.name} agrees with brute force`, () => {
     forEachHistory((random) => {
       let appended = 0;
       const element = (): number => (f === 'add' ? oneOf(random, [1, 2, 3]) : ++appended);
@@ -216,7 +216,7 @@ for (const [checker, f] of [
   });
 }
 
-test('[CHECK-27] a list to which one element was appended twice is not judged', () => {
+test('[CHECK-27] a list to which one element was appended twice is not checked', () => {
   const appends = [0, 1].map((process) => done(process, 'append', [0, 1], { value: 7 }));
   const history = [...appends, done(0, 'read', [2, 3], { output: [7] })];
   assert.equal(append.check(history).type, 'unknown');

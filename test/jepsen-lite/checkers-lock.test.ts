@@ -93,7 +93,7 @@ test('[CHECK-10] a lock: two holders act on it at once', () => {
   );
 });
 
-test('[CHECK-10] a lock: a release counts as an act of the holder, a refused one does not', () => {
+test('[CHECK-10] a lock: a release counts as an act of the holder, a rejected one does not', () => {
   const both = [grant(1, 5, [0, 2]), grant(2, 6, [3, 20])];
   assertIllegal(
     lock,
@@ -306,7 +306,7 @@ test('[CHECK-15] without tokens it is a mutex: from lock to unlock there is one 
   assertOk(lock, [plain(1, 'lock', 0, 5), plain(2, 'lock', 6, 20), found]);
 });
 
-test('[CHECK-15] a history without a lock is not judged', () => {
+test('[CHECK-15] a history without a lock is not checked', () => {
   assert.equal(lock.check([plain(1, 'put', 0, 1)]).type, 'unknown');
 });
 
@@ -343,7 +343,7 @@ test('[CHECK-16] a guarded counter: an update is lost', () => {
   );
 });
 
-test('[CHECK-10] lock: a history without locks is not judged, and the verdict says so', () => {
+test('[CHECK-10] lock: a history without locks is not checked, and the verdict says so', () => {
   const why = 'the history has none of the operations to check: holds, queues';
   assert.deepEqual(lock.check([]), { type: 'unknown', why });
 });

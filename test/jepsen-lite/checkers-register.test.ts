@@ -135,7 +135,7 @@ test('[CHECK-24] keys are independent, and calls with unknown names are ignored'
   }
 });
 
-test('[CHECK-25] checkers have a name and a promise, and do not judge empty histories', () => {
+test('[CHECK-25] checkers have a name and a promise, and do not check empty histories', () => {
   for (const [name, checker] of Object.entries(checkers)) {
     assert.equal(checker.name, name);
     assert.ok(checker.promise.length > 20);

@@ -47,12 +47,12 @@ test('[CHECK-440] whatever is accepted without its right is found', () => {
   }
 });
 
-test('[CHECK-440] a refusal in spite of all rights is found', () => {
+test('[CHECK-440] a rejection in spite of all rights is found', () => {
   const rejected = done(1, 'put', [2, 3], { key: 'a', value: WRITE, ...denied });
   assertFound([given, rejected], 'was refused, though ada had all rights it needs');
 });
 
-test('[CHECK-440] what crosses a change of rights may be accepted or refused', () => {
+test('[CHECK-440] what crosses a change of rights may be accepted or rejected', () => {
   const again = change(30, [20, 21], ['read a']);
   assertOk(rights, [
     given,

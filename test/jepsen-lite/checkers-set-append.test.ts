@@ -70,7 +70,7 @@ test('[CHECK-4] a set: an element twice', () => {
   );
 });
 
-test('[CHECK-4] a set: an add is refused, though no other call added the element', () => {
+test('[CHECK-4] a set: an add is rejected, though no other call added the element', () => {
   const rejected = done(0, 'add', [0, 9], { value: 1, output: false });
   assertIllegal(
     set,
@@ -248,12 +248,12 @@ function agrees(
   assert.ok(met.ok > 100 && met.illegal > 100, JSON.stringify(met));
 }
 
-test('[CHECK-6] sets are judged as a search over all orders judges them', () => {
+test('[CHECK-6] verdicts on sets agree with a search over all orders', () => {
   const reads = [[], [0], [1], [0, 1], [0, 1, 2], [2], [1, 2]];
   agrees(set, modelOf('add', false), histories('add', reads));
 });
 
-test('[CHECK-6] lists are judged as a search over all orders judges them', () => {
+test('[CHECK-6] verdicts on lists agree with a search over all orders', () => {
   const reads = [[], [0], [1], [0, 1], [1, 0], [0, 1, 2], [2, 1], [0, 2]];
   agrees(append, modelOf('append', true), histories('append', reads));
 });

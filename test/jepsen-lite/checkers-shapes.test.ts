@@ -282,7 +282,7 @@ function ruleOf(model: string): LineRule {
 }
 
 for (const model of Object.keys(checkers)) {
-  test(`[CHECK-31] ${model} refuses operations of another shape`, () => {
+  test(`[CHECK-31] ${model} rejects operations of another shape`, () => {
     const rule = ruleOf(model);
     for (const [good, ...wrong] of rows[model]!) {
       assert.equal(parseHistory(`${line(good)}\n`, rule).length, 1);

@@ -87,7 +87,7 @@ test('[KIT-305] times that are no nanoseconds are shown as they are', async () =
   assert.match(page.element('chosen').textContent, /called get k answered null at 20, took 10 /);
 });
 
-test('[CHECK-410] check judges a history.edn, and names its lines', async () => {
+test('[CHECK-410] check checks a history.edn, and names its lines', async () => {
   const file = historyFile(
     'history.edn',
     '{:type :invoke, :f :write, :value 3, :process 0, :time 0, :index 0}',

@@ -25,7 +25,7 @@ test('[KIT-4] directories of output files are created; a report names its run', 
   assert.ok(readFileSync(report, 'utf8').includes(`<code>${again}</code>`));
 });
 
-test('[KIT-4] an output file that cannot be written is refused before anything runs', async () => {
+test('[KIT-4] an output file that cannot be written is rejected before anything runs', async () => {
   const folder = join(directory, 'folder');
   const file = join(directory, 'file');
   mkdirSync(folder);
@@ -52,7 +52,7 @@ test('[KIT-4] an output file that cannot be written is refused before anything r
   });
 });
 
-test('[KIT-4] replay refuses an older file, and options in addition to a file', async () => {
+test('[KIT-4] replay rejects an older file, and options in addition to a file', async () => {
   const older = join(directory, 'older.json');
   const text = join(directory, 'text.json');
   writeFileSync(older, '{ "version": 0, "seed": 4 }');

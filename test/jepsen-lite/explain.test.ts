@@ -105,7 +105,7 @@ test('[KIT-302] a sound machine gets no cause', async () => {
   assert.equal(await causeOf('sound'), undefined);
 });
 
-test('[KIT-302] a failing run tells what differs, and why, in all that it leaves', async (t) => {
+test('[KIT-302] a failing run reports what differs, and why, in all that it leaves', async (t) => {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-explain-'));
   t.after(() => rmSync(folder, { recursive: true, force: true }));
   const planted = (await loadMachineTest(fileOf('clock'))) as MachineTest;

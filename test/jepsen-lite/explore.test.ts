@@ -119,7 +119,7 @@ test('[EXPLORE-3] explore says which orders were tried', async () => {
   assert.equal(late.code, 3);
 });
 
-test('[EXPLORE-3] explore refuses with exit code 2 what it cannot do', async () => {
+test('[EXPLORE-3] explore rejects with exit code 2 what it cannot do', async () => {
   for (const [flags, why] of [
     [['--crashes', '16'], '--crashes takes a whole number from 0 to 15'],
     [['--slow-writes', 'x'], '--slow-writes takes a whole number from 0 to 15'],

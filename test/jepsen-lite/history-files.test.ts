@@ -46,7 +46,7 @@ function line(process: number, f: string, rest: string): string {
   return `{"process":${process},"f":"${f}","key":"k1",${rest}}`;
 }
 
-test('[CHECK-1] a history of documented fields alone is judged', () => {
+test('[CHECK-1] a history of documented fields alone is checked', () => {
   const lines = [
     LINE,
     line(3, 'get', '"value":null,"call":1240000,"return":1250000,"type":"ok","output":"7"'),
@@ -76,7 +76,7 @@ for (const [change, to, rule] of [
   ['"output":null', '"output":null,"revision":-4', 'revision is not below 0'],
   [LINE, '[1]', 'a line is one JSON object'],
 ] as const) {
-  test(`[CHECK-2] refused with its line and rule: ${rule}`, () => {
+  test(`[CHECK-2] rejected with its line and rule: ${rule}`, () => {
     assert.throws(() => parseHistory(`${LINE}\n\n${LINE.replace(change, to)}\n`), {
       name: 'HistoryError',
       line: 3,
@@ -86,7 +86,7 @@ for (const [change, to, rule] of [
   });
 }
 
-test('[CHECK-2] what is not JSON is refused with its line', () => {
+test('[CHECK-2] what is not JSON is rejected with its line', () => {
   assert.throws(() => parseHistory(`${LINE}\n{"process":`), /^HistoryError: line 2: not JSON: /);
 });
 
@@ -96,7 +96,7 @@ function at(call: number, end: number | null, process = 1): string {
 }
 
 test('[CHECK-2] a process that calls two things at once, or goes on after an unknown outcome, is \
-refused', () => {
+rejected', () => {
   assert.equal(parseHistory([at(10, 20), at(0, 10), at(5, 15, 2)].join('\n')).length, 3);
   assert.throws(() => parseHistory([at(9, 20), at(0, 10)].join('\n')), {
     message: 'line 1: process 1 calls before its operation in line 2 has returned',

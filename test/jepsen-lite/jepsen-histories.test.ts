@@ -138,7 +138,7 @@ for (const [text, message] of [
     'line 2: an event is a map, such as {:type :invoke, :process 0, :f :read, :value nil}',
   ],
 ] as const) {
-  test(`[CHECK-2] a history of Jepsen's is refused: ${message}`, () => {
+  test(`[CHECK-2] a history of Jepsen's is rejected: ${message}`, () => {
     assert.throws(() => parseHistory(text), { name: 'HistoryError', message });
   });
 }
@@ -147,7 +147,7 @@ function neverThree({ value }: Operation): string | undefined {
   return value === 3 ? 'not 3' : undefined;
 }
 
-test('[CHECK-31] an event whose value does not fit the model is refused with its line', () => {
+test('[CHECK-31] an event whose value does not fit the model is rejected with its line', () => {
   assert.throws(() => parseHistory(`${CALL}\n{:type :invoke :process 1 :value 3}`, neverThree), {
     message: 'line 2: not 3',
   });
@@ -169,7 +169,7 @@ function bankOf(text: string): readonly Operation[] {
   return parseHistory(text, (operation) => shapeFault('bank', operation));
 }
 
-test("[CHECK-410] Jepsen's bank histories are judged, as JSON and as EDN", () => {
+test("[CHECK-410] Jepsen's bank histories are checked, as JSON and as EDN", () => {
   const lines = BANK.map((event) => JSON.stringify(event)).join('\n');
   const edn = lines.replaceAll(/"(\d)":/g, '$1 ').replaceAll(/"(\w+)":/g, ':$1 ');
   for (const text of [lines, edn, JSON.stringify(BANK), JSON.stringify(BANK, null, 2)]) {

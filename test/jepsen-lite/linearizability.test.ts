@@ -23,7 +23,7 @@ test('[CHECK-28] a stale read is reported with the operations that contradict it
   assert.equal(verdict.operations.length, 3);
 });
 
-test('[CHECK-29] an order that revisions tell is proof, and one that they tell wrongly is not held \
+test('[CHECK-29] an order that revisions give is proof, and one that they give wrongly is not held \
 against the history', () => {
   const history: Operation[] = [];
   for (let i = 0; i < 1_000; i++) {
@@ -91,7 +91,7 @@ function countedHistory(lastSum: (sum: number) => number): Operation[] {
   return history;
 }
 
-test('[CHECK-33] of 32 increments that nobody heard of, it is soon known whether some of them \
+test('[CHECK-33] of 32 increments of unknown outcome, it is soon known whether some of them \
 explain the sums', () => {
   assert.equal(
     verdictWithin(
@@ -116,7 +116,7 @@ explain the sums', () => {
   );
 });
 
-test('[CHECK-33] unanswered writes whose values are never read do not slow the search', () => {
+test('[CHECK-33] indefinite writes whose values are never read do not slow the search', () => {
   const common = { key: 'x', type: 'ok', output: null } as const;
   const history: Operation[] = [];
   for (let i = 0; i < 32; i++) {

@@ -17,7 +17,7 @@ function verdictWithin(history: readonly Operation[], looks: number): Verdict {
   return register.check(history, { now: () => time++, timeLimitMs: looks });
 }
 
-test('[CHECK-420] a history of distinct values is judged without a search', () => {
+test('[CHECK-420] a history of distinct values is checked without a search', () => {
   const verdict = register.check(longHistory({ operations: OPERATIONS, keys: 3 }));
   assert.deepEqual(verdict, {
     type: 'ok',
@@ -88,7 +88,7 @@ test('[CHECK-421] a search through a long history of few values ends soon', () =
   assert.equal(verdictWithin([...few, back!], looks).type, 'illegal');
 });
 
-test('[CHECK-422] a key that is hard to judge holds up no other', () => {
+test('[CHECK-422] a key that is hard to check holds up no other', () => {
   const common = { key: 'hard', call: 0, return: 100, type: 'ok', output: null } as const;
   const hard = Array.from({ length: 40 }, (_, i): Operation => {
     return { ...common, process: i, f: 'increment', value: 2 ** i };

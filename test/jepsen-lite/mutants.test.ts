@@ -55,7 +55,7 @@ test('[KIT-7] each mutant has its own id, and names what exists', () => {
   }
 });
 
-test('[KIT-7] a text that does not occur exactly once is refused', () => {
+test('[KIT-7] a text that does not occur exactly once is rejected', () => {
   const edit = { file: 'src/x.js', text: 'a', replacement: 'b' };
   assert.equal(withEdit('cat', edit), 'cbt');
   assert.throws(() => withEdit('banana', edit), {
@@ -65,7 +65,7 @@ test('[KIT-7] a text that does not occur exactly once is refused', () => {
   assert.throws(() => withEdit('', edit), /occurs 0 times/);
 });
 
-test('[KIT-7] files of mutants are refused by the rule they break', () => {
+test('[KIT-7] files of mutants are rejected by the rule they break', () => {
   const mutant = { id: 'x', breaks: 'all', file: 'src/x.js', text: 'a', replacement: '' };
   assert.deepEqual(parseMutants(JSON.stringify([mutant])), [mutant]);
   assert.throws(() => parseMutants('{}'), /^MutantFileError: the file: /);
@@ -127,7 +127,7 @@ test('[KIT-8] mutants lists a change that no run shows, with exit code 1', async
   assert.equal(code, 1);
 });
 
-test('[KIT-8] mutants refuses with exit code 2 what it cannot plant', async () => {
+test('[KIT-8] mutants rejects with exit code 2 what it cannot plant', async () => {
   const file = mutantFile('stale.json', {
     id: 'stale',
     breaks: 'nothing',

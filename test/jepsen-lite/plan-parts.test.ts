@@ -188,7 +188,7 @@ test('[PLAN-5] Ctrl-C ends the program with all that it started, and its files',
 });
 
 test(
-  '[PLAN-5] a program that goes to the background is refused, and ended',
+  '[PLAN-5] a program that goes to the background is rejected, and ended',
   { skip: process.platform !== 'linux' },
   async () => {
     const reported = join(directory, 'told-by-daemon');

@@ -20,7 +20,7 @@ function one(f: string, value: string | null, from: number, to: number | null): 
 const reported = (...history: readonly Operation[]): string | undefined =>
   wrongReadOf(history, true)?.message;
 
-test('[PLAN-1] a lost write is told by the read that came soonest after it', () => {
+test('[PLAN-1] a lost write is shown by the read that came soonest after it', () => {
   const message = reported(
     one('put', '1', 1, 2),
     one('put', '2', 3, 4),
@@ -80,7 +80,7 @@ test('[PLAN-10] a write that a read may have seen half done is named with it', (
   );
 });
 
-test('[PLAN-10] a lost write is told by a read that no write under way explains', () => {
+test('[PLAN-10] a lost write is shown by a read that no write under way explains', () => {
   const besideWrite = [one('put', '1', 1, 2), one('put', '2', 2.5, 4), one('get', null, 3, 3.5)];
   const message = reported(...besideWrite, one('put', '3', 5, 6), one('get', null, 9, 10));
   assert.equal(

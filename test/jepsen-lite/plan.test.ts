@@ -42,7 +42,7 @@ describe('a program that a plan starts', { concurrency: 4 }, () => {
     assert.match(story.at(-1)!, /^A similar run: npx jepsen-lite run .* --seed 1 --time 1200ms /);
   });
 
-  test('[PLAN-10] a value that is half written is told with its write', async () => {
+  test('[PLAN-10] a value that is half written is reported with its write', async () => {
     const plan = planFile({ start: JSON.stringify(START_TORN), client: FETCH });
     const flags = [...SHORT, '--faults', 'pause', '--clients', '5'];
     const { code, stdout, stderr } = await runJepsenLite('run', plan, ...flags);
@@ -58,7 +58,7 @@ describe('a program that a plan starts', { concurrency: 4 }, () => {
     }
   });
 
-  test('[PLAN-7] one that does not start again after a kill is told of', async () => {
+  test('[PLAN-7] a node that does not start again after a kill is reported', async () => {
     const start = JSON.stringify(`mkdir $DATA/lock && ${START}`);
     const plan = planFile({ start, client: FETCH });
     const { code, stdout, stderr } = await runJepsenLite('run', plan, ...SHORT);
@@ -94,7 +94,7 @@ describe('a program that a plan starts', { concurrency: 4 }, () => {
   });
 });
 
-test('[PLAN-2] transactions have steps, and their isolation is judged', async () => {
+test('[PLAN-2] transactions have steps, and their isolation is checked', async () => {
   const post = `curl -fsS -d "$STEPS" http://127.0.0.1:$PORT/`;
   const client = JSON.stringify({ txn: post });
   const sound = { start: JSON.stringify(START), client, model: "'transactions'" };
@@ -140,7 +140,7 @@ const WRONG: readonly (readonly [reason: RegExp, plan: Readonly<Record<string, s
   [/there is no option 'strat' \(did you mean 'start'\?\)/, { strat: "''" }],
 ];
 
-test('[PLAN-4] what is wrong with a plan is told before any fault', async () => {
+test('[PLAN-4] errors in a plan are reported before any fault', async () => {
   const sound = { start: KEPT, client: FETCH };
   const results = await Promise.all([
     ...WRONG.map(([, wrong]) => runJepsenLite('run', planFile({ ...sound, ...wrong }), ...KILL)),
@@ -154,7 +154,7 @@ test('[PLAN-4] what is wrong with a plan is told before any fault', async () => 
   });
 });
 
-test('[PLAN-4] a port that is taken is told with what the program said', async (t) => {
+test("[PLAN-4] a port in use is reported with the program's output", async (t) => {
   const server = createServer().listen(0, '127.0.0.1');
   t.after(() => server.close());
   await once(server, 'listening');

@@ -16,7 +16,7 @@ function complaint(history: readonly Operation[], from: number): string | undefi
   return violations.first?.message;
 }
 
-test('[REAL-12] a call without an answer after everything was healed is reported', () => {
+test('[REAL-12] a call without a response after everything was healed is reported', () => {
   const lost = operation('info', 'timeout');
   const responded = [operation('ok'), operation('fail', 'not-held'), operation('fail', 'locked')];
   assert.equal(complaint([lost, ...responded], 1), undefined, 'what faults lost before is lost');

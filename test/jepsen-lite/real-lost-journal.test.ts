@@ -24,7 +24,7 @@ async function killed(kind: StoreKind, folder: string): Promise<string> {
 }
 
 for (const kind of ['sqlite', 'level', 'file'] as const) {
-  test(`[REAL-300] ${kind}: without its journal the store is refused`, async (t) => {
+  test(`[REAL-300] ${kind}: without its journal the store is rejected`, async (t) => {
     const folder = mkdtempSync(join(tmpdir(), 'holdfast-journal-'));
     t.after(() => rmSync(folder, { recursive: true, force: true }));
     const directory = await killed(kind, folder);

@@ -104,7 +104,7 @@ const MISTAKES: readonly (readonly [flags: readonly string[], complaint: RegExp]
   ],
 ];
 
-test('[REAL-402] a file without a valid test is refused before a run', async () => {
+test('[REAL-402] a file without a valid test is rejected before a run', async () => {
   for (const [flags, complaint] of MISTAKES) {
     const { code, stdout, stderr } = await runJepsenLite('real', '--machine', ...flags);
     assert.deepEqual([code, stdout], [2, '']);
@@ -114,7 +114,7 @@ test('[REAL-402] a file without a valid test is refused before a run', async () 
 
 const lost = (outcome: string): object => ({ code: 'connection-lost', outcome });
 
-test('[REAL-403] each call to a process ends, also if the process does not answer', async () => {
+test('[REAL-403] each call to a process ends, also if the process does not respond', async () => {
   const sent: RpcCall[] = [];
   const rpc = new RpcClient({ send: (_id, call) => sent.push(call as RpcCall) });
   const propose = (outcome: 'unknown' | 'not-applied', timeoutMs = 60_000): Promise<unknown> =>

@@ -5,7 +5,7 @@ import { runReal } from '../../jepsen-lite/real/run-real.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { workloads } from '../../jepsen-lite/workloads/index.ts';
 
-test('[REAL-311] a full state refuses writes, and takes them once keys are deleted', async () => {
+test('[REAL-311] a full state rejects writes, and takes them once keys are deleted', async () => {
   const record = await runReal({
     seed: 1,
     workload: workloads.register!,

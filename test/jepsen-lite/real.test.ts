@@ -57,7 +57,7 @@ const MISTAKES: readonly (readonly [flags: readonly string[], complaint: RegExp]
   [['--clients', '101'], /--clients takes 1 to 100, not 101/],
 ];
 
-test('[REAL-10] invalid options are refused before a run', async () => {
+test('[REAL-10] invalid options are rejected before a run', async () => {
   for (const [flags, complaint] of MISTAKES) {
     const { code, stdout, stderr } = await runJepsenLite('real', ...flags);
     assert.deepEqual([code, stdout], [2, '']);

@@ -39,7 +39,7 @@ test('[KIT-3] operations left out of a file are not called, and the others are',
   assert.equal(record.history.length, kept.length);
 });
 
-test('[KIT-3] a file that breaks a rule is refused with the place and the rule', async () => {
+test('[KIT-3] a file that breaks a rule is rejected with the location and the rule', async () => {
   const { schedule } = await runSimulation({ seed: 11, wishes: { ...wishes, faultsMs: 500 } });
   const text = formatReplay({ ...schedule, faults: [{ type: 'powerLoss', atMs: 5, forMs: 5 }] });
   assert.equal(parseReplay(text).faults.length, 1);
@@ -58,7 +58,7 @@ test('[KIT-3] a file that breaks a rule is refused with the place and the rule',
   }
 });
 
-test('[KIT-3] a file that names nodes or clients it does not have is refused', async () => {
+test('[KIT-3] a file that names nodes or clients it does not have is rejected', async () => {
   const { schedule } = await runSimulation({ seed: 11, wishes: { ...wishes, faultsMs: 200 } });
   const timed = { atMs: 5, forMs: 5 };
   const { clients } = schedule.configuration;

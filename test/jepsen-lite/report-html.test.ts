@@ -75,7 +75,7 @@ test('the report of a passed run lists its faults, and what was not tested', () 
   assert.match(text, /Faults that never acted .*power loss of all/);
 });
 
-test('a run that could not be judged is unknown, with the reason', () => {
+test('a run that could not be checked is unknown, with the reason', () => {
   const verdict = { type: 'unknown', why: 'k1: no order was found in time' } as const;
   const record = { ...sampleRecord(small), results: [{ checker: 'c', promise: 'p', verdict }] };
   const text = textOf(reportHtml(record));
@@ -167,7 +167,7 @@ test('[KIT-307] a violation without operations has no empty list of them', () =>
   assert.match(failed, /<ol>\s*<li>/);
 });
 
-test('[KIT-307] nodes that joined later are told apart, and no empty table is shown', () => {
+test('[KIT-307] nodes that joined later are marked, and no empty table is shown', () => {
   const base = sampleRecord(small);
   const text = textOf(reportHtml({ ...base, configuration: { nodes: 3 }, results: [] }));
   assert.match(text, / Nodes 3 2 more joined, \d+ terms? /);

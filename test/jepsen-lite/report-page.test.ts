@@ -63,7 +63,7 @@ test('moving the cursor shows the state of every node at that moment', () => {
   assert.match(rows[0]!, new RegExp(`^n1 \\S+ ${term} `));
 });
 
-test('a program that tells no role is shown as up or down, and leads to what it lost', () => {
+test('a program that reports no role is shown as up or down, and leads to what it lost', () => {
   const unknown = { role: [], term: [], commit: [], applied: [] };
   const nodes = record.nodes.map((node) => ({ ...node, ...unknown }));
   const operations = [20, 40];

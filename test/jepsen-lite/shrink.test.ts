@@ -163,7 +163,7 @@ test('[KIT-2] smaller runs end soon after the time of the known violation', asyn
   assert.deepEqual(await ends(checked), [Infinity], 'histories are judged when all is over');
 });
 
-test('[KIT-2] a run ends at the given time, without a judgement', async () => {
+test('[KIT-2] a run ends at the given time, without a verdict', async () => {
   const { record } = await runSimulation({ seed: 5, wishes: { faultsMs: 60_000 }, endsAtMs: 400 });
   assert.equal(record.violation, undefined);
   assert.deepEqual(record.results, []);

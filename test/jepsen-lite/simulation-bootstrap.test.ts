@@ -45,7 +45,7 @@ test('[JEPSEN-26] a majority keeps the disks with which it was first started', a
   assert.equal(sometimes.foundingDiskLost, 1);
 });
 
-test('[JEPSEN-26] each kind of founding fault is drawn, and kept in replay files', () => {
+test('[JEPSEN-26] each kind of bootstrap fault is drawn, and kept in replay files', () => {
   const kinds = new Set<string>();
   const targets = { nodes: NODES, clients: 1, faultsMs: 30_000, electionTimeoutMs: 150 };
   for (let seed = 1; seed <= 50; seed++) {

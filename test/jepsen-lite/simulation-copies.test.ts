@@ -33,7 +33,7 @@ test('[JEPSEN-28] a copy of a store starts while all other nodes know the origin
   assert.equal(operator.whyNotLose(cluster.at('n3')), 'a copy of n1 is running');
 });
 
-test('[JEPSEN-28] a copy ends with the original unless it was told to end before', async () => {
+test('[JEPSEN-28] a copy ends with the original unless it was set to end before', async () => {
   const { cluster, operator } = await quietCluster();
   operator.copies.start(cluster.at('n1'));
   assert.equal(operator.copies.original, 'n1');
@@ -44,7 +44,7 @@ test('[JEPSEN-28] a copy ends with the original unless it was told to end before
   assert.equal(cluster.sometimes.counts().copyRefused, 0);
 });
 
-test('[JEPSEN-28] a copy that was told to end never takes part again', async () => {
+test('[JEPSEN-28] a copy that was set to end never takes part again', async () => {
   const { cluster, operator } = await quietCluster();
   operator.copies.start(cluster.at('n1'));
   await cluster.world.run(1_000);

@@ -29,7 +29,7 @@ test('[JEPSEN-311] a frozen process wakes up beside the next owner, and ends', a
   assert.equal(cluster.violations.first, undefined);
 });
 
-test('[JEPSEN-311] clients of frozen processes get no wrong answer', async () => {
+test('[JEPSEN-311] clients of frozen processes get no wrong response', async () => {
   const wishes = { workload: 'register', nodes: 1, clients: 2, faultsMs: 3_000 } as const;
   const extras = ['frozenOwners'] as const;
   const { record } = await runSimulation({ seed: SEED, wishes: { ...wishes, extras } });

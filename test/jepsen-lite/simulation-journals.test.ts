@@ -5,7 +5,7 @@ import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-test('[JEPSEN-310] a store without its journal is refused, emptied and filled again', async () => {
+test('[JEPSEN-310] a store without its journal is rejected, emptied and filled again', async () => {
   const lost = { type: 'damage', how: 'journal', where: 0, forMs: 300 } as const;
   const faults: Fault[] = [{ ...lost, atMs: 1_500, node: 'n2' }];
   const wishes = { workload: 'register', nodes: 3, clients: 2, faultsMs: 4_000, extras: [] };

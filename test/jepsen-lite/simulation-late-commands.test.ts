@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-test('[JEPSEN-414] a command that comes again after its answer has no effect', async () => {
+test('[JEPSEN-414] a command that comes again after its response has no effect', async () => {
   const rest = { clients: 2, faultsMs: 1_000, extras: ['lateCommands'] } as const;
   const wishes = { workload: 'compare-and-swap', nodes: 1, ...rest };
   const { record } = await runSimulation({ seed: 1, wishes, faults: [] });

@@ -5,7 +5,7 @@ import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-test('[JEPSEN-301] a full state refuses writes, and takes them once keys are deleted', async () => {
+test('[JEPSEN-301] a full state rejects writes, and takes them once keys are deleted', async () => {
   const faults: Fault[] = [{ type: 'fullMemory', atMs: 100, forMs: 4_000 }];
   const extras = ['memory'] as const;
   const wishes = { workload: 'register', nodes: 3, clients: 2, faultsMs: 5_000, extras };

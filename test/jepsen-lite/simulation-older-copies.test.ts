@@ -26,13 +26,13 @@ async function runOf(...others: readonly Fault[]): Promise<RunRecord> {
   return record;
 }
 
-test('[JEPSEN-400] a leader that knows better refuses a node on an older disk', async () => {
+test('[JEPSEN-400] a leader that knows better rejects a node on an older disk', async () => {
   const { sometimes } = await runOf();
   assert.equal(sometimes.oldDisk, 1);
   assert.equal(sometimes.olderCopyRefused, 1);
 });
 
-test('[JEPSEN-400] an older disk is replaced if no leader can refuse it in time', async () => {
+test('[JEPSEN-400] an older disk is replaced if no leader can reject it in time', async () => {
   const links = bothWays(['n1'], ['n3']);
   const cut = { type: 'partition', shape: 'pair', flapMs: 0, links } as const;
   const { sometimes } = await runOf({ ...cut, atMs: 2_001, forMs: 500 });

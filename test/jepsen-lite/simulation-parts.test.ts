@@ -195,7 +195,7 @@ test('[JEPSEN-16] every kind of fault is drawn, within its time', () => {
   assert.deepEqual([...kinds].toSorted(), expected.toSorted());
 });
 
-test('[KIT-1] with leases, some leaders receive answers late and are then cut off', () => {
+test('[KIT-1] with leases, some leaders receive responses late and are then cut off', () => {
   const nodes = ['n1', 'n2', 'n3'];
   const drawn = (seed: number, clocksMayPart: boolean, ...kinds: string[]): readonly Fault[] => {
     const targets = { nodes, clients: 2, faultsMs: 10_000, electionTimeoutMs: 150, clocksMayPart };

@@ -83,7 +83,7 @@ test('[KIT-6] a store that forgets its vote when it is opened again is found', a
   assert.match(failure, /violation of durability: n\d came back in term \d+ without its vote/);
 });
 
-test('[KIT-6] invalid options are refused before a test is registered', () => {
+test('[KIT-6] invalid options are rejected before a test is registered', () => {
   const rejected: readonly (readonly [RegExp, object])[] = [
     [/test: a function that takes a name/, { create: journal, test: undefined }],
     [/workload: one of register, /, { create: journal, workload: 'yours' }],

@@ -21,7 +21,7 @@ test('[KIT-420] clients call machines and registry, and replicas are compared', 
   assert.equal(failure?.violation.check, 'state-equal', summary);
 });
 
-test('[KIT-420] machines that a node would refuse are refused before a run', async () => {
+test('[KIT-420] machines that a node would reject are rejected before a run', async () => {
   const { machines, ...rest } = stockTest();
   const cases: readonly (readonly [RegExp, object])[] = [
     [/machines: what Holdfast\.start takes, such as \{ orders \}/, { machines: {} }],

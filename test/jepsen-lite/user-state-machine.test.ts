@@ -39,7 +39,7 @@ function growing(history: readonly Operation[]): string | undefined {
   return undefined;
 }
 
-test('[KIT-5] a correct state machine passes, and its clients get answers', async () => {
+test('[KIT-5] a correct state machine passes, and its clients get results', async () => {
   const { passed, runs, summary, failure } = await underFaults(() => new Counters(), '1..3');
   assert.equal(failure, undefined);
   assert.equal(passed, true, summary);
@@ -57,7 +57,7 @@ test('[KIT-5] apply that depends on chance is found without any check', async ()
   assert.equal(failure?.violation.check, 'state-equal');
 });
 
-test('[KIT-306] a test that waits for handlers is told that simulate has none', async () => {
+test('[KIT-306] a test that waits for handlers gets an error: simulate has none', async () => {
   const { summary } = await simulate({
     stateMachine: () => new Counters(),
     workload: async () => undefined,
@@ -122,7 +122,7 @@ test('[KIT-5] apply that throws is found', async () => {
   assert.match(summary, /apply threw, .*: out of steps/);
 });
 
-test('[KIT-301] apply that returns no bytes is found, and told what to return', async () => {
+test('[KIT-301] apply that returns no bytes is found, with advice on what to return', async () => {
   for (const [result, says] of [
     [undefined, /returned nothing\. Return a Uint8Array/],
     [Promise.resolve(Buffer.from('1')), /is asynchronous: it returned a promise/],
@@ -271,7 +271,7 @@ test('[KIT-5] a failing run is saved, with a report and the call that repeats it
   assert.equal(again.failure?.record.traceHash, failure.record.traceHash);
 });
 
-test('[KIT-5] invalid options are refused before anything runs', async () => {
+test('[KIT-5] invalid options are rejected before anything runs', async () => {
   const good = { stateMachine: () => new Counters(), workload: addAndRead };
   const rejected: readonly (readonly [RegExp, object])[] = [
     [/there is no option 'seed' \(did you mean 'seeds'\?\)/, { seed: 4 }],
@@ -291,7 +291,7 @@ test('[KIT-5] invalid options are refused before anything runs', async () => {
   }
 });
 
-test('[KIT-5] a directory that cannot be created is refused before anything runs', async () => {
+test('[KIT-5] a directory that cannot be created is rejected before anything runs', async () => {
   const choice = { stateMachine: () => new Counters(), seeds: '1', save: '/proc/x/y' };
   await assert.rejects(simulate({ ...choice, workload: addAndRead }), {
     code: 'invalid-argument',

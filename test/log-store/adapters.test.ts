@@ -64,7 +64,7 @@ async function rejectedUntouched(
 for (const kind of KINDS) {
   const name = kind.create('.').kind;
 
-  test(`[L3] [LOG-18] ${name}: a directory with other files is refused and left untouched`, () =>
+  test(`[L3] [LOG-18] ${name}: a directory with other files is rejected and left untouched`, () =>
     withRig(kind.create, async (rig, directory) => {
       const path = join(directory, kind.location);
       let file = path;
@@ -79,7 +79,7 @@ for (const kind of KINDS) {
       await rejectedUntouched(rig.create(directory), [file]);
     }));
 
-  test(`[LOG-18] ${name}: a store of a later version is refused untouched`, () =>
+  test(`[LOG-18] ${name}: a store of a later version is rejected untouched`, () =>
     withRig(kind.create, async (rig, directory) => {
       await (await rig.open(directory)).close();
       const path = join(directory, kind.location);
@@ -91,7 +91,7 @@ for (const kind of KINDS) {
       await rejectedUntouched(rig.create(directory), [file], 'wrong-version');
     }));
 
-  test(`[LOG-18] ${name}: a directory that cannot be made is refused`, () =>
+  test(`[LOG-18] ${name}: a directory that cannot be made is rejected`, () =>
     withRig(kind.create, async (rig, directory) => {
       writeFileSync(join(directory, 'file'), '');
       const below = join(directory, 'file', 'below');

@@ -140,7 +140,7 @@ test('[L12] [LOG-17] a flipped bit in any other record is detected', () => {
   assert.deepEqual(decodeHead(encodeHead(head)), head);
 });
 
-test("[LOG-17] a record that is stored in another's place is refused", () => {
+test("[LOG-17] a record that is stored in another's place is rejected", () => {
   const chunk = encodeChunk(3, 1, bytesOf('some data'));
   assert.throws(() => decodeChunk(3, 2, chunk), MalformedBytesError);
   assert.throws(() => decodeChunk(4, 1, chunk), MalformedBytesError);

@@ -37,7 +37,7 @@ function failSyncs(t: TestContext, code: string): () => void {
   return heal;
 }
 
-test('[LOG-28] sqlite: after a failed sync the store refuses further writes', async (t) => {
+test('[LOG-28] sqlite: after a failed sync the store rejects further writes', async (t) => {
   await withRig(createSqlite, async (rig, directory) => {
     const store = await rig.open(directory);
     await store.storeEntries(entries(1, 3));
@@ -81,7 +81,7 @@ test('[LOG-3] sqlite: after a failed removal, reads report the disk, not damage'
   });
 });
 
-test('[LOG-11] sqlite: a refused second open does not unlock the file', async () => {
+test('[LOG-11] sqlite: a rejected second open does not unlock the file', async () => {
   await withRig(createSqlite, async (rig, directory) => {
     const store = await rig.open(directory);
     await store.storeEntries(entries(1, 3));

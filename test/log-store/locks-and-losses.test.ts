@@ -50,7 +50,7 @@ function fromElsewhere(exportName: string, directory: string): string {
 }
 
 for (const { name, create, exportName, owner } of KINDS) {
-  test(`[LOG-32] ${name}: a refused second open does not drop the lock of a store`, () =>
+  test(`[LOG-32] ${name}: a rejected second open does not drop the lock of a store`, () =>
     withRig(create, async (rig, directory) => {
       const store = await rig.open(directory);
       await store.storeEntries(entries(1, 3));
@@ -97,7 +97,7 @@ for (const { name, create, exportName, owner } of KINDS) {
       await assertLog(await rig.open(directory), entries(1, 3));
     }));
 
-  test(`[LOG-32] ${name}: a store that another owner has taken refuses writes`, () =>
+  test(`[LOG-32] ${name}: a store that another owner has taken rejects writes`, () =>
     withRig(create, async (rig, directory) => {
       const store = await rig.open(directory);
       await store.storeEntries(entries(1, 3));
@@ -108,7 +108,7 @@ for (const { name, create, exportName, owner } of KINDS) {
       await assertRejects('data-in-use', store.storeEntries(entries(4, 4)));
     }));
 
-  test(`[LOG-32] ${name}: a store whose files were deleted refuses writes`, () =>
+  test(`[LOG-32] ${name}: a store whose files were deleted rejects writes`, () =>
     withRig(create, async (rig, directory) => {
       const store = await rig.open(directory);
       await store.storeEntries(entries(1, 3));
@@ -118,7 +118,7 @@ for (const { name, create, exportName, owner } of KINDS) {
       renameSync(`${directory}-away`, directory);
     }));
 
-  test(`[LOG-33] ${name}: a log that lost its end is refused as damaged`, () =>
+  test(`[LOG-33] ${name}: a log that lost its end is rejected as damaged`, () =>
     withRig(create, async (rig, directory) => {
       const store = await rig.open(directory);
       for (let at = 1; at <= 20; at++) {
@@ -134,7 +134,7 @@ for (const { name, create, exportName, owner } of KINDS) {
     }));
 
   for (const { what, write } of LAST_WRITES) {
-    test(`[LOG-33] ${name}: a log that ends before ${what} is refused`, () =>
+    test(`[LOG-33] ${name}: a log that ends before ${what} is rejected`, () =>
       withRig(create, async (rig, directory) => {
         const store = await rig.open(directory);
         const metadata = { term: 5 as Term, votedFor: undefined };
@@ -152,7 +152,7 @@ for (const { name, create, exportName, owner } of KINDS) {
       }));
   }
 
-  test(`[LOG-33] ${name}: a store with an older vote than the acknowledged one is refused`, () =>
+  test(`[LOG-33] ${name}: a store with an older vote than the acknowledged one is rejected`, () =>
     withRig(create, async (rig, directory) => {
       const store = await rig.open(directory);
       await store.storeMetadata({ term: 3 as Term, votedFor: undefined });
@@ -168,7 +168,7 @@ for (const { name, create, exportName, owner } of KINDS) {
     }));
 }
 
-test('[LOG-33] sqlite: the database file without its write-ahead log is refused', () =>
+test('[LOG-33] sqlite: the database file without its write-ahead log is rejected', () =>
   withRig(createSqlite, async (rig, directory) => {
     const store = await rig.open(directory);
     for (let at = 1; at <= 700; at++) await store.storeEntries(entries(at, at));

@@ -72,7 +72,7 @@ test('[SM-1] an asynchronous schema of another library works, too', async () => 
   await assert.rejects(calls.propose(7), { message: 'the command: number: it is odd' });
 });
 
-test('[SM-2] a command that JSON cannot express is refused before it is proposed', async () => {
+test('[SM-2] a command that JSON cannot express is rejected before it is proposed', async () => {
   const definition = defineStateMachine({
     command: ofType<unknown>(),
     state: () => ({}),
@@ -135,7 +135,7 @@ test('[SM-14] a codec decides how commands are kept in the log', async () => {
   await assert.rejects(calls.propose('text' as never), { code: 'invalid-value' });
 });
 
-test('[SM-13] apply always knows the version in force', async () => {
+test('[SM-13] apply always knows the active version', async () => {
   const definition = defineStateMachine({
     version: 3,
     state: () => ({}),
@@ -199,7 +199,7 @@ const withState = (state: () => object) =>
     apply: (fields, value: number) => void Object.assign(fields, { other: value }),
   });
 
-test('[SM-9] a property that has become another kind is refused', async () => {
+test('[SM-9] a property that has become another kind is rejected', async () => {
   const machine = withState(() => ({ items: 1, other: 0 })).create();
   const log = new Replicas(machine);
   await withState(() => ({}))
@@ -210,7 +210,7 @@ test('[SM-9] a property that has become another kind is refused', async () => {
   await assert.rejects(copy(machine, other), { code: 'configuration-mismatch', message });
 });
 
-test('[SM-15] a definition that cannot work is refused at once', () => {
+test('[SM-15] a definition that cannot work is rejected at once', () => {
   const good = { state: () => ({}), apply: () => undefined };
   const shared = { map: new StateMap() };
   const rejected: readonly (readonly [object, RegExp])[] = [

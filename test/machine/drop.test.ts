@@ -55,7 +55,7 @@ test('[SM-101] a machine is dropped with all that it has, and its keys stay', ()
   assert.deepEqual(rig.machine.machineSizes, []);
 });
 
-test('[SM-101] whoever calls a dropped machine is told that a new one needs another name', () => {
+test('[SM-101] a call to a dropped machine says that a new one needs another name', () => {
   const rig = filledRig();
   drop(rig);
   const rule = /^machine "m" was dropped\. A new machine needs another name$/;
@@ -90,7 +90,7 @@ test('[SM-101] a drop with many timers goes in steps, and a snapshot before it s
   assert.deepEqual(before.keys(), rig.keys());
 });
 
-test('[SM-102] no leader puts a dropped machine in force again, also after a restore', () => {
+test('[SM-102] no leader reactivates a dropped machine, even after a restore', () => {
   const rig = filledRig();
   drop(rig);
   const seed = new SnapshotImage();

@@ -196,7 +196,7 @@ test('[SM-17] each call of a handler is published, with its end', async (t) => {
   assert.deepEqual(seen, [...first, `start ${id} undefined`, `end ${id} true`]);
 });
 
-test('[SM-11] without `onError` a warning tells of an effect that keeps failing', async () => {
+test('[SM-11] without `onError` a warning reports an effect that keeps failing', async () => {
   const { node, calls, stop, signal } = start();
   node.lead();
   const warned = new Promise<Error>((resolve) => process.once('warning', resolve));
@@ -299,7 +299,7 @@ test('[SM-10] a node has one handler, and only for its own state machine', async
 
 const handler = (): void => undefined;
 
-test('[SM-15] arguments of `effects` that break a rule are refused', async () => {
+test('[SM-15] arguments of `effects` that break a rule are rejected', async () => {
   const { calls } = start();
   const rejected: readonly (readonly [unknown, unknown, RegExp])[] = [
     [undefined, {}, /the handler is a function/],

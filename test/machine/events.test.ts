@@ -42,7 +42,7 @@ test('[SM-90] the events of one command and topic are one record of its revision
   assert.deepEqual(eventsOf(rig.restored(rig.snapshot())), eventsOf(rig));
 });
 
-test('[SM-90] events that no watch could receive are refused', () => {
+test('[SM-90] events that no watch could receive are rejected', () => {
   const rig = scriptedRig();
   const long = 'x'.repeat(2 ** 20);
   const both = commandOf({

@@ -72,7 +72,7 @@ function sumOf(rig: Rig, machine: string, name = 'a'): unknown {
   return JSON.parse(Buffer.from(result.payload).toString());
 }
 
-test('[SM-50] a repeated command counts once, and gets the first answer again', () => {
+test('[SM-50] a repeated command counts once, and gets the first result again', () => {
   const rig = raisedRig();
   const session = rig.open();
   const header = { session, sequence: 1 };
@@ -138,7 +138,7 @@ test('[SM-62] each command has an index of its own, also after a restore', () =>
   }
 });
 
-test('[SM-51] a refused command has changed nothing', () => {
+test('[SM-51] a rejected command has changed nothing', () => {
   const rig = raisedRig();
   rig.do(commandTo('one', { add: 3, to: 'a' }));
   const before = rig.snapshot();
@@ -236,7 +236,7 @@ test('[SM-61] machines count towards the memory and the snapshots of the state',
   assert.ok(rig.machine.memory.heapBytes > memory.heapBytes + 400_000);
 });
 
-test('[SM-53] a replica without one of the machines refuses the snapshot', () => {
+test('[SM-53] a replica without one of the machines rejects the snapshot', () => {
   const rig = raisedRig();
   rig.do(commandTo('two', { add: 3, to: 'a' }));
   const other = new Rig({}, () => new Map([['one', counters()]]));
@@ -262,7 +262,7 @@ test('[SM-54] a seed has the states of machines, and its maker needs none of the
   rejected(copy.do(commandTo('one', { add: 3, to: 'a' }), { session }), 'session-expired');
 });
 
-test('[SM-55] a cluster below level 3 refuses commands of machines', () => {
+test('[SM-55] a cluster below level 3 rejects commands of machines', () => {
   for (const level of [1, 2]) {
     const rig = new Rig({}, twoMachines);
     rig.machine.levelRaised(level, { index: 0, term: 1, time: 0 });

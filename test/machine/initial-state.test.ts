@@ -49,7 +49,7 @@ const rejected: Readonly<Record<string, readonly [() => object, RegExp]>> = {
   'a StateMap in an array': [() => ({ users: [new StateMap()] }), nested],
 };
 
-test('[SM-45] a first state whose contents no snapshot would show is refused', () => {
+test('[SM-45] a first state whose contents no snapshot would show is rejected', () => {
   for (const [what, [state, message]] of Object.entries(rejected)) {
     const definition = defineStateMachine({ state, apply: () => undefined });
     assert.throws(() => definition.create(), { code: 'invalid-argument', message }, what);

@@ -30,7 +30,7 @@ test('[SM-70] a command changes keys in its own revision, and sees its changes',
   assert.equal(rig.get('open/b'), undefined);
 });
 
-test('[SM-71] where a put of a client is refused, the whole command has changed nothing', () => {
+test('[SM-71] where a put of a client is rejected, the whole command has changed nothing', () => {
   const rig = rigWith({ maxValueBytes: 10, maxTxnOps: 3 });
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('open/a', holder);

@@ -6,7 +6,7 @@ import { copy, Replicas, snapshotOf } from './support/replicas.ts';
 
 type Price = [price: number, id: number];
 
-test('[SM-43] every method of a SortedMap refuses what is no key', () => {
+test('[SM-43] every method of a SortedMap rejects what is no key', () => {
   const map = new SortedMap<string | Price, number>();
   const rule = 'a key of a SortedMap is text, a finite number or a list of both, not';
   const rejected: readonly (readonly [unknown, string])[] = [

@@ -27,7 +27,7 @@ const [older, newer] = [counterOf(1), counterOf(2)];
 const OPTIONS = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS };
 const TOO_EARLY = { code: 'wrong-version', message: /needs version 2.*, and 1 is in force/ };
 
-test('[SM-115] a command is refused until the version that it needs is in force', async () => {
+test('[SM-115] a command is rejected until the version that it needs is active', async () => {
   const store = new MemoryLogStore();
   {
     await using node = await Holdfast.start({ ...OPTIONS, machines: { counter: older }, store });

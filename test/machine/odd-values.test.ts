@@ -92,7 +92,7 @@ test('[SM-7] no value or key differs on a restored replica', async () => {
   }
 });
 
-test('[SM-6] a change after an await is refused where it is made', async () => {
+test('[SM-6] a change after an await is rejected where it is made', async () => {
   const rejections: unknown[] = [];
   const late = async (change: () => void): Promise<void> => {
     await Promise.resolve();

@@ -60,7 +60,7 @@ test('[SM-60] a value that a transaction changes and puts back counts as before'
 
 for (const isRejected of [false, true]) {
   const end = isRejected ? 'is refused' : 'is kept';
-  test(`[SM-6] [SM-80] nobody takes part in a transaction under way that ${end}`, () => {
+  test(`[SM-6] [SM-80] no command takes part in a transaction under way that ${end}`, () => {
     let leaked = { map: new StateMap<string, number>(), count: 0 };
     const hosted = new DefinedHostedMachine({
       state: () => ({ map: new StateMap<string, number>(), count: 0 }),
@@ -90,7 +90,7 @@ for (const isRejected of [false, true]) {
   });
 }
 
-test('[SM-10] an effect that was refused takes no number, as in release 0.2.0', () => {
+test('[SM-10] an effect that was rejected takes no number, as in release 0.2.0', () => {
   const hosted = new DefinedHostedMachine({
     state: () => ({ sum: 0 }),
     apply(_, by: number, { effect }) {

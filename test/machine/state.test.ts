@@ -83,7 +83,7 @@ test('[SM-4] a command whose apply throws has changed nothing', async () => {
   assert.deepEqual(result, [['c'], 5, 'c']);
 });
 
-test('[SM-4] values and results that JSON lacks refuse the command as a whole', async () => {
+test('[SM-4] values and results that JSON lacks reject the command as a whole', async () => {
   const { log, apply } = define();
   await apply(added);
   const before = await snapshotOf(log.machines[0]!);
@@ -295,7 +295,7 @@ test('[SM-5] a key that cannot be there is absent, however large the map has bee
   assert.deepEqual(small, Array.from({ length: 5 }, () => [true, false, false]).flat());
 });
 
-test('[SM-7] an incomplete snapshot is refused', async () => {
+test('[SM-7] an incomplete snapshot is rejected', async () => {
   const { log, create, apply } = define();
   await apply(added);
   const whole = await snapshotOf(log.machines[0]!);
@@ -316,7 +316,7 @@ async function* chunks(...texts: string[]): AsyncGenerator<Uint8Array> {
   for (const text of texts) yield Buffer.from(text);
 }
 
-test('[SM-40] a snapshot of another machine is refused, and not called damaged', async () => {
+test('[SM-40] a snapshot of another machine is rejected, and not called damaged', async () => {
   const { log, create, apply } = define();
   await apply(added);
   const whole = await snapshotOf(log.machines[0]!);

@@ -56,7 +56,7 @@ const QUOTING: Record<string, (text: string) => unknown> = {
 };
 
 for (const [what, use] of Object.entries(QUOTING)) {
-  test(`[API-903] an error of ${what} that quotes a command refuses it`, () => {
+  test(`[API-903] an error of ${what} that quotes a command rejects it`, () => {
     TEXTS.forEach(applier(use));
   });
 }
@@ -100,7 +100,7 @@ const THROWING: Record<string, (data: { message?: string } | null) => unknown> =
 };
 
 for (const [what, make] of Object.entries(THROWING)) {
-  test(`[API-903] a machine that ${what} refuses the command`, () => {
+  test(`[API-903] a machine that ${what} rejects the command`, () => {
     DATA.forEach(applier((text) => raise(make(JSON.parse(text)))));
   });
 }

@@ -243,7 +243,7 @@ test('[SM-93] [SM-52] timers fire alike on a replica that is restored again and 
   );
 });
 
-test('[SM-92] without the registry, and after `apply`, its calls are refused', () => {
+test('[SM-92] without the registry, and after `apply`, its calls are rejected', () => {
   type Context = CommandContext<never, number, number>;
   let kept: Context | undefined;
   const calls: readonly ((context: Context) => unknown)[] = [

@@ -64,7 +64,7 @@ test('[SM-75] the token of a lock decides which branch runs', () => {
   assert.equal(commandsOf(rig), 2);
 });
 
-test('[SM-76] a refusal anywhere in a transaction takes back what machines did before it', () => {
+test('[SM-76] a rejection anywhere in a transaction rolls back what machines did before it', () => {
   const rig = rigWith({ maxTxnReadBytes: 1000 });
   rig.put('open/a', 'before');
   rig.put('text', 'no number');
@@ -89,7 +89,7 @@ test('[SM-76] a refusal anywhere in a transaction takes back what machines did b
   assert.deepEqual(responsesOf(rig, [['get', 'open/a']]), ['before']);
 });
 
-test('[SM-76] where no machine is in force, a transaction with one is refused', () => {
+test('[SM-76] where no machine is active, a transaction with one is rejected', () => {
   const rig = new Rig();
   rig.raise();
   rejected(rig.do(txn([put('b', 'x'), call([])])), 'no-such-machine');
@@ -122,7 +122,7 @@ test('[SM-77] a machine sees the operations before its own, and operations see t
   assert.equal(rig.get('open/sum')?.version, 1);
 });
 
-test('[SM-78] a key that an operation and a machine change refuses the transaction', () => {
+test('[SM-78] a key that an operation and a machine change rejects the transaction', () => {
   const rig = rigWith();
   rig.put('open/a', 'before');
   const step = call([['put', 'open/a', 'x']]);
@@ -165,7 +165,7 @@ test('[SM-79] a restore replaces a machine whose transaction was not finished', 
   assert.deepEqual([commandsOf(rig), textOf(rig.get('open/a'))], [1, '1']);
 });
 
-test('[SM-79] effects of a command that a restore ended are handed to nobody', () => {
+test('[SM-79] effects of a command that a restore ended reach no handler', () => {
   const hosted = new DefinedHostedMachine({
     state: () => ({}),
     apply(_state, mail: string, { effect }: { effect: (mail: string) => void }) {
@@ -197,7 +197,7 @@ test('[SM-55] a transaction with a command of a machine needs level 3', () => {
   }
 });
 
-test('[SM-50] a restored replica has the answers of transactions with machines', () => {
+test('[SM-50] a restored replica has the results of transactions with machines', () => {
   const rig = rigWith();
   const header = { session: rig.open(), sequence: 1 };
   const nested = txn([call([['put', 'open/b', '2']])]);

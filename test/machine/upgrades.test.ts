@@ -90,7 +90,7 @@ class Upgrade {
   }
 }
 
-test('[SM-114] a new cluster has the machines of all founders from the beginning', async () => {
+test('[SM-114] a new cluster begins with the machines that all initial members have', async () => {
   const upgrade = new Upgrade();
   upgrade.start('a', { orders: 2, queue: 1 });
   upgrade.start('b', { orders: 2 });
@@ -152,7 +152,7 @@ test('[SM-114] a learner without the machine holds it up, and so does `holdLevel
   await upgrade.active('orders', 1);
 });
 
-test('[SM-111] a node without a machine in force stops, and returns with the program', async () => {
+test('[SM-111] a node without an active machine stops, and returns with the program', async () => {
   const upgrade = new Upgrade();
   const { cluster } = upgrade;
   await upgrade.bootstrap({ orders: 1 });

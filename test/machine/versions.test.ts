@@ -109,7 +109,7 @@ test('[SM-111] a replica stops before a version that its program lacks, and name
   }
 });
 
-test('[SM-112] a command that needs a later version than the one in force is refused', () => {
+test('[SM-112] a command that needs a later version than the active one is rejected', () => {
   const rig = rigOf({ orders: 2 });
   force(rig, { orders: 1 });
   const message = rejected(call(rig, 'orders', { set: 'a' }, 2), 'wrong-version');
@@ -121,7 +121,7 @@ test('[SM-112] a command that needs a later version than the one in force is ref
   assert.equal(versionIn(call(rig, 'orders', { set: 'a' }, 2)), 2);
 });
 
-test('[SM-113] while memory is short, a command that lets a machine grow is taken back', () => {
+test('[SM-113] while memory is short, a command that lets a machine grow is rolled back', () => {
   const rig = rigOf({ orders: 1 });
   force(rig, { orders: 1 });
   versionIn(call(rig, 'orders', { set: 'a', length: 100 }));
@@ -178,7 +178,7 @@ test('[SM-118] while memory is short, no timer and no topic is added, and timers
   for (const script of grows) run(rig, script);
 });
 
-test('[SM-110] a machine with an invalid name or version does not come in force', () => {
+test('[SM-110] a machine with an invalid name or version is not activated', () => {
   const rig = rigOf({ orders: 1 });
   for (const versions of [{ '': 1 }, { orders: 0 }])
     assert.equal(force(rig, versions).type, 'error');

@@ -35,7 +35,7 @@ function shortOfMemory(command: string, isHit: (node: string) => boolean): Clust
   });
 }
 
-test('[NODE-79] errors of the process are distinguished from refusals of a command', () => {
+test('[NODE-79] errors of the process are distinguished from rejections of a command', () => {
   const lacking: Record<string, () => unknown> = {
     memory: outgrowMemory,
     'memory of a buffer': () => new ArrayBuffer(Number.MAX_SAFE_INTEGER),
@@ -99,7 +99,7 @@ test('[NODE-79] a follower that lacks memory for an entry applies it after a res
   assert.equal(cluster.at(name).machine.counts.get('x'), 1);
 });
 
-test('[NODE-79] a leader that lacks memory stops, and gives no wrong answer', async () => {
+test('[NODE-79] a leader that lacks memory stops, and gives no wrong result', async () => {
   let leading = '';
   const cluster = shortOfMemory('x', (node) => node === leading);
   const old = await cluster.startAll();

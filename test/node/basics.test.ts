@@ -5,7 +5,7 @@ import { Cluster, resultOf } from './support/cluster.ts';
 import type { StateMachine } from '../../src/node/index.ts';
 import { bytes, text } from './support/machine.ts';
 
-test('[NODE-1] a single node founds its cluster, leads and answers', async () => {
+test('[NODE-1] a single node bootstraps its cluster, leads and responds', async () => {
   const cluster = new Cluster(['a']);
   const leader = await cluster.startAll();
   assert.equal(await cluster.write(leader, 'x'), 'x#1@3');
@@ -155,7 +155,7 @@ test('[NODE-20] callbacks come once, and never before the call has returned', as
   );
 });
 
-test('[NODE-10] calls beyond a limit are refused, and the error names the limit', async () => {
+test('[NODE-10] calls beyond a limit are rejected, and the error names the limit', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], {
     settings: {
       maxPendingCommands: 5,
@@ -183,7 +183,7 @@ test('[NODE-10] calls beyond a limit are refused, and the error names the limit'
   assert.ok(result.type === 'error' && /maxPendingCommands \(5\)/.test(result.error.message));
 });
 
-test('[NODE-10] a leader refuses forwarded commands beyond its limit', async () => {
+test('[NODE-10] a leader rejects forwarded commands beyond its limit', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], { settings: { maxPendingCommands: 4 } });
   await cluster.startAll();
   const [one, two] = cluster.running().filter(({ node }) => node.status().role === 'follower');

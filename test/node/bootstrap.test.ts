@@ -116,7 +116,7 @@ function initialMember(
   return { id: id('a'), storeId: 'a1', peers: PEERS, agreed, met, index: START };
 }
 
-test('[NODE-30] a node founds a cluster only once all have stored the same agreement', () => {
+test('[NODE-30] a node bootstraps only once all have stored the same agreement', () => {
   const first = { round: 1, storeIds: stores(), index: START };
   assert.ok(isUnanimous(initialMember(first, first, first)));
   assert.ok(!isUnanimous(initialMember(first, first, undefined)));
@@ -155,7 +155,7 @@ test('[NODE-30] agreements are encoded as text, whatever characters the ids have
   }
 });
 
-test('[NODE-51] a node stopped while it founds a cluster leaves its store alone', async () => {
+test('[NODE-51] a node stopped during bootstrap leaves its store alone', async () => {
   for (let seed = 1; seed <= 20; seed++) {
     const cluster = new Cluster(NAMES, { seed });
     const b = cluster.start('b');

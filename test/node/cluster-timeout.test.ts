@@ -38,7 +38,7 @@ test('[NODE-530] nodes follow the timeout of the cluster, and say how to change 
   assert.notEqual(cluster.status('b').role, 'leader', 'b waits for 2,000 ms, too');
 });
 
-test('[NODE-531] the cluster follows once a majority agrees, and nobody objects', async () => {
+test('[NODE-531] the cluster follows once a majority agrees, and no node objects', async () => {
   const lines: string[] = [];
   const cluster = new ChangingCluster(NAMES, 400, { lines });
   await cluster.startAll();

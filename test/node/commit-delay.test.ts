@@ -40,7 +40,7 @@ function inVain(delay: CommitDelay, now: number): boolean {
   return true;
 }
 
-void test('[NODE-63] proposals gather for those who were just answered', async () => {
+void test('[NODE-63] proposals are delayed for callers that just got a result', async () => {
   const { delay, turns, pass } = fixture();
   assert.equal(delay.waits(10, 0), false, 'nobody was answered');
   delay.taken();

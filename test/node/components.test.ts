@@ -133,7 +133,7 @@ test('[NODE-12] nor is it taken twice after a thousand restarts of another node'
   assert.equal(taken.length, 3_002, 'the memory is bounded, so the oldest start is forgotten');
 });
 
-test('[NODE-12] a refusal is given only for what was certainly never taken', () => {
+test('[NODE-12] a rejection is given only for what was certainly never taken', () => {
   const { raft, forwards, taken, sent } = receiver();
   forwards.received(request(1, 5));
   raft.actedTerm = 6;
@@ -177,7 +177,7 @@ function rejection(requestId: number, from: NodeId): ForwardResponse {
   };
 }
 
-test('[NODE-13] an answer reaches only the caller it is for', () => {
+test('[NODE-13] a result reaches only the caller it is for', () => {
   const world = new World(7);
   const sent: ForwardRequest[] = [];
   const results: string[] = [];
@@ -233,7 +233,7 @@ test('[NODE-510] a long command is not sent again while it may be on its way', (
   assert.deepEqual(repeated(12_002), [1, 2]);
 });
 
-test('[NODE-6] an index used again by a later term answers each caller by its own entry', () => {
+test('[NODE-6] an index reused by a later term settles each caller by its own entry', () => {
   const raft = new ActingRaft();
   const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
   const results: string[] = [];
@@ -468,7 +468,7 @@ test('[NODE-52] a broken invariant stops the node before anything more is writte
   });
 });
 
-test('[NODE-6] a caller whose time has run out gets no second answer', () => {
+test('[NODE-6] a caller whose time has run out gets no second result', () => {
   const raft = new ActingRaft();
   const proposals = new Proposals(runtimeOf(new World()), raft, () => 0, unavailable);
   const results: string[] = [];

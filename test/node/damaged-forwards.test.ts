@@ -26,7 +26,7 @@ for (const kind of ['propose', 'leaderQuery', 'membership', 'transfer'] as const
   });
 }
 
-test('[NODE-13] a damaged answer leaves the outcome unknown', async () => {
+test('[NODE-13] a damaged response leaves the outcome unknown', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();
   const follower = cluster.follower();

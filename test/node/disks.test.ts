@@ -134,7 +134,7 @@ test('[NODE-41] a store that closes itself at a failed write is opened again', a
   assert.equal(only.fatal, undefined);
 });
 
-test('[NODE-42] a full disk refuses writes and recovers by itself', async () => {
+test('[NODE-42] a full disk rejects writes and recovers by itself', async () => {
   const cluster = new Cluster(['a']);
   const only = await cluster.startAll();
   await cluster.write(only, 'before');
@@ -253,7 +253,7 @@ test('[NODE-46] nothing is acknowledged or voted before it is durable', async ()
   assert.match(resultOf(call), /^x#1@/);
 });
 
-test('[NODE-404] a node whose store was taken over answers no read, and ends', async () => {
+test('[NODE-404] a node whose store was taken over serves no read, and ends', async () => {
   const cluster = new Cluster(['a']);
   const only = await cluster.startAll();
   await cluster.write(only, 'before');

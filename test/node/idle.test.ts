@@ -25,7 +25,7 @@ async function turnsOf(cluster: Cluster): Promise<Map<string, number>> {
   return turns;
 }
 
-test('[NODE-83] idle nodes take turns for heartbeats, their answers and one timer', async () => {
+test('[NODE-83] idle nodes wake for heartbeats, their responses and one timer', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader: Instance = await cluster.startAll();
   await cluster.converged();

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from './support/cluster.ts';
 
-test('[NODE-30] a member that crashed while founding may return as late as it likes', async () => {
+test('[NODE-30] a member that crashed during bootstrap may return at any time', async () => {
   const settings = { snapshotEveryEntries: 10, trailingEntries: 1_000 };
   const cluster = new Cluster(['a', 'b', 'c'], { settings });
   const { inner } = cluster.disk('c');

@@ -37,7 +37,7 @@ async function rejectionOf(cluster: Cluster, raised: Promise<void>): Promise<str
   return message;
 }
 
-test('[LEVEL-5] a new cluster begins at the highest level that all its founders know', async () => {
+test('[LEVEL-5] a new cluster begins at the highest level all initial members know', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   await cluster.startAll();
   for (const name of IDS) {
@@ -87,7 +87,7 @@ test('[LEVEL-6] the level rises once every member has known a higher one for a w
   assert.ok(back.machine.levels[0]!.startsWith(`${NEWEST_LEVEL}@`));
 });
 
-test('[LEVEL-6] a member that does not answer is away, even if it is connected', async () => {
+test('[LEVEL-6] a member that does not respond is away, even if it is connected', async () => {
   const cluster = new Cluster(IDS, { settings: { ...SETTINGS, levelDelayMs: 30_000 } });
   for (const name of IDS) cluster.start(name, cluster.peers, OLDER);
   await cluster.leader();
@@ -148,7 +148,7 @@ test('[LEVEL-25] a leader that has lost the other members does not raise the lev
   assert.equal(agreed.at(-1), false);
 });
 
-test('[LEVEL-8] a node that does not know the level is refused with the reason', async () => {
+test('[LEVEL-8] a node that does not know the level is rejected with the reason', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   await cluster.startAll();
   await cluster.stop('c');

@@ -18,7 +18,7 @@ test('[NODE-50] a leader that stops hands over first, so no election is needed',
   assert.ok(cluster.world.now - before < 400, 'less than an election timeout');
 });
 
-test('[NODE-50] a node that stops refuses new calls and answers those it has', async () => {
+test('[NODE-50] a node that stops rejects new calls and completes those it has', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
   // Whether or not a was the leader, it commits nothing without b and c.
@@ -50,7 +50,7 @@ test('[NODE-50] a single node finishes its writes and can be started again', asy
   assert.equal(again.machine.counts.get('x'), 1);
 });
 
-test('[NODE-51] a node can be stopped while it waits for its founding peers', async () => {
+test('[NODE-51] a node can be stopped while it waits for its initial members', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const node = cluster.start('a');
   await cluster.world.run(1_000);

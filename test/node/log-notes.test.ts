@@ -36,7 +36,7 @@ class Leader implements LogNoteKeeper {
   }
 }
 
-test('[NODE-180] notes are told from the marks of comparisons, and terms without one', () => {
+test('[NODE-180] notes are distinguished from comparison marks, and terms without one', () => {
   const leader = new Leader();
   assert.equal(leader.apply(noteAt(leader, leader, 7), 7), true);
   assert.equal(leader.apply(bytes('some-mark'), 8), false);

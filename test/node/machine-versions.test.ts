@@ -22,7 +22,7 @@ async function write(cluster: Cluster, command: string): Promise<void> {
   );
 }
 
-test('[OWN-9] a new cluster begins with the version that all its founders know', async () => {
+test('[OWN-9] a new cluster begins with the version that all initial members know', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   for (const name of IDS) cluster.start(name, cluster.peers, { version: name === 'a' ? 3 : 2 });
   await write(cluster, 'x');
@@ -57,7 +57,7 @@ test('[OWN-9] replicas go over to a newer version at one command, once all know 
   assert.equal(back.machine.snapshotVersions[0], 2);
 });
 
-test('[OWN-10] a node with older code than the version in force stops, unchanged', async () => {
+test('[OWN-10] a node with older code than the active version stops, unchanged', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   for (const name of IDS) cluster.start(name, cluster.peers, NEWER);
   await write(cluster, 'x');
@@ -74,7 +74,7 @@ test('[OWN-10] a node with older code than the version in force stops, unchanged
   await write(cluster, 'y');
 });
 
-test('[OWN-10] a member without data and with older code is refused with the reason', async () => {
+test('[OWN-10] a member without data and with older code is rejected with the reason', async () => {
   const cluster = new Cluster(IDS, { settings: SETTINGS });
   for (const name of IDS) cluster.start(name, cluster.peers, NEWER);
   await write(cluster, 'x');

@@ -44,7 +44,7 @@ async function unserved(cluster: Cluster, at: Instance): Promise<string> {
   return `${code} ${outcome}: ${message}`;
 }
 
-test('[NODE-30] founding waits for every founding member', async () => {
+test('[NODE-30] bootstrap waits for every initial member', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   cluster.start('a');
   cluster.start('b');
@@ -58,7 +58,7 @@ test('[NODE-30] founding waits for every founding member', async () => {
   await cluster.leader();
 });
 
-test('[NODE-30] a member that crashed while founding takes the record over', async () => {
+test('[NODE-30] a member that crashed during bootstrap takes the record over', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   for (const name of ['a', 'b', 'c']) cluster.start(name);
   await cluster.world.until('a has founded', () => cluster.at('a').isStarted);
@@ -71,7 +71,7 @@ test('[NODE-30] a member that crashed while founding takes the record over', asy
   assert.equal(votersAt(cluster, 'b'), 'a,b,c');
 });
 
-test('[NODE-31] founding members with different lists refuse to start, naming both', async () => {
+test('[NODE-31] initial members with different lists fail to start, naming both', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const a = cluster.start('a');
   const b = cluster.start(
@@ -93,7 +93,7 @@ test('[NODE-31] founding members with different lists refuse to start, naming bo
   assert.equal(cluster.status('a').role, 'stopped');
 });
 
-test('[NODE-32] a list that was never true of the stored cluster is refused', async () => {
+test('[NODE-32] a list that was never true of the stored cluster is rejected', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
   await cluster.crash('c');
@@ -113,7 +113,7 @@ test('[NODE-32] a list that was never true of the stored cluster is refused', as
   await cluster.leader();
 });
 
-test("[NODE-32] another member's store is refused", async () => {
+test("[NODE-32] another member's store is rejected", async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
   await cluster.crash('b');
@@ -216,7 +216,7 @@ test('[NODE-34] a wiped member gives no vote: two of three are not two any more'
   });
 });
 
-test('[NODE-35] a node that only its own list names is told to be added', async () => {
+test('[NODE-35] a node that only its own list names reports that it must be added', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], { settings: SETTINGS });
   await cluster.startAll();
   const extended = new Map([...cluster.peers, [id('d'), 'd:1'] as const]);
@@ -251,7 +251,7 @@ test('[NODE-35] an added node joins as a learner, is recorded, and is promoted',
   await cluster.leader();
 });
 
-test('[NODE-36] members are promoted, demoted and removed; bad changes are refused', async () => {
+test('[NODE-36] members are promoted, demoted and removed; bad changes are rejected', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();
   const add = { type: 'add', id: id('d'), address: 'd:1', promote: false } as const;
@@ -282,7 +282,7 @@ test('[NODE-36] members are promoted, demoted and removed; bad changes are refus
   }
 });
 
-test('[NODE-36] a change that would leave no quorum of reachable voters is refused', async () => {
+test('[NODE-36] a change that would leave no quorum of reachable voters is rejected', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const leader = await cluster.startAll();
   const [dead, alive] = cluster.running().filter((other) => other !== leader);
@@ -376,7 +376,7 @@ test('[NODE-37] leadership is handed to the one asked for, from anywhere', async
   assert.match(await cluster.write(two!, 'still leads'), /^still leads#1@/);
 });
 
-test('[NODE-37] a cluster of one refuses to hand leadership over, and says why', async () => {
+test('[NODE-37] a cluster of one rejects a leadership transfer, and says why', async () => {
   const cluster = new Cluster(['a']);
   const leader = await cluster.startAll();
   const alone = await outcomeOf(cluster, leader.node.transfer(undefined));

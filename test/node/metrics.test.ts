@@ -25,7 +25,7 @@ function valueOf(node: RaftNode, name: string, label?: string): number | undefin
   return sample?.value;
 }
 
-test('[METRIC-2] a leader tells how far each member is behind, and which are gone', async () => {
+test("[METRIC-2] a leader reports each member's lag, and which members are gone", async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const { node, id } = await cluster.startAll();
   const other = ['a', 'b', 'c'].find((name) => name !== id)!;

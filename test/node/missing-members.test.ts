@@ -56,7 +56,7 @@ test('[NODE-95] a node that stops says if it leaves no majority', async () => {
   ]);
 });
 
-test('[NODE-91] a node that nobody reaches says at which address', async () => {
+test('[NODE-91] a node that no peer reaches says at which address', async () => {
   const { cluster, said } = watched();
   await cluster.startAll();
   const { id: lonely } = cluster.follower();
@@ -78,7 +78,7 @@ test('[NODE-91] a node that nobody reaches says at which address', async () => {
   assert.match(await cluster.write(cluster.at(lonely), 'x'), /^x#1/);
 });
 
-test('[NODE-91] waiting long for a founding peer makes no node unreachable', async () => {
+test('[NODE-91] waiting long for an initial member makes no node unreachable', async () => {
   const { cluster, said } = watched();
   cluster.start('a');
   cluster.start('b');

@@ -22,7 +22,7 @@ test('[WHO-9] the level of a log changes while the node runs', () => {
   );
 });
 
-test('[WHO-9] a level that does not exist, or that nobody would follow, is refused', () => {
+test('[WHO-9] a level that does not exist, or that would have no effect, is rejected', () => {
   const log = new NodeLogger({ environment: {} });
   assert.throws(() => (log.level = 'info'), { code: 'invalid-argument', message: /environment/ });
   const wrong = 'loud' as LogLevel;

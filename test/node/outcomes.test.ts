@@ -63,7 +63,7 @@ test('[NODE-7] a timeout before a leader accepts it: certainly not applied', asy
   assert.equal(resultOf(call), 'no-quorum not-applied');
 });
 
-test('[NODE-8] without a quorum the answer says how many voters can be reached', async () => {
+test('[NODE-8] without a quorum the error says how many voters can be reached', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   await cluster.startAll();
   await cluster.crash('b');

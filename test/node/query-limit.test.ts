@@ -27,7 +27,7 @@ function ask(instance: Instance, timeoutMs: number): Call {
 }
 
 for (const asked of ['leader', 'follower'] as const) {
-  test(`[NODE-10] queries a ${asked} has not answered are bounded, turn after turn`, async () => {
+  test(`[NODE-10] pending queries of a ${asked} are bounded, in every iteration`, async () => {
     const settings = { maxPendingReads: 10 };
     const cluster = new Cluster(['a', 'b', 'c'], { settings, leaderSide: () => echo });
     const leader = await cluster.startAll();

@@ -77,7 +77,7 @@ async function rejections(cluster: Cluster, names: readonly string[]): Promise<s
   });
 }
 
-test('[BACKUP-6] a cluster founded from a seed begins with its state, index and time', async () => {
+test('[BACKUP-6] a cluster bootstrapped from a seed has its state, index and time', async () => {
   const cluster = new Cluster(NAMES);
   await plant(cluster, NAMES);
   const leader = await cluster.startAll();
@@ -105,7 +105,7 @@ test('[BACKUP-6] a seed changes the cluster id, and its absence does not', async
   assert.match(cluster.status('a').clusterId, /^[0-9a-f]{32}-[0-9a-f]{8}$/);
 });
 
-test('[BACKUP-7] members with different seeds refuse to found a cluster, naming both', async () => {
+test('[BACKUP-7] members with different seeds do not bootstrap, and name both', async () => {
   const cluster = new Cluster(NAMES);
   await plant(cluster, ['a', 'b']);
   await plant(cluster, ['c'], { digest: OTHER_DIGEST });
@@ -115,7 +115,7 @@ test('[BACKUP-7] members with different seeds refuse to found a cluster, naming 
   assert.match(c, /c begins with the restored backup (cd){8}/);
 });
 
-test('[BACKUP-7] no cluster is founded while one member has no seed', async () => {
+test('[BACKUP-7] no cluster is bootstrapped while one member has no seed', async () => {
   const cluster = new Cluster(NAMES);
   await plant(cluster, ['a', 'b']);
   for (const name of NAMES) cluster.start(name);
@@ -193,7 +193,7 @@ async function withoutC(settings = {}): Promise<Cluster> {
   return cluster;
 }
 
-test('[BACKUP-9] a member that died while founding from a seed takes the record over', async () => {
+test('[BACKUP-9] a member that died in a bootstrap from a seed takes the record over', async () => {
   const cluster = await withoutC();
   cluster.start('c');
   const leader = await cluster.leader();
@@ -218,7 +218,7 @@ test('[BACKUP-9] when the record is gone by then, the member receives a snapshot
   await cluster.write(await cluster.leader(), 'after');
 });
 
-test('[BACKUP-9] a power loss at any moment of founding only delays it', async () => {
+test('[BACKUP-9] a power loss at any moment of bootstrap only delays it', async () => {
   const moments = new Set<string>();
   for (let passed = 1; passed <= 40; passed += 3) {
     const cluster = new Cluster(NAMES, { seed: passed });

@@ -145,7 +145,7 @@ function sending() {
   };
 }
 
-test('[NODE-23] a chunk waits for room in its stream, and an idle transfer is closed', async () => {
+test('[NODE-23] a chunk waits for space in its stream; an idle transfer is closed', async () => {
   const { state, want, tick } = sending();
   assert.deepEqual(await want(0), ['0']);
   state.isReady = false;

@@ -315,7 +315,7 @@ test('[NODE-26] a transfer continues where it was when the leader changes', asyn
   await cluster.converged();
 });
 
-test('[NODE-27] when the store refuses a received snapshot, the transfer starts over', async () => {
+test('[NODE-27] when the store rejects a received snapshot, the transfer starts over', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], { settings: SETTINGS });
   await cluster.startAll();
   const late = cluster.follower().id;
@@ -395,7 +395,7 @@ test('[NODE-22] a snapshot on request shows the state at the request', async () 
   assert.equal(cluster.status('a').snapshotIndex, appliedIndex);
 });
 
-test('[NODE-28] repeated chunks do not multiply; a refusal delays the next attempt', async () => {
+test('[NODE-28] repeated chunks do not multiply; a rejection delays the next attempt', async () => {
   const cluster = new Cluster(['a', 'b', 'c'], {
     seed: 3,
     settings: { ...SETTINGS, snapshotChunkBytes: 64 },

@@ -34,7 +34,7 @@ async function run(body: string): Promise<string> {
   return printed;
 }
 
-test('[API-170] a second node at one port is refused in workers of node:cluster, too', async () => {
+test('[API-170] a second node at one port is rejected in node:cluster workers, too', async () => {
   const printed = await run(`
     if (cluster.isWorker) {
       const options = { id: 'a', listen: process.env.AT, store: new MemoryLogStore() };

@@ -93,7 +93,7 @@ test('[CLI-774] every source of a setting has its paths resolved', async () => {
   }
 });
 
-test('[CLI-774] an empty path founds no cluster in the working directory', async () => {
+test('[CLI-774] an empty path creates no cluster in the working directory', async () => {
   const args = [
     'config',
     '--id',
@@ -139,7 +139,7 @@ test('[CLI-774] all commands resolve paths in options, arguments and variables',
   assert.ok(existsSync(join(home, 'backup')));
 });
 
-test('[API-773] the library founds no store beside the one that was meant', async () => {
+test('[API-773] the library creates no store beside the one that was meant', async () => {
   const rejection = { code: 'invalid-argument', message: /did you mean '.*data', which exists/ };
   for (const path of FORMS) assert.throws(() => new FileLogStore({ path }), rejection, path);
   await assert.rejects(inspectBackup('~/data'), rejection);

@@ -42,7 +42,7 @@ test('[API-774] a TTL that was probably meant as seconds gives one warning', asy
   assert.deepEqual(odd, [`${rule}: write '3600s' or '3600ms'`]);
 });
 
-test('[API-771] a new password that nobody can type gives a warning', async () => {
+test('[API-771] a new password with untypable characters gives a warning', async () => {
   const [warning] = await warningsOf(() =>
     node.registry.access.addUser('a', { password: '\ufeffa' }),
   );

@@ -35,7 +35,7 @@ function beat(core: LoneCore, from: string): void {
   core.step(heartbeatResponse(from, 2, Math.max(...rounds)));
 }
 
-test('[RAFT-120] a lease counts the answers of followers that have the timeout on disk', () => {
+test('[RAFT-120] a lease counts the responses of followers that have the timeout on disk', () => {
   const core = settledLeader();
   beat(core, 'b');
   assert.equal(core.raft.leaseReadIndex(), 2);

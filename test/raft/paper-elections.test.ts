@@ -189,7 +189,7 @@ test('[RAFT-58] 5.2: votes that are repeated, old or from a non-member do not co
   assert.equal(core.raft.role, 'leader');
 });
 
-test('[RAFT-58] 5.2: a candidate refused by a majority does not lead', () => {
+test('[RAFT-58] 5.2: a candidate rejected by a majority does not lead', () => {
   const core = new LoneCore({ voters: THREE }).campaign();
   core.step(voteResponse('b', 1, false)).step(voteResponse('c', 1, false));
   assert.notEqual(core.raft.role, 'leader');
@@ -273,7 +273,7 @@ test('[RAFT-82] 9.6: a node that follows a leader again ignores late pre-votes',
   assert.equal(core.raft.term, 1);
 });
 
-test('[RAFT-82] 9.6: a pre-vote at an earlier term is answered with the later one', () => {
+test('[RAFT-82] 9.6: a pre-vote at an earlier term gets back the later one', () => {
   const core = new LoneCore({ voters: THREE, term: 7 }).tick(1);
   core.takeAll();
   core.step(preVoteRequest('b', 3, 9, 2));

@@ -106,7 +106,7 @@ test('[RAFT-70] 6: the quorums of two successive memberships always share a node
   assert.ok(!decides(membershipOf(THREE), (id) => id === 'a'));
 });
 
-test('[RAFT-71] 6: a membership is in force as soon as it is in the log', () => {
+test('[RAFT-71] 6: a membership is active as soon as it is in the log', () => {
   const core = new LoneCore({ voters: THREE });
   const next = membershipOf(['a', 'b', 'c', 'd']);
   core.step({ ...appendRequest({ term: 1 }), entries: [membershipEntry(1, 1, next)] });
@@ -114,7 +114,7 @@ test('[RAFT-71] 6: a membership is in force as soon as it is in the log', () => 
   assert.deepEqual(core.raft.membership.voters, ['a', 'b', 'c', 'd']);
 });
 
-test('[RAFT-72] 6: when a membership is truncated, the one before it is in force again', () => {
+test('[RAFT-72] 6: when a membership is truncated, the one before it is active again', () => {
   const core = new LoneCore({ voters: THREE });
   const next = membershipOf(['a', 'b', 'c', 'd']);
   core.step({ ...appendRequest({ term: 1 }), entries: [membershipEntry(1, 1, next)] });
@@ -265,7 +265,7 @@ test('[RAFT-86] 6: learners get all entries, and count in neither commits nor el
   assert.equal(core.reads.length, 1);
 });
 
-test('[RAFT-86] 6: a learner does not campaign, not even when told to', () => {
+test('[RAFT-86] 6: a learner does not campaign, not even when asked to', () => {
   const core = new LoneCore({ voters: ['b', 'c'], learners: ['a'] });
   core.step(appendRequest({ term: 1 })).tick(5 * ELECTION_TICKS);
   assert.equal(core.raft.role, 'follower');

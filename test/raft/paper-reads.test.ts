@@ -41,7 +41,7 @@ test('[RAFT-77] 8: a leader begins its term with a no-op', () => {
   );
 });
 
-test('[RAFT-78] 8: a read waits until a quorum answers a round that began after it', () => {
+test('[RAFT-78] 8: a read waits until a quorum acks a round that began after it', () => {
   const core = settledLeader();
   core.do((raft) => raft.read(1));
   const round = announcedRound(core);
@@ -51,7 +51,7 @@ test('[RAFT-78] 8: a read waits until a quorum answers a round that began after 
   assert.deepEqual(core.reads, [{ type: 'ready', context: 1, index: 2 }]);
 });
 
-test('[RAFT-78] 8: an answered append confirms a read just as a heartbeat does', () => {
+test('[RAFT-78] 8: an acknowledged append confirms a read just as a heartbeat does', () => {
   const core = settledLeader();
   core.do((raft) => raft.read(1));
   const round = announcedRound(core);
@@ -69,7 +69,7 @@ test('[RAFT-78] 8: a read waits until an entry of the term is committed', () => 
   assert.deepEqual(core.reads, [{ type: 'ready', context: 1, index: 3 }]);
 });
 
-test('[RAFT-78] 8: with five voters, two answers confirm a read and one does not', () => {
+test('[RAFT-78] 8: with five voters, two responses confirm a read and one does not', () => {
   const core = settledLeader(FIVE);
   core.do((raft) => raft.read(1));
   const round = announcedRound(core);
@@ -104,7 +104,7 @@ test('[RAFT-81] 6.4: reads of one turn share a round', () => {
   );
 });
 
-test('[RAFT-81] 6.4: a follower forwards a read to the leader and returns the answer', () => {
+test('[RAFT-81] 6.4: a follower forwards a read to the leader and returns the result', () => {
   const core = new LoneCore({ voters: THREE }).step(appendRequest({ term: 1 }));
   core.do((raft) => raft.read(7));
   const [request] = core.take('readIndexRequest');
@@ -117,7 +117,7 @@ test('[RAFT-81] 6.4: a follower forwards a read to the leader and returns the an
   assert.deepEqual(core.reads, [{ type: 'ready', context: 7, index: 4 }]);
 });
 
-test('[RAFT-81] 6.4: a leader confirms a follower’s read before it answers', () => {
+test('[RAFT-81] 6.4: a leader confirms a follower’s read before it responds', () => {
   const core = settledLeader();
   const request: ReadIndexRequest = {
     type: 'readIndexRequest',
@@ -135,14 +135,14 @@ test('[RAFT-81] 6.4: a leader confirms a follower’s read before it answers', (
   assert.deepEqual([response?.to, response?.context, response?.index], ['c', 9, 2]);
 });
 
-test('[RAFT-81] 6.4: a leader that steps down refuses the reads that wait', () => {
+test('[RAFT-81] 6.4: a leader that steps down rejects the reads that wait', () => {
   const core = settledLeader();
   core.do((raft) => raft.read(1));
   core.step(appendRequest({ term: 3, prevIndex: 2, prevTerm: 2 }));
   assert.deepEqual(core.reads, [{ type: 'refused', context: 1 }]);
 });
 
-test('[RAFT-81] 6.4: without a leader a read is refused at once', () => {
+test('[RAFT-81] 6.4: without a leader a read is rejected at once', () => {
   const core = new LoneCore({ voters: THREE });
   core.do((raft) => raft.read(1));
   assert.deepEqual(core.reads, [{ type: 'refused', context: 1 }]);
@@ -202,7 +202,7 @@ test('[RAFT-84] 6.4.1: a leader has no lease during a transfer, nor after a fail
   assert.equal(core.raft.leaseReadIndex(), undefined);
 });
 
-test('[RAFT-79] 3.10: the target is told to campaign once it has the whole log', () => {
+test('[RAFT-79] 3.10: the target is asked to campaign once it has the whole log', () => {
   const core = settledLeader();
   core.propose('x');
   core.takeAll();
@@ -215,7 +215,7 @@ test('[RAFT-79] 3.10: the target is told to campaign once it has the whole log',
   );
 });
 
-test('[RAFT-79] 3.10: a target that has the whole log is told to campaign at once', () => {
+test('[RAFT-79] 3.10: a target that has the whole log is asked to campaign at once', () => {
   const core = settledLeader();
   core.do((raft) => void raft.transfer('c' as NodeId));
   assert.deepEqual(
@@ -224,7 +224,7 @@ test('[RAFT-79] 3.10: a target that has the whole log is told to campaign at onc
   );
 });
 
-test('[RAFT-79] 3.10: a leader refuses commands and membership changes during a transfer', () => {
+test('[RAFT-79] 3.10: a leader rejects commands and membership changes during a transfer', () => {
   const core = settledLeader();
   core.do((raft) => void raft.transfer('b' as NodeId));
   assert.deepEqual(core.propose('x'), { type: 'refused', reason: 'transferring' });

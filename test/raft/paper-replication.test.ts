@@ -174,7 +174,7 @@ const COMMITS: readonly (readonly [number, number])[] = [
 ];
 
 for (const [reported, expected] of COMMITS) {
-  test(`[RAFT-63] 5.3: told that ${reported} is committed, a follower commits ${expected}`, () => {
+  test(`[RAFT-63] 5.3: with leaderCommit ${reported}, a follower commits ${expected}`, () => {
     // Its own log reaches further, but only what the append verified counts.
     const core = new LoneCore({ voters: THREE, log: [1, 2, 2, 2, 2], term: 3 });
     const terms = [2, 2];
@@ -206,7 +206,7 @@ test('[RAFT-63] 5.3: the commit index never goes back', () => {
   assert.equal(core.committed.length, 2);
 });
 
-test("[RAFT-64] 5.3: a refusal's hint skips a whole term at a time", () => {
+test("[RAFT-64] 5.3: a rejection's hint skips a whole term at a time", () => {
   const core = new LoneCore({ voters: THREE, log: [1, 1, 2, 2, 2, 3, 3, 3], term: 5 });
   core.step(appendRequest({ term: 5, prevIndex: 20, prevTerm: 5 }));
   const [short] = core.take('appendResponse');
@@ -242,7 +242,7 @@ test('[RAFT-64] 5.3: logs that differ in many entries are matched in a few round
   assert.ok(rejections <= 4, `${rejections} refusals`);
 });
 
-test('[RAFT-65] 5.3: after a refusal the leader goes back and sends the missing entries', () => {
+test('[RAFT-65] 5.3: after a rejection the leader goes back and sends the missing entries', () => {
   const core = new LoneCore({ voters: THREE, log: [1, 1, 2] }).lead();
   core.takeAll();
   core.step(appendRejection({ from: 'b', term: 3, prevIndex: 3, hintIndex: 1, hintTerm: 1 }));
@@ -252,7 +252,7 @@ test('[RAFT-65] 5.3: after a refusal the leader goes back and sends the missing 
   assert.deepEqual([first?.index, first?.term], [2, 1]);
 });
 
-test('[RAFT-65] 5.3: a stale refusal or acknowledgement leaves the match index alone', () => {
+test('[RAFT-65] 5.3: a stale rejection or acknowledgement leaves the match index alone', () => {
   const core = new LoneCore({ voters: THREE, log: [1, 1, 1] }).lead();
   core.accept('b', 4);
   const before = core.raft.status().progress['b' as never]!;
@@ -279,7 +279,7 @@ test('[RAFT-67] 5.4.2: an entry of an earlier term is not committed by counting 
   assert.equal(core.raft.commitIndex, 4);
 });
 
-test('[RAFT-68] 5.5: a leader never stops retrying a follower that does not answer', () => {
+test('[RAFT-68] 5.5: a leader never stops retrying a follower that does not respond', () => {
   const core = new LoneCore({ voters: THREE }).lead();
   core.accept('b', 1).takeAll();
   core.propose('x');

@@ -52,7 +52,7 @@ function* partsOf(log: readonly Uint8Array[], lengths: readonly number[]): Gener
   yield part;
 }
 
-test('[REG-86] joined commands do what they do one after another', () => {
+test('[REG-86] batched commands do what they do one after another', () => {
   const lengths = fc.array(fc.integer({ min: 1, max: 9 }), { minLength: 1, maxLength: 5 });
   let most = 0;
   fc.assert(
@@ -92,7 +92,7 @@ test('[REG-86] one of them may fail, and the others go on', () => {
   assert.equal(resultOf(last!, 'key').revision, resultOf(first!, 'key').revision + 1);
 });
 
-test('[REG-86] a refusal comes at once, also when there is no room for other results', () => {
+test('[REG-86] a rejection comes at once, even with no space for other results', () => {
   const rig = new Rig();
   rig.raise();
   rig.put('long', 'x'.repeat(1024 * 1024));
@@ -124,7 +124,7 @@ test('[REG-87] what the leader does, and what takes its name from the log, is ne
   assert.equal(useOfCommand(encodeBatch([Uint8Array.of(1, 2, 3)])), 'refused');
 });
 
-test('[REG-87] below the third level joined commands are refused, and nothing happens', () => {
+test('[REG-87] below the third level batched commands are rejected, and nothing happens', () => {
   const rig = new Rig();
   const results = batch(rig, [put('a'), put('b')]);
   assert.deepEqual(

@@ -118,7 +118,7 @@ test('[REG-23] commands, queries and lease queries decode to what was encoded', 
   assert.deepEqual(decodeLeaseResponse(encodeLeaseResponse(LEASES)), LEASES);
 });
 
-test('[REG-23] results and answers decode to what was encoded', () => {
+test('[REG-23] results and responses decode to what was encoded', () => {
   fc.assert(
     fc.property(everyLog(40), (log) => {
       const rig = new Rig();
@@ -135,7 +135,7 @@ test('[REG-23] results and answers decode to what was encoded', () => {
   );
 });
 
-test('[REG-23] every decoder refuses bytes that are cut, lengthened or of another version', () => {
+test('[REG-23] every decoder rejects bytes that are cut, lengthened or of another version', () => {
   const rig = new Rig();
   const session = rig.open();
   rig.put('k', 'v', { lock: true, by: session });
@@ -212,7 +212,7 @@ function sentAs(garbage: Uint8Array): SentCommand | undefined {
   }
 }
 
-test('[LEVEL-4] limits that a later release adds to an answer are skipped', () => {
+test('[LEVEL-4] limits that a later release adds to a response are skipped', () => {
   // Limits that have their initial value are not all written.
   const limits = { ...defaultLimits, maxMachineBytes: 7, maxMachineTimers: 7 };
   const result = { type: 'limits', revision: 1 as Revision, limits } as const;

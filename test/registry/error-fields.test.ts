@@ -32,7 +32,7 @@ function endsWithMessage(encoded: Uint8Array, { message }: RegistryError): boole
   return Buffer.from(new ByteWriter().byteString(message).finish()).equals(encoded.subarray(3));
 }
 
-test('[API-900] the fields of a refusal are those that its message yields below level 4', () => {
+test('[API-900] the fields of a rejection are those that its message yields below level 4', () => {
   const small = { maxValueBytes: 3, maxKeyBytes: 3, maxTxnOps: 3, maxSessions: 5, maxWindow: 2 };
   const seen = new Set<string>();
   fc.assert(
@@ -65,7 +65,7 @@ for (const level of [3, 4]) {
   });
 }
 
-test('[API-902] a refusal that was kept below level 4 stays without fields on all replicas', () => {
+test('[API-902] a rejection stored below level 4 stays without fields on all replicas', () => {
   const rig = rigAt(3, { maxValueBytes: 3 });
   const header = { session: rig.open(), sequence: 1, acknowledged: 0, node: 'a' };
   const command = encodeCommand(header, put('k', 'long'));

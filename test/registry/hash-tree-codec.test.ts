@@ -72,7 +72,7 @@ test('[TREE-1] messages of hash trees decode to what was encoded', () => {
   }
 });
 
-test('[TREE-1] malformed bytes of hash trees are refused', () => {
+test('[TREE-1] malformed bytes of hash trees are rejected', () => {
   const whole = [
     ...QUERIES.map((query) => ({ bytes: encodeQuery(query), decode: decodeQuery })),
     ...STATES.map((state) => ({

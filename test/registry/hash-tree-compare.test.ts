@@ -221,7 +221,7 @@ function keysOfOneSegment(count: number): string[] {
   return keys.toSorted();
 }
 
-test('[H7] [TREE-11] answers that come in pages are compared page by page', () => {
+test('[H7] [TREE-11] results that come in pages are compared page by page', () => {
   const keys = keysOfOneSegment(40);
   const [local, remote] = [new Replica(keys), new Replica(keys)];
   for (const key of keys.slice(0, 9)) local.alter(key, { stored: '?' });

@@ -46,7 +46,7 @@ function raised(): Rig {
   return rig;
 }
 
-test('[REG-85] keys, bounds and locks too long to exist are refused with the limit', () => {
+test('[REG-85] keys, bounds and locks too long to exist are rejected with the limit', () => {
   const rig = raised();
   const rule = /of 21 bytes: the limit is 20 \(maxKeyBytes\)/;
   for (const query of queries(LONG)) {

@@ -102,7 +102,7 @@ test('[REG-8] a read at an old revision shows the keys as they were then', () =>
   assert.deepEqual(at(4), ['a=2']);
 });
 
-test('[REG-8] compacted and future revisions are refused by number', () => {
+test('[REG-8] compacted and future revisions are rejected by number', () => {
   const rig = new Rig();
   for (let i = 0; i < 5; i++) rig.put('k', `${i}`);
   rig.do({ type: 'compact', revision: 3 as Revision });
@@ -139,7 +139,7 @@ test('[REG-9] ranges come in key order, from start to before end, with limit and
   assert.match(rejected(backwards, 'invalid-argument'), /end of a range must not be before/);
 });
 
-test('[REG-9] an answer too large is cut, with more set, and never empty', () => {
+test('[REG-9] a result too large is cut, with more set, and never empty', () => {
   const rig = new Rig();
   const value = 'x'.repeat(600_000);
   for (const key of ['a', 'b', 'c']) rig.put(key, value);
@@ -151,7 +151,7 @@ test('[REG-9] an answer too large is cut, with more set, and never empty', () =>
   assert.equal(bare.views[0]!.record!.value.length, 0);
 });
 
-test('[REG-10] each limit is named by the refusal', () => {
+test('[REG-10] each limit is named by the rejection', () => {
   const rig = new Rig(SMALL);
   const session = rig.open();
   const rows: [ReturnType<Rig['do']>, string, RegExp][] = [
@@ -220,7 +220,7 @@ test('[REG-24] cluster time never goes back', () => {
   assert.deepEqual([rig.get('b')!.time, rig.get('b')!.expiresAt], [5000, 5010]);
 });
 
-test("[REG-26] an ephemeral key is its session's; a put without that makes it anybody's", () => {
+test("[REG-26] an ephemeral key is its session's; a plain put makes it unowned", () => {
   const rig = new Rig();
   const [one, two] = [rig.open(), rig.open()];
   rig.put('a', '', { ephemeral: true, by: one });

@@ -103,7 +103,7 @@ test('[SM-160] one transaction puts keys for several sessions, which own them', 
   );
 });
 
-test('[SM-160] a missing lease refuses a transaction only if its branch needs it', () => {
+test('[SM-160] a missing lease rejects a transaction only if its branch needs it', () => {
   const rig = raised();
   const gone = sessionOf(rig, CHOSEN);
   rig.close(gone);

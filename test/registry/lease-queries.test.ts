@@ -46,7 +46,7 @@ class Leader extends Rig {
   }
 }
 
-test('[SM-166] a leader tells TTL and time left of leases, and renews them if asked', () => {
+test('[SM-166] a leader reports TTL and time left of leases, and renews on request', () => {
   const rig = new Leader();
   const own = rig.open(5000);
   const session = rig.choose(CHOSEN, 3000);

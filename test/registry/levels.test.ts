@@ -35,7 +35,7 @@ function compareReads(rig: Rig, model: Model): void {
   for (const name of ['a', 'b', 'job']) assert.deepEqual(rig.view(name), model.view(name));
 }
 
-test('[LEVEL-20] a log in which the level rises gets the answers of the model', () => {
+test('[LEVEL-20] a log in which the level rises gets the results of the model', () => {
   fc.assert(
     fc.property(anyLog(MAX_STEPS), fc.nat({ max: MAX_STEPS }), (log, raisedAt) => {
       const rig = new Rig(LIMITS);
@@ -152,7 +152,7 @@ test('[LEVEL-23] the newest revision can be watched however old it is, and the f
   assert.equal(found.type === 'events' && found.events.length, 1);
 });
 
-test('[LEVEL-1] a command of a later level is refused under the version of an earlier one', () => {
+test('[LEVEL-1] a command of a later level is rejected under the version of an earlier one', () => {
   const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
   const command = encodeCommand(header, { type: 'changeLimits', limits: { maxKeyBytes: 9 } });
   const disguised = command.slice();

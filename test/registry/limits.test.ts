@@ -111,7 +111,7 @@ test('[LEVEL-28] limits of level 3 have no effect below it, nor do older nodes s
   assert.throws(() => decodeCommand(tooEarly), MalformedBytesError);
 });
 
-test('[REG-80] a command is judged by the limits that the log set last before it', () => {
+test('[REG-80] a command is checked against the limits that the log set last before it', () => {
   const rig = new Configured();
   resultOf(rig.put(LONG, '1'), 'key');
   const { revision } = rig.machine;

@@ -96,7 +96,7 @@ test('[LOCK-22] later, smaller requests for permits do not overtake a large one'
   assert.deepEqual(holdersOf(rig), [big, small]);
 });
 
-test('[LOCK-23] terms that conflict are refused and leave no place behind', () => {
+test('[LOCK-23] terms that conflict are rejected and leave no place behind', () => {
   const rig = new Rig();
   const [a, b] = sessions(rig, 2) as [SessionId, SessionId];
   rig.token('k', a, SHARED);
@@ -451,7 +451,7 @@ test('[LOCK-33] thousands of readers can join and leave one lock', () => {
   assert.deepEqual(holdersOf(rig), [writer]);
 });
 
-test('[LOCK-34] a retried lock command is answered as before, whatever has changed since', () => {
+test('[LOCK-34] a retried lock command gets the same result, whatever has changed since', () => {
   const rig = new Rig();
   const [a, b] = sessions(rig, 2) as [SessionId, SessionId];
   const token = rig.token('k', a, SHARED);

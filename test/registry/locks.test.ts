@@ -62,7 +62,7 @@ test('[LOCK-3] a session in the queue that locks again keeps its token and its p
   );
 });
 
-test("[LOCK-4] a try against another's lock is refused and leaves nothing behind", () => {
+test("[LOCK-4] a try against another's lock is rejected and leaves nothing behind", () => {
   const rig = new Rig();
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('k', holder);

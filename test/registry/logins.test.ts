@@ -115,7 +115,7 @@ test('[SM-126] a session belongs to the user who opened it, whatever the login',
   assert.ok(copy.snapshot().equals(rig.snapshot()));
 });
 
-test('[SM-126] while guests have all rights, everybody may act with each session', () => {
+test('[SM-126] while guests have all rights, any client may act with each session', () => {
   const rig = new RightsRig();
   const login = rig.userWith('ann', []);
   const session = opened(rig, login);
@@ -123,7 +123,7 @@ test('[SM-126] while guests have all rights, everybody may act with each session
   resultOf(rig.do(put('k'), { session, login: 999 }), 'key');
 });
 
-test('[SM-127] what an ended login asks for is refused, and done after the next login', () => {
+test('[SM-127] what an ended login asks for is rejected, and done after the next login', () => {
   const rig = new RightsRig();
   rig.closed();
   const ann = rig.userWith('ann', [keys(['write'], '')]);
@@ -145,7 +145,7 @@ test('[SM-127] the leader goes on with its own work while guests may do nothing'
   rejected(rig.do(OPEN, { login: 0 }), 'not-logged-in');
 });
 
-test('[SM-125] joined commands have the login of the whole', () => {
+test('[SM-125] batched commands have the login of the whole', () => {
   const rig = new RightsRig();
   rig.closed();
   const ann = rig.userWith('ann', [keys(['write'], '')]);
@@ -163,7 +163,7 @@ test('[SM-125] joined commands have the login of the whole', () => {
   assert.equal(denialIn(rig.applyBytes(withLogin(ann, whole)))?.code, 'not-logged-in');
 });
 
-test('[SM-128] a right holds until the change that takes it away, and refusals are kept', () => {
+test('[SM-128] a right holds until the change that revokes it; rejections are kept', () => {
   const rig = new RightsRig();
   rig.closed();
   const role = idOf(rig.putRole({ name: 'writer', grants: [keys(['write'], 'a', 'b')] }));

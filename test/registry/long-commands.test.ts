@@ -129,7 +129,7 @@ function batchOf(commands: readonly RegistryCommand[]): RegistryCommand {
 }
 
 for (const [what, prepare] of Object.entries(LONG)) {
-  test(`[NODE-81] ${what}: many steps, of which nobody sees one`, () => {
+  test(`[NODE-81] ${what}: many steps, none of them visible`, () => {
     const replicas = new Replicas();
     const command = prepare(replicas);
     const { steps } = replicas.apply(command);
@@ -149,7 +149,7 @@ test('[NODE-81] many short commands that share an entry pause, too', () => {
   replicas.check();
 });
 
-test('[SRV-52] an error after a pause is no refusal either', () => {
+test('[SRV-52] an error after a pause is no rejection either', () => {
   const registry = new RegistryStateMachine();
   const context = { index: 1, term: 1, time: 1 };
   registry.levelRaised(NEWEST_LEVEL, context);

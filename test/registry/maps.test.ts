@@ -71,7 +71,7 @@ test('[B2] [MAP-4] dropping removes map, entries and openers in one revision', (
   assert.equal(rig.value('flags2', 'a'), 'stays');
 });
 
-test('[MAP-7] names, keys, values and sizes beyond the limits are refused with the rule', () => {
+test('[MAP-7] names, keys, values and sizes beyond the limits are rejected with the rule', () => {
   const rig = new MapRig({ maxKeyBytes: 4, maxValueBytes: 3, maxMapEntries: 2 });
   const session = rig.open();
   for (const map of ['', 'a\0b', 'x'.repeat(256)]) {
@@ -95,7 +95,7 @@ test('[MAP-7] names, keys, values and sizes beyond the limits are refused with t
   assert.match(rejected(restored.do(full), 'too-large'), /maxMapEntries/);
 });
 
-test('[MAP-8] the retry of a map command gets the first answer, also after a restore', () => {
+test('[MAP-8] the retry of a map command gets the first result, also after a restore', () => {
   const rig = new MapRig();
   const session = rig.open();
   const header = { session, sequence: 1, acknowledged: 0 };

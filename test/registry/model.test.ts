@@ -59,7 +59,7 @@ function compareReads(rig: Rig, model: Model): void {
 const KEYS = '[REG-1] [REG-2] [REG-4] [REG-5] [REG-8] [LOCK-2] [SESS-5]';
 const TRANSACTIONS = '[REG-50] [REG-51] [REG-52] [REG-55]';
 
-test(`${KEYS} ${TRANSACTIONS} a log gets the model's answers`, () => {
+test(`${KEYS} ${TRANSACTIONS} a log gets the model's results`, () => {
   fc.assert(
     fc.property(anyLog(MAX_STEPS), anyLimits, (log, limits) => {
       const rig = new Rig(limits);
@@ -139,7 +139,7 @@ function plain(record: KeyRecord): KeyRecord {
   return { key, value, createRevision, modRevision, version, session, expiresAt, node, time };
 }
 
-test('[REG-15] replicas with the same log give the same answers and the same snapshots', () => {
+test('[REG-15] replicas with the same log give the same results and the same snapshots', () => {
   fc.assert(
     fc.property(everyLog(MAX_STEPS), (log) => {
       const rigs = [new Rig(LIMITS), new Rig(LIMITS), new Rig(LIMITS)];

@@ -13,7 +13,7 @@ function put(rig: Rig, key: string, node: string, session = 0 as SessionId, sequ
   return rig.do({ ...command, type: 'put' }, { node, session, sequence });
 }
 
-test('[REG-9] the name of the node counts towards the size of an answer', () => {
+test('[REG-9] the name of the node counts towards the size of a result', () => {
   const rig = new Rig();
   for (let i = 0; i < 400; i++) put(rig, `k${i}`, LONG);
   const all = { start: '', end: undefined, limit: 0, keysOnly: true, revision: 0 as Revision };
@@ -33,7 +33,7 @@ test('[REG-59] the name of the node counts towards what a transaction reads', ()
   assert.match(rejected(get('long'), 'too-large'), /reads 40\d\d bytes.*maxTxnReadBytes/);
 });
 
-test('[REG-61] the name of the node counts towards the answers kept for retries', () => {
+test('[REG-61] the name of the node counts towards the results kept for retries', () => {
   const rig = new Rig({ maxWindowBytes: 3000 });
   const [one, other] = [rig.open(), rig.open()];
   resultOf(put(rig, 'k', 'a', one, 1), 'key');
@@ -54,7 +54,7 @@ function heapBytes(): number {
   return process.memoryUsage().heapUsed;
 }
 
-test('[REG-27] one copy of a name serves all records and answers, after a restore too', () => {
+test('[REG-27] one copy of a name serves all records and results, after a restore too', () => {
   const rig = new Rig({ historyRevisions: 1 });
   const session = rig.open();
   const COUNT = 2000;

@@ -242,7 +242,7 @@ test('[PAST-4] a page of sessions takes the same work wherever it begins', () =>
   }
 });
 
-test('[PAST-1] [PAST-5] a revision out of history is refused, and the timeline says so', () => {
+test('[PAST-1] [PAST-5] a revision out of history is rejected, and the timeline says so', () => {
   const rig = new Rig({ historyMs: 1000 });
   rig.raise();
   const session = rig.open();

@@ -105,7 +105,7 @@ test('[SM-133] [SM-134] [SM-135] random commands keep to the quotas, which count
   assert.ok(rejections > 10, `${rejections} refusals`);
 });
 
-test('[SM-133] a quota refuses what grows beyond it, and says how to go on', () => {
+test('[SM-133] a quota rejects what grows beyond it, and says how to go on', () => {
   const rig = new RightsRig();
   idOf(rig.quota('team/', 2));
   rig.put('team/a', '1');

@@ -66,7 +66,7 @@ test('[SM-129] each change leaves a record by which replicas are compared', () =
   assert.equal(one!.modRevision, rigs[0]!.rights.at);
 });
 
-test('[SRV-60] the leader of a closed cluster may still make room in a full state', () => {
+test('[SRV-60] the leader of a closed cluster may still free memory in a full state', () => {
   const rig = new RightsRig();
   rig.closed();
   const { leaderSide, memory } = rig.machine;

@@ -126,7 +126,7 @@ test('[SM-138] names of users may have a colon from level 4 on, and the role roo
   assert.match(rejected(drop, 'invalid-argument'), /built in/);
 });
 
-test('[SM-122] everybody may do everything until guests lose the role root', () => {
+test('[SM-122] any client may do everything until guests lose the role root', () => {
   const rig = new RightsRig();
   const nobody = 0;
   assert.ok(rig.rights.isOpen && rig.rights.may(nobody, ADMIN));
@@ -144,7 +144,7 @@ test('[SM-122] everybody may do everything until guests lose the role root', () 
   );
 });
 
-test('[SM-123] somebody can always change rights', () => {
+test('[SM-123] some user can always change rights', () => {
   const rig = new RightsRig();
   rejected(rig.guests(), 'invalid-argument');
   const user = idOf(rig.putUser({ name: 'ops', roles: [ROOT_ROLE] }));
@@ -189,7 +189,7 @@ test('[SM-121] a name in certificates stands for one user, and a new login ends 
   assert.equal(rig.rights.userOf(login), undefined);
 });
 
-test('[SM-130] admins see all rights, users their own, and nobody any secrets', () => {
+test('[SM-130] admins see all rights, users their own, and no user any secrets', () => {
   const rig = new RightsRig();
   const admin = rig.closed();
   const secret = bytes('secret'.padEnd(32));
@@ -242,7 +242,7 @@ test('[SM-132] a user has at most 100 logins, and a role 100 grants', () => {
   idOf(rig.putRole({ grants: grants.slice(1) }));
 });
 
-test('[SM-132] a login that ends first makes room for one that lasts longer', () => {
+test('[SM-132] a login that ends first makes way for one that lasts longer', () => {
   const rig = new RightsRig();
   const user = idOf(rig.putUser({ name: 'ann' }));
   const hash = bytes('s'.padEnd(32));
@@ -261,7 +261,7 @@ test('[SM-132] a login that ends first makes room for one that lasts longer', ()
   );
 });
 
-test('[SM-137] nobody keeps nodes busy with logins that take very much to check', () => {
+test('[SM-137] no user can keep nodes busy with logins that are costly to check', () => {
   const rig = new RightsRig();
   const user = idOf(rig.putUser({ name: 'ann' }));
   const hash = bytes('s'.padEnd(32));
@@ -282,7 +282,7 @@ test('[SM-137] nobody keeps nodes busy with logins that take very much to check'
   assert.equal(rig.rights.loginsOf('ann').length, 1);
 });
 
-test('[SM-126] a replica tells who made a revision, with a session or without one', () => {
+test('[SM-126] a replica reports who made a revision, with a session or without one', () => {
   const rig = new RightsRig();
   const ada = rig.userWith('ada', [keys(['write'], 'a')]);
   const opening = { type: 'openSession', ttlMs: 1000, label: '', trapExits: false } as const;
@@ -307,7 +307,7 @@ test('[SM-126] a replica tells who made a revision, with a session or without on
   );
 });
 
-test('[SM-126] a replica tells to whom a session belongs, also once it has ended', () => {
+test('[SM-126] a replica reports the owner of a session, also once it has ended', () => {
   const rig = new RightsRig();
   const ada = rig.userWith('ada', [keys(['read'], 'a')]);
   const request = { type: 'openSession', ttlMs: 1000, label: '', trapExits: false } as const;

@@ -129,7 +129,7 @@ test("[REG-15] [REG-70] a transaction's budget does not depend on the progress o
   }
 });
 
-test('[REG-15] [REG-70] nor does the reason for which it is refused', () => {
+test('[REG-15] [REG-70] nor does the reason for which it is rejected', () => {
   const limits = { maxTxnScanned: 1, historyRevisions: 1000 };
   const rig = new Rig(limits);
   const holder = rig.open();
@@ -146,7 +146,7 @@ test('[REG-15] [REG-70] nor does the reason for which it is refused', () => {
   assert.deepEqual(run(rig, ops), run(fresh, ops));
 });
 
-test('[REG-71] one answer visits at most its limit of keys, and returns where to continue', () => {
+test('[REG-71] one result visits at most its limit of keys, and returns where to continue', () => {
   const rig = filled(MAX_QUERY_SCANNED + 1);
   // History is too short to find the last key in it.
   const late = { minModRevision: (MAX_QUERY_SCANNED + 1) as Revision };
@@ -163,7 +163,7 @@ test('[REG-71] one answer visits at most its limit of keys, and returns where to
   responseOf(rig.ask({ ...sortedByAge, start: 'k000001' }), 'range');
 });
 
-test('[REG-71] an answer gets past a key that exceeds its budget', () => {
+test('[REG-71] a result gets past a key that exceeds its budget', () => {
   const rig = new Rig({ historyRevisions: MAX_QUERY_SCANNED + 10 });
   for (let i = 0; i <= MAX_QUERY_SCANNED + 1; i++) rig.put('hot', `${i}`);
   rig.put('other', '');

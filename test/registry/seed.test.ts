@@ -121,7 +121,7 @@ test('[BACKUP-4] the seed of any state is that state once all its sessions have 
   );
 });
 
-test('[BACKUP-5] a raised revision above 2^53 - 1 is refused', () => {
+test('[BACKUP-5] a raised revision above 2^53 - 1 is rejected', () => {
   const rig = new Rig();
   rig.put('a', '1');
   assert.throws(() => seedOf(rig, Number.MAX_SAFE_INTEGER), /raised by 9007199254740991 is above/);

@@ -106,7 +106,7 @@ test('[SESS-3] expiring ends those still open in one revision, and passes over t
   assert.equal(rig.machine.revision, revision);
 });
 
-test('[SESS-4] commands for a session that is not open are refused', () => {
+test('[SESS-4] commands for a session that is not open are rejected', () => {
   const rig = new Rig();
   const session = rig.open();
   rig.close(session);
@@ -120,7 +120,7 @@ test('[SESS-4] commands for a session that is not open are refused', () => {
   assert.equal(rig.machine.revision, 0);
 });
 
-test('[SESS-5] a retry gets the first answer again and is applied once', () => {
+test('[SESS-5] a retry gets the first result again and is applied once', () => {
   const rig = new Rig();
   const session = rig.open();
   const first = numbered(rig, session, 1, 0);
@@ -148,7 +148,7 @@ test("[SESS-5] numbers may arrive out of order, and two sessions' numbers are ap
   assert.equal(textOf(rig.get('k3')), 'other');
 });
 
-test('[SESS-6] an acknowledged answer is removed, and another retry is refused', () => {
+test('[SESS-6] an acknowledged result is removed, and another retry is rejected', () => {
   const rig = new Rig();
   const session = rig.open();
   for (let sequence = 1; sequence <= 20; sequence++) numbered(rig, session, sequence, 0);
@@ -166,7 +166,7 @@ test('[SESS-6] an acknowledged answer is removed, and another retry is refused',
   assert.match(rejected(without, 'invalid-argument'), /needs a session/);
 });
 
-test('[SESS-7] a command beyond the window is refused as overloaded', () => {
+test('[SESS-7] a command beyond the window is rejected as overloaded', () => {
   const rig = new Rig({ maxWindow: 10 });
   const session = rig.open();
   for (let sequence = 1; sequence <= 10; sequence++) {
@@ -177,7 +177,7 @@ test('[SESS-7] a command beyond the window is refused as overloaded', () => {
   resultOf(numbered(rig, session, 11, 1), 'key');
 });
 
-test('[SESS-7] large answers fill the window by their bytes', () => {
+test('[SESS-7] large results fill the window by their bytes', () => {
   const rig = new Rig({ maxWindowBytes: 3000 });
   const session = rig.open();
   const large = 'x'.repeat(2000);
@@ -188,7 +188,7 @@ test('[SESS-7] large answers fill the window by their bytes', () => {
   resultOf(numbered(rig, session, 4, 3), 'key');
 });
 
-test('[SESS-8] a restored replica still knows which retries were answered, and how', () => {
+test('[SESS-8] a restored replica still knows the results for retries', () => {
   const rig = new Rig({ maxWindow: 10 });
   const session = rig.open();
   for (let sequence = 1; sequence <= 9; sequence++) numbered(rig, session, sequence, 0);

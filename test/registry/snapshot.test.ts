@@ -104,7 +104,7 @@ test('[NODE-76] the estimated length of a snapshot includes its history', () => 
   assert.equal(rig.restored(whole).machine.snapshotBytes, snapshotBytes);
 });
 
-test('[REG-18] a damaged snapshot is refused with the place, and the state stays as it was', () => {
+test('[REG-18] a damaged snapshot is rejected with the location; the state is unchanged', () => {
   const whole = furnished().snapshot();
   const target = new Rig();
   target.put('mine', 'kept');
@@ -145,7 +145,7 @@ test('[REG-18] a missing block, or two in the wrong order, are detected', () => 
   assert.throws(() => restore(new RegistryStateMachine(), repeated), MalformedBytesError);
 });
 
-test('[REG-18] keys out of order are refused, though every checksum is right', () => {
+test('[REG-18] keys out of order are rejected, though every checksum is right', () => {
   const rig = new Rig();
   for (const key of ['key/1', 'key/2', 'last']) rig.put(key, 'v');
   rig.do({ type: 'compact', revision: rig.machine.revision });

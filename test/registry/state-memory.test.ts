@@ -60,7 +60,7 @@ test('[SRV-60] the count of memory ends where it began, however keys and session
   assert.deepEqual(structuredClone(memory), counts);
 });
 
-test('[SRV-60] keys deleted in one step make room, though no write follows', () => {
+test('[SRV-60] keys deleted in one step free memory, though no write follows', () => {
   const rig = new Rig();
   const { memory, leaderSide } = rig.machine;
   leaderSide.elected(rig.time);
@@ -93,7 +93,7 @@ test('[SRV-60] a full state takes what frees memory, and sessions to do so', () 
   assert.equal(growth(rig, OPEN, -0.1 * LIMIT), undefined, 'not without end');
 });
 
-test('[SRV-60] a full state repeats the answer to a write that it took before', () => {
+test('[SRV-60] a full state repeats the result of a write that it took before', () => {
   const rig = new Rig();
   const opened = rig.do(OPEN);
   assert.equal(opened.type, 'session');

@@ -207,7 +207,7 @@ test('[REG-25] the key table is a plain map, however keys come and go', () => {
   agree();
 });
 
-test('[SESS-6] [SESS-7] a window agrees with a map of answers that are not acknowledged', () => {
+test('[SESS-6] [SESS-7] a window agrees with a map of results that are not acknowledged', () => {
   const limits = { ...defaultLimits, maxWindow: 20 };
   const call = fc.tuple(fc.integer({ min: 1, max: 60 }), fc.nat({ max: 12 }));
   fc.assert(
@@ -254,7 +254,7 @@ test('[REG-18] the checksum is CRC-32, in one go or in parts', () => {
   assert.equal(crc32(new Uint8Array(0)), 0);
 });
 
-test('[REG-10] invalid limits are refused by name', () => {
+test('[REG-10] invalid limits are rejected by name', () => {
   assert.throws(() => resolveLimits({ maxKeyBytes: 0 }), /limits.maxKeyBytes must be a whole/);
   assert.throws(() => resolveLimits({ historyMs: NaN }), RangeError);
   assert.throws(() => resolveLimits({ minSessionTtlMs: 10, maxSessionTtlMs: 9 }), /must not be ab/);

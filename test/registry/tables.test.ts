@@ -68,7 +68,7 @@ test('[TABLE-13] the key of an entry may look like a place in a lock queue', () 
   assert.deepEqual(rig.keysIn(), ['job']);
 });
 
-test('[TABLE-12] bad names, keys, values and absent tables are refused with the rule', () => {
+test('[TABLE-12] bad names, keys, values and absent tables are rejected with the rule', () => {
   const rig = furnished({ maxKeyBytes: 3, maxValueBytes: 2 });
   const session = rig.session();
   for (const table of ['', 'a\0b', 'x'.repeat(256)]) {
@@ -146,7 +146,7 @@ test('[TABLE-12] entries and edges of a table are bounded, together', () => {
   rejected(rig.store('n', 'v'), 'overloaded');
 });
 
-test('[TABLE-11] the retry of a table command gets the first answer', () => {
+test('[TABLE-11] the retry of a table command gets the first result', () => {
   const rig = new Rig();
   const session = rig.open();
   rig.do({ type: 'openTable', table: 't', linked: false });

@@ -157,7 +157,7 @@ test('[REG-54] all changes get one revision; without changes the revision stays'
 
 const nest = (then: TxnOp[], otherwise: TxnOp[] = []): TxnOp => txn([], then, otherwise);
 
-test('[REG-56] a transaction that may change a key twice is refused', () => {
+test('[REG-56] a transaction that may change a key twice is rejected', () => {
   const twice: readonly (readonly TxnOp[])[] = [
     [op.put('k', '1'), op.put('k', '2')],
     [op.put('k', '1'), op.increment('k')],
@@ -195,7 +195,7 @@ test('[REG-56] keys changed in different branches, or deleted twice, are allowed
   for (const ops of once) resultOf(run(sample(), ops), 'txn');
 });
 
-test('[REG-57] one locked key refuses the whole transaction, but not its holder', () => {
+test('[REG-57] one locked key rejects the whole transaction, but not its holder', () => {
   const rig = sample();
   const [holder, other] = [rig.open(), rig.open()];
   rig.put('k', 'v', { lock: true, by: holder });
@@ -219,7 +219,7 @@ test('[REG-57] one locked key refuses the whole transaction, but not its holder'
   assert.equal(put?.type === 'put' && put.view.lock?.session, holder);
 });
 
-test('[REG-58] the keys of lock queues are refused, and skipped by ranges', () => {
+test('[REG-58] the keys of lock queues are rejected, and skipped by ranges', () => {
   const rig = sample();
   const holder = rig.open();
   rig.token('job', holder);
@@ -242,7 +242,7 @@ test('[REG-58] the keys of lock queues are refused, and skipped by ranges', () =
   assert.equal(rig.view('job').lock?.session, holder);
 });
 
-test('[REG-59] every limit of a transaction is named by its refusal', () => {
+test('[REG-59] every limit of a transaction is named by its rejection', () => {
   const limits = { maxTxnOps: 3, maxTxnDepth: 2, maxTxnDeletes: 2, maxTxnReadBytes: 500 };
   const rig = new Rig({ ...limits, maxKeyBytes: 8, maxValueBytes: 300 });
   for (const key of ['a', 'b', 'c']) rig.put(key, 'x'.repeat(300));
@@ -270,7 +270,7 @@ test('[REG-59] every limit of a transaction is named by its refusal', () => {
   assert.throws(() => new Rig({ maxTxnDepth: 33 }), /maxTxnDepth must not be above 32/);
 });
 
-test('[REG-59] a read at a compacted revision refuses the whole transaction', () => {
+test('[REG-59] a read at a compacted revision rejects the whole transaction', () => {
   const rig = sample();
   rig.do({ type: 'compact', revision: 3 as Revision });
   const ops = [op.put('x', ''), op.range('', undefined, { revision: 2 as Revision })];
@@ -305,7 +305,7 @@ test('[REG-60] an increment adds to decimal text, keeping TTL and session', () =
   assert.equal(rig.get('other'), undefined);
 });
 
-test('[REG-61] the retry of a transaction gets the first answer, also after a restore', () => {
+test('[REG-61] the retry of a transaction gets the first result, also after a restore', () => {
   const rig = sample();
   const session = rig.open();
   rig.put('big', 'x'.repeat(200));
@@ -320,7 +320,7 @@ test('[REG-61] the retry of a transaction gets the first answer, also after a re
   assert.deepEqual(copy.snapshot(), rig.snapshot());
 });
 
-test('[REG-62] transactions nested deeper than any limit are refused without recursion', () => {
+test('[REG-62] transactions nested deeper than any limit are rejected without recursion', () => {
   const rig = new Rig();
   const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
   const empty = encodeCommand(header, txn([], []));

@@ -87,7 +87,7 @@ test('[REG-27] values are right after persist has stored them again', () => {
   }
 });
 
-test('[REG-27] a kept answer keeps its own value, not the rest of the slab', () => {
+test('[REG-27] a kept result keeps its own value, not the rest of the slab', () => {
   const state = new RegistryState({ ...LIMITS, historyRevisions: 3 });
   const nobody = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
   const asked = { ttlMs: 1e6, label: '', metadata: new Uint8Array(0), trapExits: false };
@@ -113,7 +113,7 @@ test('[REG-27] a kept answer keeps its own value, not the rest of the slab', () 
   assert.equal(Buffer.from(bytesOf(record.stored)).toString(), 'asked for again');
 });
 
-test('[REG-27] empty values take no room in a slab, which they would never fill', () => {
+test('[REG-27] empty values take no space in a slab, which they would never fill', () => {
   const state = new RegistryState(LIMITS);
   assert.ok(!(state.store.values.store(new Uint8Array(0)) instanceof SlabValue));
   assert.ok(state.store.values.store(new Uint8Array(1)) instanceof SlabValue);

@@ -64,7 +64,7 @@ function shown({ type, record, previous }: KeyEvent): unknown {
   return [type, plain(record), plain(previous)];
 }
 
-test('[REG-27] [REG-8] a retry gets the answer of the first time', () => {
+test('[REG-27] [REG-8] a retry gets the original result', () => {
   const rig = opened();
   const given: unknown[] = [undefined];
   for (let step = 1; step <= STEPS; step++) {

@@ -71,7 +71,7 @@ test('the next version is named by its number, or counted from the last release'
   );
 });
 
-test('a version that cannot be the next one is refused with the rule and the remedy', () => {
+test('a version that cannot be the next one is rejected with the rule and the remedy', () => {
   const like = 'a version is three numbers, like 0.2.1 or 0.3.0; patch, minor and major work, too';
   for (const asked of ['', 'v0.3.0', '0.3', '0.3.0-rc.1', '0.3.0+7', 'next', '00.3.0', ' 0.3.0']) {
     assert.throws(() => nextVersion(asked, TREE), {

@@ -91,7 +91,7 @@ test('[WHO-13] a full disk costs lines, which are counted, and cuts none', async
   await file.close();
 });
 
-test('[WHO-15] a file that cannot be written is refused', async () => {
+test('[WHO-15] a file that cannot be written is rejected', async () => {
   const missing = join(home, 'missing', 'file');
   for (const path of [missing, home]) {
     await assert.rejects(AuditFile.open(path, environment), {

@@ -77,7 +77,7 @@ test('[WHO-10] each write has a line with its names and result, and no value', a
   ]);
 });
 
-test('[WHO-10] what operators ask for has a line, and so has what the node refuses', async () => {
+test('[WHO-10] what operators ask for has a line, and so has what the node rejects', async () => {
   const { service, lines } = audited();
   const client = service.open();
   const change = { type: 'remove', id: 'refused' } as const;

@@ -111,7 +111,7 @@ test('[BACKUP-2] no more is sent than credit allows, and one chunk a turn', asyn
   assert.ok(more > 0 && more < WINDOW_BYTES + 300_000, `${more} bytes for more than the window`);
 });
 
-test('[BACKUP-3] a client that goes, cancels or is told no longer holds history', async () => {
+test('[BACKUP-3] a client that leaves, cancels or gets an error holds no history', async () => {
   const service = serviceWith(400, { maxBackups: 1 });
   const { node } = service;
   const held = countSnapshots(service);
@@ -161,7 +161,7 @@ test('[BACKUP-3] a reader that stalls or is overtaken by changes is given up', a
   assert.match(overtaken.message, /maxBackupGrowthBytes/);
 });
 
-test('[BACKUP-3] a node that stops tells who was reading', async () => {
+test('[BACKUP-3] a node that stops notifies the clients that were reading', async () => {
   const service = serviceWith(400);
   const channel = service.open();
   await begin(service, channel, 1);

@@ -125,7 +125,7 @@ async function mostAtOnce(
   return most;
 }
 
-test('[SRV-39] requests that came in one piece are taken as fast as answers leave', async () => {
+test('[SRV-39] requests that came in one piece are read as fast as responses leave', async () => {
   const most = await mostAtOnce(2000, (client) => {
     client.send(...Array.from({ length: 500 }, (_, i) => ({ type: 'status', id: i + 1 }) as const));
   });
@@ -142,7 +142,7 @@ test('[SRV-39] so are pings', async () => {
   assert.ok(most < 4000, `${most} bytes were answered at once`);
 });
 
-test('[SRV-34] a client that takes no answers is disconnected, and others go on', async () => {
+test('[SRV-34] a client that takes no responses is disconnected, and others go on', async () => {
   const limits = { pauseOutputBytes: BIG_BYTES, clientStallMs: 200 };
   await using service = await serviceWithBig(limits);
   using other = await NetworkClient.connect(service);
@@ -188,7 +188,7 @@ test('[SRV-48] when too much waits for all, who took nothing for longest goes fi
   for (const client of clients) client.socket.destroy();
 });
 
-test('[SRV-49] clients beyond the limits, in all and of one address, are told why', async () => {
+test('[SRV-49] clients over the limits, in total or per address, get the reason', async () => {
   for (const name of ['maxClients', 'maxClientsPerAddress']) {
     await using service = await NetworkService.start({ service: { [name]: 2 } });
     using first = await NetworkClient.connect(service);

@@ -190,7 +190,7 @@ test('[SRV-45] a store that cannot be opened is reported by what is wrong with i
   }
 });
 
-test('[SRV-46] waiting for founding peers can be aborted', async () => {
+test('[SRV-46] waiting for bootstrap peers can be aborted', async () => {
   const controller = new AbortController();
   const lines: string[] = [];
   const starting = startServer({
@@ -235,7 +235,7 @@ const BAD_OPTIONS: readonly (readonly [what: string, options: object, rule: RegE
 ];
 
 for (const [what, options, rule] of BAD_OPTIONS) {
-  test(`[SRV-47] ${what} is refused with the rule`, async () => {
+  test(`[SRV-47] ${what} is rejected with the rule`, async () => {
     await assert.rejects(startServer({ store: new MemoryLogStore(), ...GOOD, ...options }), {
       code: 'invalid-argument',
       message: rule,

@@ -87,7 +87,7 @@ class Model {
   };
 }
 
-test('[SRV-24] a release tells the one it lets in, however many wait', () => {
+test('[SRV-24] a release notifies only the next holder, however many wait', () => {
   const { log, grants, reported, wait, batch } = new Model();
   const places = Array.from({ length: 100 }, () => log.join('n', log.open()));
   // In any order: some of them wait here only since they lost another node.
@@ -125,7 +125,7 @@ test('[SRV-24] a release looks only at those it lets in', () => {
   assert.equal(looks, 1, 'nothing happened in the queue');
 });
 
-test('[SRV-24] thousands that are let in together are answered in several steps', () => {
+test('[SRV-24] thousands of simultaneous grants are sent in several steps', () => {
   const { log, grants, reported, wait, waits, batch } = new Model();
   const writer = log.join('n', log.open());
   const readers = Array.from({ length: 3000 }, () => log.join('n', log.open(), SHARED));
@@ -141,7 +141,7 @@ test('[SRV-24] thousands that are let in together are answered in several steps'
   assert.deepEqual(reported, readers.toSpliced(2000, 1));
 });
 
-test('[SRV-22] a wait that is dropped while another is told hears nothing', () => {
+test('[SRV-22] a wait that is dropped while another is notified gets nothing', () => {
   const { log, grants, batch } = new Model();
   const writer = log.join('m', log.open());
   const reported: LockPlaceRef[] = [];
@@ -159,7 +159,7 @@ test('[SRV-22] a wait that is dropped while another is told hears nothing', () =
   assert.deepEqual(reported, [waits[0]!.place]);
 });
 
-test('[SRV-25] a place that goes before its turn is told of, wherever it stands', () => {
+test('[SRV-25] a place removed before its grant is reported, at any position', () => {
   const { log, reported, wait, batch } = new Model();
   const sessions = [log.open(), log.open(), log.open()] as const;
   const places = sessions.map((session) => log.join('n', session));
@@ -169,7 +169,7 @@ test('[SRV-25] a place that goes before its turn is told of, wherever it stands'
   assert.deepEqual(reported, [places[2]]);
 });
 
-test('[SRV-25] who waits on a node that lags is told once it has caught up', () => {
+test('[SRV-25] a waiter on a lagging node is notified once the node catches up', () => {
   const { log, reported, wait, batch } = new Model();
   const ahead = new Log(registryWith({}));
   const name = 'n';
@@ -202,7 +202,7 @@ test('[SRV-25] a state replaced by a snapshot is looked at as a whole', () => {
   assert.deepEqual(reported, places.slice(1), 'one is gone, one holds');
 });
 
-test('[SRV-24] whatever joins, leaves and ends, who waits is told when it is decided', () => {
+test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decided', () => {
   const step = fc.record({
     what: fc.constantFrom('join', 'join', 'join', 'leave', 'end', 'drop', 'batch'),
     which: fc.nat(20),
@@ -259,7 +259,7 @@ function waiting(setup: ConstructorParameters<typeof TestService>[0] = {}): Wait
   return { service, client: service.open(), log, holder, next };
 }
 
-test('[SRV-23] a wait for a grant is answered with how the place stands', async () => {
+test('[SRV-23] a wait for a grant returns the state of the place', async () => {
   const { service, client, log, holder, next } = waiting();
   client.send(waitFor(1, next));
   await delivered();
@@ -282,7 +282,7 @@ test('[SRV-23] a wait for a grant is answered with how the place stands', async 
   assert.ok(rejection.type === 'error' && rejection.code === 'not-held');
 });
 
-test('[SRV-23] a wait for a grant is cancelled, refused and ended as a watch is', async () => {
+test('[SRV-23] a wait for a grant is cancelled, rejected and ended as a watch is', async () => {
   const { service, client, log, holder, next } = waiting({ service: { maxWatchesPerClient: 3 } });
   client.send(...[1, 2, 3, 4].map((id) => waitFor(id, next)), { type: 'cancel', id: 2 });
   client.send(waitFor(5, { ...next, name: '' }), { type: 'cancel', id: 3 });

@@ -67,7 +67,7 @@ function watchByKey(id: number, place: string): Request {
   return decodeRequest(encodeRequest({ ...watch, id, filter: UNFILTERED }, 5));
 }
 
-test('[LEVEL-26] a lost lock is told of at every level, to older clients too', async () => {
+test('[LEVEL-26] a lost lock is reported at every level, to older clients too', async () => {
   const service = new TestService();
   const held = lockIn(service);
   const place = queueKey('jobs/nightly', held.session);
@@ -91,7 +91,7 @@ test('[LEVEL-26] a lost lock is told of at every level, to older clients too', a
   for (const id of [11, 12]) assert.equal(keysOf(client, id).length, 1, 'the end of the place');
 });
 
-test('[LEVEL-26] who asks for broken locks is told of them by name, at every level', async () => {
+test('[LEVEL-26] broken locks are reported by name on request, at every level', async () => {
   const service = new TestService();
   const filter = { ...UNFILTERED, causes: ['broken', 'expired'] } as const;
   const watch = { type: 'watch', end: undefined, filter } as const;
@@ -131,7 +131,7 @@ test('[LEVEL-27] clients learn the level, and their watches stay when it rises a
   assert.ok(early.of(1).every(({ type }) => type !== 'watchEnded'));
 });
 
-test('[LEVEL-26] a lock broken in the batch in which the level rises is told of', async () => {
+test('[LEVEL-26] a lock broken in the batch in which the level rises is reported', async () => {
   const service = new TestService();
   const held = lockIn(service);
   await settled(service);
@@ -150,7 +150,7 @@ test('[LEVEL-26] a lock broken in the batch in which the level rises is told of'
   assert.deepEqual(keysOf(client, 2), [queueKey('jobs/nightly', held.session)]);
 });
 
-test('[LEVEL-26] a lock lost before the level rose is told of after it', async () => {
+test('[LEVEL-26] a lock lost before the level rose is reported after it', async () => {
   const service = new TestService();
   const held = lockIn(service);
   const from = service.node.registry.revision + 1;

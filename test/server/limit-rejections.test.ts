@@ -3,7 +3,7 @@ import { test } from 'node:test';
 import { LimitRejections } from '../../src/server/monitoring/limit-rejections.ts';
 import { openRequest } from '../../src/server/requests/open-request.ts';
 
-test('[METRIC-12] refusals are counted by limits, not by names that users chose', () => {
+test('[METRIC-12] rejections are counted by limits, not by names that users chose', () => {
   const rejections = new LimitRejections();
   const open = openRequest({ type: 'status', id: 1 }, 0);
   const rejected = (message: string): void => {

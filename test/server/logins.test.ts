@@ -104,7 +104,7 @@ function withAnn(): { service: ClosedService; user: number; login: number } {
   return { service, user, login };
 }
 
-test('[SRV-73] whoever proves the password has the rights of its user, until it ends', async () => {
+test('[SRV-73] a client with the password has the rights of its user, until it ends', async () => {
   const { service, login } = withAnn();
   const client = new TestClient(service);
   assert.equal(await client.read('a'), 'not-logged-in');
@@ -134,7 +134,7 @@ test('[SRV-73] a token is a login of its own', async () => {
   assert.equal(await client.read('a'), 'ok');
 });
 
-test('[SRV-72] a wrong password and an unknown user get the same answers', async () => {
+test('[SRV-72] a wrong password and an unknown user get the same responses', async () => {
   const { service } = withAnn();
   const messages = [];
   for (const name of ['ann', 'eve']) {
@@ -153,7 +153,7 @@ test('[SRV-72] a wrong password and an unknown user get the same answers', async
   assert.equal(service.log.filter((line) => /could not log in/.test(line)).length, 2);
 });
 
-test('[SRV-74] a challenge is good for one proof, which nobody else can use', async () => {
+test('[SRV-74] a challenge is good for one proof, which no other client can use', async () => {
   const { service } = withAnn();
   const client = new TestClient(service);
   const attempt = await client.begin('password', 'ann');
@@ -197,7 +197,7 @@ test('[SRV-75] a node that has not heard of the end of a login learns of it firs
   assert.deepEqual(response.hash?.salt, new Uint8Array(way.salt));
 });
 
-test('[SRV-76] after 5 wrong proofs in a second, answers wait, right ones too', async () => {
+test('[SRV-76] after 5 wrong proofs in a second, responses wait, right ones too', async () => {
   const { service } = withAnn();
   const client = new TestClient(service);
   for (let tries = 0; tries < 4; tries++) {

@@ -34,7 +34,7 @@ async function asked(service: NetworkService, count: number): Promise<void> {
   service.node.turn();
 }
 
-test('[SRV-30] a client is welcomed, and many answers of one turn leave in one write', async () => {
+test('[SRV-30] a client is welcomed, and the responses of one turn share one write', async () => {
   await using service = await NetworkService.start();
   service.node.setLeader({ id: 'b', address: 'b:7400' });
   using client = await NetworkClient.connect(service);
@@ -160,7 +160,7 @@ for (const [name, bytes, reason] of GARBAGE) {
   });
 }
 
-test('[LEVEL-4] a request of a later release is answered, and the connection stays', async () => {
+test('[LEVEL-4] a request of a later release gets a response; the connection stays', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   client.socket.write(frame(Uint8Array.of(CLIENT_PROTOCOL_VERSION, 99, 7)));
@@ -267,7 +267,7 @@ test('[SRV-36] when a client goes, its watches go with it', async () => {
   assert.deepEqual(service.log, []);
 });
 
-test('[SRV-37] an answer that fits in no frame is an error, not silence', async () => {
+test('[SRV-37] a response that fits in no frame is an error, not silence', async () => {
   await using service = await NetworkService.start({ service: { maxFrameBytes: 65_536 } });
   service.node.apply(put('big', new Uint8Array(70_000)));
   using client = await NetworkClient.connect(service);
@@ -279,7 +279,7 @@ test('[SRV-37] an answer that fits in no frame is an error, not silence', async 
   assert.equal(response.code, 'too-large');
 });
 
-test('[SRV-38] closing answers what is open and then ends the connections', async () => {
+test('[SRV-38] closing completes open requests and then ends the connections', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);
   client.send(get(1), {

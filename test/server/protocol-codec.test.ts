@@ -75,7 +75,7 @@ test('[SRV-2] a large payload goes to the socket uncopied', () => {
   assert.equal(decodeRequest(second.head).id, 10);
 });
 
-test('[SRV-3] a truncated message is refused, wherever it is cut before its payload', () => {
+test('[SRV-3] a truncated message is rejected, wherever it is cut before its payload', () => {
   const requests: Request[] = [
     { type: 'watch', id: 300, start: 'from', end: 'to', from: 77, filter: UNFILTERED },
     { type: 'cancel', id: 300 },
@@ -107,7 +107,7 @@ test('[SRV-3] a truncated message is refused, wherever it is cut before its payl
   );
 });
 
-test('[SRV-3] bytes left over, unknown tags and other versions are refused', () => {
+test('[SRV-3] bytes left over, unknown tags and other versions are rejected', () => {
   const status = encodeRequest({ type: 'status', id: 1 }, FIRST_CLIENT_PROTOCOL_VERSION);
   assert.throws(() => decodeRequest(Uint8Array.of(...status, 0)), /left over/);
   assert.throws(() => decodeRequest(Uint8Array.of(status[0]!, 99, 1)), /unknown request type 99/);
@@ -137,7 +137,7 @@ test('[LEVEL-4] what a later release adds to messages is passed over', () => {
   );
 });
 
-test('[SRV-3] no bytes make a decoder do anything but decode or refuse', () => {
+test('[SRV-3] no bytes make a decoder do anything but decode or reject', () => {
   fc.assert(
     fc.property(fc.uint8Array({ maxLength: 64 }), fc.nat({ max: 10 }), (noise, tag) => {
       const bytes = Uint8Array.of(1, tag, ...noise);
@@ -167,7 +167,7 @@ test('[SRV-4] a patience is whole milliseconds, cut to one day', () => {
   assert.equal(greedy.type === 'leaderQuery' && greedy.timeoutMs, MAX_REQUEST_TIMEOUT_MS);
 });
 
-test('[SRV-5] what people type is refused with the rule it breaks', () => {
+test('[SRV-5] what people type is rejected with the rule it breaks', () => {
   assert.equal(messageOf(add('d', '10.0.0.4:7400')), undefined);
   assert.equal(messageOf(add('d', '[::1]:7400')), undefined);
   assert.match(messageOf(add('', 'h:1')) ?? '', /^id: a node id is made of/);

@@ -17,7 +17,7 @@ function watch(id: number): Request {
   return { type: 'watch', id, start: '', end: undefined, from: 0, filter: UNFILTERED };
 }
 
-test('[TREE-50] a quarantined node ends watches and refuses clients', async () => {
+test('[TREE-50] a quarantined node ends watches and rejects clients', async () => {
   const { node, open, service } = new TestService();
   const client = open();
   client.send(watch(1));

@@ -53,7 +53,7 @@ function keysSent(client: TestChannel, id: number): string[] {
   });
 }
 
-test('[SM-144] earlier clients can read why a query is refused', async () => {
+test('[SM-144] earlier clients can read why a query is rejected', async () => {
   const service = new ClosedService();
   const client = service.client('ann', [toRead('a', 'b')]);
   const ask = (id: number, key: string): Promise<Response | undefined> => {
@@ -113,7 +113,7 @@ test('[SM-145] a watch that receives nothing ends, too, and other changes end no
   assert.equal(client.of(1).at(-1)?.type, 'watchEnded');
 });
 
-test('[SM-145] a watch that reads history ends, though nobody tells of the change', async () => {
+test('[SM-145] a watch that reads history ends, even if not notified of the change', async () => {
   const service = new ClosedService({ service: { watchSliceBytes: 1000 } });
   const client = service.client('ann', [toRead('a', 'b')]);
   for (let i = 0; i < 200; i++) service.write(put('a', 'x'.repeat(100)));
@@ -211,7 +211,7 @@ test('[SM-147] without a quorum a node goes by the rights that it knows', async 
   assert.deepEqual(service.maintained, ['quarantine']);
 });
 
-test('[SM-147] everybody may ask for the status, and operators for the log', async () => {
+test('[SM-147] any client may ask for the status, and operators for the log', async () => {
   const service = new ClosedService();
   const guest = new TestChannel(service.service, GUEST);
   assert.equal((await responseTo(service, guest, { type: 'status', id: 1 }))?.type, 'status');
@@ -234,7 +234,7 @@ test('[SM-148] only the user of a session waits for its lock', async () => {
   assert.equal((await responseTo(service, owner, wait))?.type, 'ok');
 });
 
-test('[SM-150] the node tells the leader who renews a session, and the client cannot', async () => {
+test('[SM-150] the node, not the client, names the renewing user to the leader', async () => {
   const service = new ClosedService();
   service.node.registry.leaderSide.elected(0);
   const asked = { ttlMs: 60_000, label: '', metadata: new Uint8Array(0), trapExits: false };

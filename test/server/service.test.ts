@@ -94,7 +94,7 @@ test('[SRV-12] errors keep code, message and outcome, and name the leader', asyn
   });
 });
 
-test('[SRV-13] too large requests are refused before the node, with the limit', async () => {
+test('[SRV-13] too large requests are rejected before the node, with the limit', async () => {
   const { node, open } = new TestService({ service: { maxCommandBytes: 100, maxQueryBytes: 50 } });
   const client = open();
   client.send(propose(1, new Uint8Array(101)));
@@ -106,7 +106,7 @@ test('[SRV-13] too large requests are refused before the node, with the limit', 
   assert.equal(node.status().pendingCommands, 0);
 });
 
-test('[SRV-5] commands reserved for the leader are refused when a client sends them', async () => {
+test('[SRV-5] commands reserved for the leader are rejected when a client sends them', async () => {
   const { node, open } = new TestService();
   const client = open();
   const opened = node.apply(
@@ -173,7 +173,7 @@ test('[SRV-14] a client with too much in flight is overloaded, others are not', 
   }
 });
 
-test('[SRV-15] cancelling answers at once, and the late answer is dropped', async () => {
+test('[SRV-15] cancelling responds at once, and the late result is dropped', async () => {
   const { node, open } = new TestService();
   const client = open();
   client.send(propose(1, put('a', 'x')), query(2, 'linearizable'));
@@ -197,7 +197,7 @@ test('[SRV-15] cancelling answers at once, and the late answer is dropped', asyn
   assert.equal(client.of(2).length, 1);
 });
 
-test('[SRV-16] status tells everything about the node, its members and its revision', async () => {
+test('[SRV-16] status reports all about the node, its members and its revision', async () => {
   const { node, open } = new TestService();
   node.setLeader({ id: 'b', address: 'b:1' });
   node.apply(put('a', 'x'));
@@ -235,7 +235,7 @@ test('[SRV-16] status tells everything about the node, its members and its revis
   });
 });
 
-test('[SRV-17] members and transfers are checked, passed on and answered', async () => {
+test('[SRV-17] members and transfers are checked, passed on and get a response', async () => {
   const { node, open } = new TestService();
   const client = open();
   const base = { type: 'member', timeoutMs: 0 } as const;
@@ -268,7 +268,7 @@ test('[SRV-18] keep-alives reach the leader side', async () => {
   assert.deepEqual(response, { type: 'keepAlive', ttlMs: [0] });
 });
 
-test('[SRV-19] every client is told when the leader changes, and at first who leads', async () => {
+test('[SRV-19] every client is notified of the first leader, and of each change', async () => {
   const { node, open } = new TestService();
   const early = open();
   await delivered();
@@ -334,7 +334,7 @@ test('[WATCH-64] cancelling a watch ends it, and credit for what is over is igno
   assert.equal(errorOf(client.single(2)).code, 'aborted');
 });
 
-test('[SRV-20] a stopping node refuses new work, answers the old, then closes', async () => {
+test('[SRV-20] a stopping node rejects new work, completes the old, then closes', async () => {
   const { node, open, service } = new TestService();
   const client = open();
   client.send(propose(1, put('a', 'x')), propose(2, put('b', 'y')), watchAll(3, 1));

@@ -68,7 +68,7 @@ test('[SRV-52] no replica continues without a key for which it lacked memory', a
   assert.deepEqual(await missingAt(await cluster.leader()), []);
 });
 
-test('[SRV-52] an error in the registry itself is no refusal either', () => {
+test('[SRV-52] an error in the registry itself is no rejection either', () => {
   const registry = new RegistryStateMachine();
   const context = { index: 1, term: 1, time: 1 };
   // Stands for any: a command meets a state that cannot be.

@@ -53,7 +53,7 @@ test('[SRV-80] one user fills half of a node, and two a third each', async () =>
   assert.equal(await fill(second), CAPACITY / 2);
 });
 
-test('[SRV-81] while nobody has logged in, one client has all the room', async () => {
+test('[SRV-81] while no user has logged in, one client has all the capacity', async () => {
   const service = new TestService({ capacity: CAPACITY });
   const guest = new TestChannel(service.service, GUEST);
   assert.equal(await fill(guest), SENT);

@@ -148,7 +148,7 @@ test('[WATCH-56] a watch open while a snapshot is restored sees what the snapsho
   assert.equal(slow.target.ended?.resumeFrom, lagging.registry.compactRevision + 1);
 });
 
-test('[WATCH-57] a watch that sees no events is told how far it is', () => {
+test('[WATCH-57] a watch that sees no events gets progress notifications', () => {
   const model = new WatchModel({ historyRevisions: 60 });
   const idle = model.watch({ start: 'x', end: 'y' });
   for (let i = 1; i <= 120; i++) {
@@ -178,7 +178,7 @@ test('[WATCH-57] a watch without events can be resumed however history is shorte
   }
 });
 
-test('[WATCH-57] a watch that found nothing in history is told how far that was', () => {
+test('[WATCH-57] a watch that found nothing in history gets a progress notification', () => {
   const model = new WatchModel();
   for (let i = 1; i <= 30; i++) model.apply(put('a', String(i)));
   model.hub.dispatch();
@@ -235,7 +235,7 @@ test('[WATCH-59] all changes of a revision come in one message, however many', (
   assert.equal(all.target.revisions[0]?.events.length, 40);
 });
 
-test('[WATCH-60] history is read in bounded steps with room for other work between them', () => {
+test('[WATCH-60] history is read in bounded steps with time for other work between them', () => {
   const model = new WatchModel({}, { windowBytes: 1_000_000 });
   for (let i = 1; i <= 500; i++) model.apply(put(`a/${i}`, 'x'.repeat(100)));
   model.hub.dispatch();

@@ -33,7 +33,7 @@ function speaking(address: string): Rogue {
   return one;
 }
 
-test('[NET-51] before the start, probes are served, and others are told to come back', async () => {
+test('[NET-51] before the start, probes are served, and others are asked to retry', async () => {
   const probes: Socket[] = [];
   const transport = transportAt(0, probes);
   transport.listenEarly();

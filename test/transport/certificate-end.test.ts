@@ -62,7 +62,7 @@ test('[CONF-18] a renewal is warned of at once if its authority ends soon', () =
   assert.match(said[0] ?? '', /^this node's authority \(CN=root\) ends in 1 day/);
 });
 
-test('[NET-62] a refusal for the days of a certificate names the clock, too', () => {
+test("[NET-62] a rejection for a certificate's validity period names the clock, too", () => {
   const early = Object.assign(new Error('certificate is not yet valid'), {
     code: 'CERT_NOT_YET_VALID',
   });

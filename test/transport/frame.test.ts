@@ -188,7 +188,7 @@ test('[NET-4] frames join others only as far as the limit allows', () => {
   assert.deepEqual(lengths, [0, 9, 0, 9, 40, 8, 1]);
 });
 
-test('[NET-4] a frame that claims to go on behind its series is refused', () => {
+test('[NET-4] a frame that claims to go on behind its series is rejected', () => {
   const stream = concat(gather([{ ...emptyParts, fields: patterned(4) }, emptyParts]));
   const at = FRAME_HEADER_BYTES + 4;
   for (const size of [1, 255]) {
@@ -204,7 +204,7 @@ test('[NET-4] a frame that claims to go on behind its series is refused', () => 
   }
 });
 
-test('[NET-3] a stream that ends inside a frame is told from one that ends between two', () => {
+test('[NET-3] a stream that ends inside a frame differs from one that ends between two', () => {
   const frame = encodeFrame(17, patterned(50));
   for (let end = 0; end <= frame.length; end++) {
     const rule = ruleOf(() => decodeAll([frame.subarray(0, end)]));
@@ -212,7 +212,7 @@ test('[NET-3] a stream that ends inside a frame is told from one that ends betwe
   }
 });
 
-test('[NET-4] a frame over the limit is refused by its header alone', () => {
+test('[NET-4] a frame over the limit is rejected by its header alone', () => {
   const frame = encodeFrame(17, patterned(100));
   assert.equal(
     ruleOf(() => decodeAll([frame], frame.length)),
@@ -242,7 +242,7 @@ test('[NET-29] a frame takes memory as it arrives, whatever size its header clai
   }
 });
 
-test('[NET-4] garbage is refused as such once a header has come', () => {
+test('[NET-4] garbage is rejected as such once a header has come', () => {
   fc.assert(
     fc.property(fc.uint8Array({ minLength: FRAME_HEADER_BYTES, maxLength: 99 }), (garbage) => {
       assert.equal(

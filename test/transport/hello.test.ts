@@ -62,7 +62,7 @@ test('[NET-7] a hello is read however it is cut, and what follows it is kept', (
   }
 });
 
-test('[NET-7] a stranger is told by the first byte that differs', () => {
+test('[NET-7] a foreign protocol is detected at the first byte that differs', () => {
   const http = new TextEncoder().encode('GET / HTTP/1.1\r\n');
   assertBroken(http, 'wrong-magic', /HTTP request/);
   const http2 = new TextEncoder().encode('PRI * HTTP/2.0\r\n');
@@ -85,7 +85,7 @@ test('[LEVEL-3] the highest version that both sides know is spoken', () => {
   }
 });
 
-test('[NET-7] wrong versions and unknown stream kinds are refused', () => {
+test('[NET-7] wrong versions and unknown stream kinds are rejected', () => {
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload: PAYLOAD } as const;
   const older = encodeHello({ ...hello, version: 2 });
   assertBroken(older, 'wrong-version', /version 2, this side speaks 3 to 4/);
@@ -108,7 +108,7 @@ test('[NET-7] a hello may be neither long nor another frame', () => {
   assertBroken(reply, 'unexpected-frame', /kind 2/);
 });
 
-test('[NET-7] replies are read back: accepted with a payload, refused with a reason', () => {
+test('[NET-7] replies are read back: accepted with a payload, rejected with a reason', () => {
   for (const reply of [
     { type: 'accepted', payload: PAYLOAD },
     { type: 'refused', code: 'wrong-cluster', reason: 'größer' },
@@ -160,7 +160,7 @@ test('[LEVEL-3] a client that knows more is spoken to in the highest version kno
   assert.deepEqual(understood, { ...hello, clientProtocolVersion: CLIENT_PROTOCOL_VERSION });
 });
 
-test('[NET-23] a client of another cluster or version is refused, one naming none is not', () => {
+test('[NET-23] a client of another cluster or version is rejected, one naming none is not', () => {
   const hello = { clientProtocolVersion: CLIENT_PROTOCOL_VERSION, clusterName: 'mine' };
   assert.equal(checkClient(hello, 'mine'), undefined);
   assert.equal(checkClient({ ...hello, clusterName: '' }, 'mine'), undefined);

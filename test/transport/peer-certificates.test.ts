@@ -55,7 +55,7 @@ function dial(from: TcpTestNode, ...others: readonly TcpTestNode[]): void {
   from.transport.setPeers(new Map(others.map((one) => [one.recorder.own.id, one.address])));
 }
 
-test('[NET-42] a stranger is no peer, though its certificate names it', async () => {
+test('[NET-42] an outsider is no peer, though its certificate names it', async () => {
   const a = await start('a', { members: { a: {}, b: {} } });
   const web = await start('web', { members: { a: {} } });
   dial(web, a);
@@ -63,7 +63,7 @@ test('[NET-42] a stranger is no peer, though its certificate names it', async ()
   assert.deepEqual(a.recorder.seen, []);
 });
 
-test('[NET-42] a certificate that names another node is refused by both sides', async () => {
+test('[NET-42] a certificate that names another node is rejected by both sides', async () => {
   const a = await start('a', { members: { a: {}, b: {} } });
   const b = await start('b', { certificate: 'web', members: { a: {}, b: {} } });
   dial(a, b);
@@ -96,7 +96,7 @@ test('[NET-43] others that were connected all the time are asked for who is new'
   await eventually('it is let in', () => a.recorder.hasSeen('d'));
 });
 
-test('[NET-44] who was let in before a node knew its cluster is judged again', async () => {
+test('[NET-44] a peer admitted before a node knew its cluster is verified again', async () => {
   const d = await start('d', { identity: { clusterId: '' } });
   const a = await start('a', { members: { a: {}, d: {} } });
   const web = await start('web', { members: { d: {} } });
@@ -132,7 +132,7 @@ test('[NET-52] a node that is being filled believes the member that let it in', 
   assert.equal(d.recorder.hasSeen('web'), false);
 });
 
-test('[NET-52] peers from the peer list are judged again once the log names members', async () => {
+test('[NET-52] peers from the peer list are reverified once the log names members', async () => {
   const members = { a: { isAssumed: true }, b: { isAssumed: true } };
   const d = await start('d', { members });
   const [a, b] = [
@@ -187,7 +187,7 @@ test('[NET-50] by the rule `address`, a host in the peer list will do, too', asy
   await eventually('another is not', () => b.recorder.noticed(/name the host of b.example:1/) > 0);
 });
 
-test('[NET-47] a peer that is reached at no address is refused', async () => {
+test('[NET-47] a peer that is reached at no address is rejected', async () => {
   const [a, b] = [await network.start('a'), await network.start('b')];
   b.recorder.own = { ...b.recorder.own, address: 'nonsense' };
   dial(b, a);

@@ -80,7 +80,7 @@ test('[SRV-71] a proof is good for one cluster, name and pair of nonces', () => 
   assert.ok(!isProof(prove(stolen, TERMS), verifier, TERMS));
 });
 
-test('[SRV-72] a user who does not exist has a salt that stays, like everybody else', () => {
+test('[SRV-72] a user who does not exist has a stable salt, like any other user', () => {
   const secret = new Uint8Array(16).fill(9);
   const made = unknownUserHash(secret, 'nobody');
   assert.deepEqual(unknownUserHash(secret, 'nobody'), made);
@@ -92,7 +92,7 @@ test('[SRV-72] a user who does not exist has a salt that stays, like everybody e
   assert.notDeepEqual(newPasswordHash().salt, real.salt);
 });
 
-test('[API-525] a client refuses to hash its password cheaply, or with much memory', () => {
+test('[API-525] a client declines to hash its password cheaply, or with much memory', () => {
   const hash = newPasswordHash();
   assert.equal(checkHash(hash), undefined);
   assert.match(checkHash({ ...hash, log2N: 14 }) ?? '', /too easy to guess/);

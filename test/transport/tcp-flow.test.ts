@@ -83,7 +83,7 @@ test('[NET-21] a peer that stops reading costs its queue, and others flow', asyn
   assert.ok(arrived > 0 && arrived < total / 4, `${arrived} of ${total} were kept`);
 });
 
-test('[NET-21] a queue that was full takes nothing until half has left, and tells once', () => {
+test('[NET-21] a queue that was full takes nothing until half has left, and signals once', () => {
   let reported = 0;
   const limit = new QueueLimit(100, () => reported++);
   assert.deepEqual(
@@ -172,7 +172,7 @@ test('[NET-21] after lost messages a node still knows the last identity of its p
   assert.equal(last(), 'new');
 });
 
-test('[NET-25] a stream that carries bytes is told so, a silent one is closed', async () => {
+test('[NET-25] a stream that carries bytes reports activity, a silent one is closed', async () => {
   const limits = { pingIntervalMs: 10, missedPings: 3 };
   const b = await network.start('b', {}, '127.0.0.1:0', { limits });
   const rogue = new Rogue(b.address).greet(identityOf('x'));
@@ -332,7 +332,7 @@ test('[NET-28] a malformed address is reported, not thrown', async () => {
   await eventually('it is reported', () => a.recorder.noticed(/'nonsense' is not host:port/) === 1);
 });
 
-test('[NET-19] an interface this machine does not have is refused by name', async () => {
+test('[NET-19] an interface this machine does not have is rejected by name', async () => {
   await assert.rejects(network.start('a', {}, undefined, { host: '192.0.2.1' }), (error) => {
     return error instanceof HoldfastError && /192\.0\.2\.1/.test(error.message);
   });

@@ -85,7 +85,7 @@ test('[NET-20] garbage', async () => {
   await assertThrownOut(newRogue().send(Buffer.alloc(5000, 0xee)), /not Holdfast's protocol/);
 });
 
-test('[NET-20] a protocol version that no release speaks, which is told the reason', async () => {
+test('[NET-20] a protocol version that no release speaks, which gets the reason', async () => {
   const hello = { streamKind: 'peer', version: 2, payload: new Uint8Array(0) } as const;
   const one = newRogue().send(encodeHello(hello));
   await assertThrownOut(one, /protocol version 2, this side speaks 3 to 4/);
@@ -93,14 +93,14 @@ test('[NET-20] a protocol version that no release speaks, which is told the reas
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-version');
 });
 
-test('[NET-20] a foreign cluster, which is told the reason', async () => {
+test('[NET-20] a foreign cluster, which gets the reason', async () => {
   const one = newRogue().greet(identityOf('x', { clusterName: 'foreign' }));
   await assertThrownOut(one, /cluster 'foreign' is not this one/);
   const reply = decodeHelloReply(one.response()!);
   assert.equal(reply.type === 'refused' && reply.code, 'wrong-cluster');
 });
 
-test('[NET-20] a hello too long for a stranger', async () => {
+test('[NET-20] a hello too long for an unauthenticated client', async () => {
   const payload = new Uint8Array(100_000);
   await assertThrownOut(
     newRogue().send(encodeHello({ streamKind: 'peer', version: PROTOCOL_VERSION, payload })),
@@ -242,7 +242,7 @@ test('[NET-23] a client is handed over with what it sent after its hello', async
   assert.deepEqual(decodeClientWelcome(reply.payload), welcome);
 });
 
-test('[NET-23] a client that is refused is told why, and the log too', async () => {
+test('[NET-23] a rejected client gets the reason, which is also logged', async () => {
   b = await network.start('c', {}, '127.0.0.1:0', {
     onClient: () => assert.fail('not to be handed over'),
   });

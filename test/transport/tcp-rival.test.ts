@@ -59,7 +59,7 @@ test('[NET-48] a running process keeps a second one with its store out', async (
   assert.deepEqual(c.recorder.lost, []);
 });
 
-test('[NET-48] the first is refused where all nodes prefer the second', async () => {
+test('[NET-48] the first is rejected where all nodes prefer the second', async () => {
   const b = await network.start('b');
   b.recorder.preferred = 'second';
   const c = await network.start('c', started('first'));

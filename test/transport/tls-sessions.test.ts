@@ -58,7 +58,7 @@ function visit(
 }
 
 for (const streamKind of ['client', 'peer', 'bulk'] as const) {
-  test(`[NET-26] a ${streamKind} without a certificate is refused at its second try`, async () => {
+  test(`[NET-26] a ${streamKind} without a certificate is rejected at its second try`, async () => {
     const node = await network.start('a', {}, '127.0.0.1:0', { tls: mutual });
     const first = await visit(node, streamKind, {});
     await eventually('it gets a ticket all the same', () => first.ticket() !== undefined);
@@ -97,7 +97,7 @@ for (const peerCertificates of ['any', 'id'] as const) {
   });
 }
 
-test('[NET-63] a certificate of a stranger is refused though clients need none', async () => {
+test("[NET-63] an outsider's certificate is rejected though clients need none", async () => {
   const tls = { ...mutual, clientCertificates: 'optional' } as const;
   const node = await network.start('a', {}, '127.0.0.1:0', { tls });
   const outsider = { key: pem('stranger.key'), cert: pem('stranger.pem') };

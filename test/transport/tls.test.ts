@@ -41,7 +41,7 @@ test('[NET-26] peers with certificates of one authority talk, snapshots included
   assert.deepEqual([a.recorder.notices, b.recorder.notices], [[], []]);
 });
 
-test('[NET-26] a peer whose certificate another authority signed is refused', async () => {
+test('[NET-26] a peer whose certificate another authority signed is rejected', async () => {
   const a = await start('a', mutual);
   const b = await start('b', { ...outsider, ca, requestClientCertificate: true });
   a.transport.setPeers(new Map([[nodeId('b'), b.address]]));
@@ -54,7 +54,7 @@ test('[NET-26] a peer whose certificate another authority signed is refused', as
   assert.deepEqual([a.recorder.seen, b.recorder.seen], [[], []]);
 });
 
-test('[NET-26] whoever has no certificate is refused when one is demanded', async () => {
+test('[NET-26] a client without a certificate is rejected when one is demanded', async () => {
   const a = await start('a', mutual);
   const socket = connectTls({ ...parseAddress(a.address), ca });
   let said = '';
@@ -67,7 +67,7 @@ test('[NET-26] whoever has no certificate is refused when one is demanded', asyn
   );
 });
 
-test('[NET-26] a browser without a certificate reads why it is refused', async () => {
+test('[NET-26] a browser without a certificate reads why it is rejected', async () => {
   const a = await start('a', mutual);
   const socket = connectTls({ ...parseAddress(a.address), ca });
   socket.write(`GET / HTTP/1.1\r\nHost: ${a.address}\r\n\r\n`);
@@ -77,7 +77,7 @@ test('[NET-26] a browser without a certificate reads why it is refused', async (
   assert.match(said, /^HTTP\/1\.1 403 [^]*\r\n\r\nyour certificate is missing: .*\nInstall a/);
 });
 
-test('[NET-26] plain speech to a port with TLS is refused, and the other way round', async () => {
+test('[NET-26] plain speech to a port with TLS is rejected, and the other way round', async () => {
   const a = await start('a', mutual);
   const plain = await start('p', undefined);
   const rogue = new Rogue(a.address).send('HLDF\u0001\u0000\u0001\u0000');
@@ -88,7 +88,7 @@ test('[NET-26] plain speech to a port with TLS is refused, and the other way rou
   assert.deepEqual([a.recorder.seen, plain.recorder.seen], [[], []]);
 });
 
-test('[NET-24] connections that never finish TLS count as strangers too', async () => {
+test('[NET-24] connections that never finish TLS count as unauthenticated', async () => {
   const limits = { maxPendingConnections: 2, handshakeTimeoutMs: 200 };
   const connections = new ConnectionTracker((_level, line) => a.recorder.notice(line), limits);
   const a = await network.start('a', {}, '127.0.0.1:0', { tls: mutual, connections });

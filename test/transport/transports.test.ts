@@ -95,7 +95,7 @@ function handshakeTests(network: () => TestNetwork): void {
     assert.deepEqual(a.recorder.received, []);
   });
 
-  test('[NET-11] a handshake tells both sides the identity of the other', async () => {
+  test('[NET-11] a handshake gives both sides the identity of the other', async () => {
     const [a, b] = await startPair(network());
     assert.ok(a.recorder.seen.every((peer) => peer.id === 'b' && peer.address === b.address));
     assert.ok(b.recorder.seen.every((peer) => peer.storeId === 'store-a'));
@@ -113,7 +113,7 @@ async function assertRejected(a: TestNode, b: TestNode, reason: RegExp): Promise
 }
 
 function rejectionTests(network: () => TestNetwork): void {
-  test('[NET-12] another cluster name is refused, and both sides log why', async () => {
+  test('[NET-12] another cluster name is rejected, and both sides log why', async () => {
     const a = await network().start('a');
     const b = await network().start('b', { clusterName: 'other' });
     await assertRejected(a, b, /cluster 'test' is not this one, 'other'/);
@@ -121,7 +121,7 @@ function rejectionTests(network: () => TestNetwork): void {
     assert.deepEqual(b.recorder.received, []);
   });
 
-  test('[NET-12] known cluster ids that differ are refused, an unknown one is not', async () => {
+  test('[NET-12] known cluster ids that differ are rejected, an unknown one is not', async () => {
     const a = await network().start('a', { clusterId: 'one' });
     const b = await network().start('b', { clusterId: 'two' });
     await assertRejected(a, b, /cluster id one is not this cluster's, two/);
@@ -130,7 +130,7 @@ function rejectionTests(network: () => TestNetwork): void {
     await eventually('a node without a cluster gets in', () => b.recorder.hasSeen('c'));
   });
 
-  test("[NET-13] a peer with this node's own id is refused as a duplicate", async () => {
+  test("[NET-13] a peer with this node's own id is rejected as a duplicate", async () => {
     const a = await network().start('a');
     const twin = await network().start('a', { storeId: 'another disk' });
     a.transport.setPeers(new Map([[nodeId('b'), twin.address]]));
@@ -141,13 +141,13 @@ function rejectionTests(network: () => TestNetwork): void {
     assert.deepEqual([a.recorder.seen, twin.recorder.seen], [[], []]);
   });
 
-  test('[NET-13] a node that dials itself under another name is told so', async () => {
+  test('[NET-13] a node that dials itself under another name reports it', async () => {
     const a = await network().start('a');
     a.transport.setPeers(new Map([[nodeId('b'), a.address]]));
     await eventually('it says so', () => a.recorder.noticed(/reached itself/) > 0);
   });
 
-  test('[NET-14] an address that answers with another id than expected is refused', async () => {
+  test('[NET-14] an address that responds with another id than expected is rejected', async () => {
     const a = await network().start('a');
     const c = await network().start('c');
     a.transport.setPeers(new Map([[nodeId('b'), c.address]]));
@@ -162,7 +162,7 @@ function rejectionTests(network: () => TestNetwork): void {
 }
 
 function admissionTests(network: () => TestNetwork): void {
-  test('[NET-15] a refusal by the node is logged once, retried, and ends when lifted', async () => {
+  test('[NET-15] a rejection by the node is logged once, retried, and can be lifted', async () => {
     const a = await network().start('a');
     const b = await network().start('b');
     let asked = 0;
@@ -183,7 +183,7 @@ function admissionTests(network: () => TestNetwork): void {
     await eventually('and heard', () => b.recorder.received.length === 1);
   });
 
-  test('[NET-15] the dialer may refuse too', async () => {
+  test('[NET-15] the dialer may reject too', async () => {
     const a = await network().start('a');
     const b = await network().start('b');
     a.recorder.rejection = 'wiped';
@@ -262,7 +262,7 @@ function lifeTests(network: () => TestNetwork): void {
     });
   });
 
-  test('[NET-19] an address that is taken is refused by name', async () => {
+  test('[NET-19] an address that is taken is rejected by name', async () => {
     const a = await network().start('a');
     await assert.rejects(network().start('b', {}, a.address), (error) => {
       return (

@@ -197,7 +197,7 @@ test('[REG-121] a command that found the state full is not carried out by a retr
   rejected(rig.do(put('late', new Uint8Array(9000)), header), 'state-full');
 });
 
-test('[REG-122] a timer that finds the state full fires once there is room', () => {
+test('[REG-122] a timer that finds the state full fires once there is space', () => {
   const rig = limited();
   rig.do(hoard({ way: 'later', name: 'a', size: SIZE }));
   fillUp(rig);

@@ -167,7 +167,7 @@ const RESPONSE_WHEN_OLD: Partial<Record<Message['type'], Message['type']>> = {
 };
 
 for (const type of types) {
-  test(`[RAFT-51] [RAFT-52] an old ${type} gets an answer of the own term, or none`, () => {
+  test(`[RAFT-51] [RAFT-52] an old ${type} gets a response of the own term, or none`, () => {
     for (const role of roles) {
       const raft = inRole(role);
       raft.step({ ...messages[type], term: inTerm(TERM - 1) });

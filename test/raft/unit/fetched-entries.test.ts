@@ -78,7 +78,7 @@ test('[RAFT-17] entries read before a snapshot was installed are not applied aft
   assert.equal(raft.status().appliedIndex, 4);
 });
 
-test('[RAFT-17] a late answer to an earlier fetch is ignored', () => {
+test('[RAFT-17] a late response to an earlier fetch is ignored', () => {
   const raft = restarted();
   const early = asked(raft);
   receive(raft, 4).staged();

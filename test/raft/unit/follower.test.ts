@@ -151,7 +151,7 @@ test('[RAFT-23] a log that holds the end of the snapshot keeps what follows it',
   assert.deepEqual([raft.status().firstIndex, raft.status().lastIndex], [10, 11]);
 });
 
-test('[RAFT-81] a forwarded read is answered once', () => {
+test('[RAFT-81] a forwarded read gets one response', () => {
   const raft = follower();
   raft.step(beat);
   drain(raft);
@@ -201,7 +201,7 @@ test('[RAFT-130] the newest read is repeated, and a late response serves earlier
   assert.deepEqual(readRequestsDuring(raft, 1), [3]);
 });
 
-test('[RAFT-130] a follower whose reads get no response refuses new ones at a limit', () => {
+test('[RAFT-130] a follower whose reads get no response rejects new ones at a limit', () => {
   const raft = follower();
   raft.step(beat);
   for (let context = 1; context <= 4097; context++) raft.read(context);

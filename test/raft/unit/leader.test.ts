@@ -113,7 +113,7 @@ test('[RAFT-17] committed entries are applied once durable here, some bytes at a
   );
 });
 
-test('[RAFT-84] a transfer ends the lease even before its target is told to campaign', () => {
+test('[RAFT-84] a transfer ends the lease even before its target is asked to campaign', () => {
   const raft = settled();
   tickTimes(raft, 2);
   beat(raft, 'b', 'c');
@@ -124,7 +124,7 @@ test('[RAFT-84] a transfer ends the lease even before its target is told to camp
   assert.equal(raft.leaseReadIndex(), undefined);
 });
 
-test("[RAFT-79] the target is told to campaign only once it has a change's final step", () => {
+test("[RAFT-79] the target is asked to campaign only once it has a change's final step", () => {
   const names = ['a', 'b', 'c', 'd', 'e'];
   const [, , , D, E] = ids(...names);
   const raft = newLeader(clusterOf(...names), {}, [B, C]);
@@ -183,7 +183,7 @@ test('[RAFT-19] a leader that may not campaign hands over to the best follower',
   assert.equal(raft.role, 'preCandidate');
 });
 
-test('[RAFT-85] a refused membership change names its reason', () => {
+test('[RAFT-85] a rejected membership change names its reason', () => {
   const raft = settled();
   const change = (voters: string[], learners: string[] = [], disks: object = {}): string => {
     const members = { ...membersOf([...voters, ...learners]), ...disks };

@@ -135,7 +135,7 @@ test('[RAFT-11] equal memberships have equal bytes, which decode to the same mem
   );
 });
 
-test('[RAFT-11] bytes that are damaged, too long or of another kind are refused', () => {
+test('[RAFT-11] bytes that are damaged, too long or of another kind are rejected', () => {
   const bytes = encodeMembership(firstStep(ABC, target(['a', 'b'], ['d'], ['d'])));
   for (let length = 0; length < bytes.length; length++) {
     assert.throws(() => decodeMembership(bytes.subarray(0, length)), /MalformedBytes/);
@@ -189,7 +189,7 @@ function membershipEntry(index: number, membership: Membership): ReturnType<type
   return makeEntry(at(index), inTerm(1), 0, 'membership', encodeMembership(membership));
 }
 
-test('[RAFT-71] [RAFT-72] a membership is in force from its index until it is truncated', () => {
+test('[RAFT-71] [RAFT-72] a membership is active from its index until it is truncated', () => {
   const AB = finalStep(firstStep(ABC, target(['a', 'b'])));
   const history = new MembershipHistory({
     ...fresh(ABC),
@@ -215,7 +215,7 @@ test('[RAFT-71] [RAFT-72] a membership is in force from its index until it is tr
   assert.equal(sameMembership(history.current, ABC), true);
 });
 
-test('[RAFT-71] compaction keeps the membership in force; a snapshot brings its own', () => {
+test('[RAFT-71] compaction keeps the active membership; a snapshot brings its own', () => {
   const AB = finalStep(firstStep(ABC, target(['a', 'b'])));
   const history = new MembershipHistory(fresh(ABC));
   history.push(at(4), AB);

@@ -182,7 +182,7 @@ for (const { event, act, leaves } of rows) {
   }
 }
 
-test('[RAFT-5] unanswered appends are limited in number and in bytes', () => {
+test('[RAFT-5] in-flight appends are limited in number and in bytes', () => {
   const byCount = new InflightWindow(2, 100);
   byCount.add(at(1), 1);
   assert.equal(byCount.full, false);
@@ -214,7 +214,7 @@ test('[RAFT-5] an acknowledgement frees all appends it covers, and a reset frees
   assert.deepEqual([window.messages, window.bytes, window.full], [0, 0, false]);
 });
 
-test('[RAFT-4] a follower counts as stalled only while appends are unanswered', () => {
+test('[RAFT-4] a follower counts as stalled only while appends are in flight', () => {
   const progress = inState('replicate');
   assert.equal(progress.stalled(1, 2), false);
   assert.equal(progress.stalled(2, 2), true);
@@ -226,7 +226,7 @@ test('[RAFT-4] a follower counts as stalled only while appends are unanswered', 
   assert.equal(inState('snapshot').stalled(100, 2), false);
 });
 
-test('[RAFT-6] the clock tells the tick in which a recent round began', () => {
+test('[RAFT-6] the clock returns the tick in which a recent round began', () => {
   const clock = new RoundClock(10);
   assert.equal(clock.begin(3), 1);
   assert.equal(clock.begin(3), 2);

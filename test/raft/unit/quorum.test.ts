@@ -70,7 +70,7 @@ test('[RAFT-70] a joint quorum is a majority of each set, not of the union', () 
   assert.equal(quorumValue(ids('a', 'b', 'c'), ids('d', 'e', 'f'), valueOf), 1);
 });
 
-test('[RAFT-3] the outcome of an election, for every set of answers of up to nine voters', () => {
+test('[RAFT-3] the outcome of an election, for all responses of up to nine voters', () => {
   for (let size = 1; size <= 9; size++) {
     for (let granted = 0; granted <= size; granted++) {
       for (let rejected = 0; granted + rejected <= size; rejected++) {
@@ -102,7 +102,7 @@ test('[RAFT-3] a joint election is won in both sets and lost in either', () => {
   fc.assert(fc.property(someVoters, someVoters, responses, checkJointVote));
 });
 
-test("[RAFT-3] an election without voters is lost, and only voters' answers count", () => {
+test("[RAFT-3] an election without voters is lost, and only voters' responses count", () => {
   assert.equal(voteOutcome([], [], { granted: new Set(), rejected: new Set() }), 'lost');
   const outsiders = { granted: new Set(ids('x', 'y', 'z')), rejected: new Set<NodeId>() };
   assert.equal(voteOutcome(ids('a', 'b', 'c'), [], outsiders), 'pending');

@@ -68,7 +68,7 @@ test('[RAFT-28] reads ask the quickest followers that a majority needs', () => {
   assert.deepEqual(asked(raft), ['ce', 'bd']);
 });
 
-test('[RAFT-28] the answers of those that were asked first confirm a read', () => {
+test('[RAFT-28] the responses of the followers that were asked first confirm a read', () => {
   const raft = settled();
   heartbeat(raft, 'b', 'c', 'd', 'e');
   drain(raft);

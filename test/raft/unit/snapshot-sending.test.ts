@@ -66,7 +66,7 @@ test('[RAFT-76] a lost part of a snapshot is sent again', () => {
   assert.deepEqual(late.flat(), [first]);
 });
 
-test('[RAFT-112] each repeat of a part doubles the time that parts have to be answered', () => {
+test('[RAFT-112] each resend of a part doubles the timeout for acknowledging parts', () => {
   const { raft, outputs } = leaderWithSnapshot();
   raft.snapshotChunkSent(readsOf(outputs)[0]!, 'sent');
   const timeouts: number[] = [];

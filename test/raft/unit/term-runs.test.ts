@@ -85,7 +85,7 @@ test('[RAFT-7] term runs give the same terms as a full list', () => {
   );
 });
 
-test('[RAFT-7] an entry of an earlier term than the last one is refused', () => {
+test('[RAFT-7] an entry of an earlier term than the last one is rejected', () => {
   const runs = new TermRuns({ first: at(4), term: inTerm(3) }, [], at(4));
   assert.throws(() => runs.append(at(5), inTerm(2)), /terms never fall/);
   assert.throws(() => runs.append(at(4), inTerm(3)), /terms never fall/);

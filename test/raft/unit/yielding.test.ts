@@ -85,7 +85,7 @@ test('[RAFT-98] after a restart of the whole cluster no node waits for the other
   assert.ok(raft.isBehind);
 });
 
-test('[RAFT-98] a node that can lead refuses its vote to one that is behind, for a while', () => {
+test('[RAFT-98] a node that can lead denies its vote to one that is behind, for a while', () => {
   const ready = followerAt(LAST, { random: () => 0.9 });
   tickTimes(ready, ELECTION_TICKS);
   assert.equal(grants(ready, preVote({ behind: true })), false);
