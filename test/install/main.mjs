@@ -93,7 +93,7 @@ async function judge(name, specifier) {
   writeFileSync(join(project, 'history.jsonl'), JSON.stringify(read));
   const check = ['check', 'history.jsonl', '--model', 'register', '--report', 'history.html'];
   const verdict = await run(project, 'npx', 'jepsen-lite', ...check);
-  if (!verdict.startsWith('register: ok')) throw new Error(`jepsen-lite check prints:\n${verdict}`);
+  if (!/^register: ok/m.test(verdict)) throw new Error(`jepsen-lite check prints:\n${verdict}`);
   console.log(`${name}: npx jepsen-lite check passes a history`);
 
   cpSync(program, project, { recursive: true });
