@@ -29,6 +29,9 @@ const MEMORY_CODES: ReadonlyMap<unknown, string> = new Map([
 const RANGE_MESSAGES = [
   /^Array buffer allocation failed$/,
   /^Maximum call stack size exceeded$/,
+  // These two are the messages of Bun.
+  /^Maximum call stack size exceeded\.$/,
+  /^Out of memory$/,
   /^[\w.]+(?:\(\))?: (?:out of memory(?:: .*)?|could not allocate memory)$/i,
 ];
 const REGEXP_MESSAGE =

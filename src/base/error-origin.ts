@@ -6,7 +6,8 @@ declare const WebAssembly: {
 };
 
 const ERROR_TAGS: ReadonlySet<string> = new Set(['[object Error]', '[object DOMException]']);
-const STACK_OVERFLOW = 'Maximum call stack size exceeded';
+/** Bun ends the message with a period. */
+const STACK_OVERFLOW = /^Maximum call stack size exceeded\.?$/;
 const FRAME = /\n +at (.*)/;
 /** Frames of built-in functions have no position, and those of Node.js are in `node:` modules. */
 const POSITION = /:\d+:\d+\)?$/;
@@ -29,7 +30,7 @@ export function isMadeByPlatform(value: object): boolean {
   // A `stack` with neither the message nor frames was assigned by the program.
   if (frame === undefined) return at !== -1;
   if (!POSITION.test(frame) || NODE_MODULE.test(frame)) return true;
-  return message === STACK_OVERFLOW && mayBeStackOverflow(value);
+  return STACK_OVERFLOW.test(message) && mayBeStackOverflow(value);
 }
 
 /**

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync } from 'node:fs';
 import { createServer } from 'node:net';
-import { defineStateMachine, FileLogStore, Holdfast } from 'holdfast';
+import { defineStateMachine, FileLogStore, Holdfast, MemoryLogStore } from 'holdfast';
 import { connect } from 'holdfast/client';
 
 const ids = ['a', 'b', 'c'];
@@ -50,4 +50,18 @@ const body = JSON.stringify({ key: btoa('config/rate') });
 const range = await fetch(`http://${endpoints[1]}/v3/kv/range`, { method: 'POST', body });
 assert.equal(atob((await range.json()).kvs[0].value), '200');
 await Promise.all(nodes.map((node) => node.stop()));
+
+// A stack overflow depends on the process, so it must stop the node instead of becoming a result.
+const recurse = (depth) => recurse(depth + 1) + 1;
+const deep = defineStateMachine({ name: 'deep', state: () => ({}), apply: () => recurse(0) });
+const store = new MemoryLogStore();
+const alone = await Holdfast.start({
+  id: 'a',
+  listen: '127.0.0.1:0',
+  store,
+  machines: { deep },
+  log: () => {},
+});
+await assert.rejects(alone.machine(deep).propose(0), { outcome: 'unknown' });
+assert.match((await alone.stopped).message, /call stack/);
 console.log('ok');
