@@ -79,6 +79,7 @@ function replay(journal: Buffer, values: Values): number {
 
 class JournalMedium implements BlockMedium {
   readonly kind = 'journal';
+  readonly syncsAtOpen = true;
   readonly #directory: string;
   readonly #path: string;
   readonly #values: Values = new Map();
@@ -102,6 +103,8 @@ class JournalMedium implements BlockMedium {
     this.#size = replay(journal, this.#values);
     const torn = journal.length - this.#size;
     if (torn > 0) ftruncateSync(this.#file, this.#size);
+    // The last frame of a killed process may be in the system's cache only.
+    fdatasyncSync(this.#file);
     if (this.getRecord('identity') === undefined) this.#append([], [['record/identity', identity]]);
     return torn > 0 ? [`${torn} bytes of an unfinished write were dropped`] : [];
   }
