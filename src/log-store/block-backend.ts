@@ -101,9 +101,11 @@ export class BlockBackend implements LogBackend {
       // other record of where they end.
       if (isBehind) await this.#tryToWriteHead();
     } else if (isBehind || head !== undefined) {
-      // The last commit may be in the page cache only. This commit flushes it to the disk.
+      // The last commit may be in the page cache only. This commit flushes it to the disk. A full
+      // disk is no reason to fail: the data must stay readable, for instance for a backup.
       await this.#writeHead().catch((error: unknown) => {
-        throw writeFailure(this.kind, error);
+        const failure = writeFailure(this.kind, error);
+        if (failure.code !== 'disk-full') throw failure;
       });
     }
   }

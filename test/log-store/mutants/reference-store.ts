@@ -52,7 +52,7 @@ function numbersIn(directory: string): number[] {
   return [...new Set(numbers.filter((one) => one > 0))].toSorted((a, b) => a - b);
 }
 
-class ReferenceMedium implements BlockMedium {
+export class ReferenceMedium implements BlockMedium {
   readonly kind = 'reference';
   readonly #directory: string;
   readonly #snapshots: string;
