@@ -81,5 +81,5 @@ export const FAULT_TARGETS: readonly (readonly Step[])[] = [
 
 /** Returns calls that trigger a store's rare system calls, so that these get faults too. */
 export function rarePaths(long: boolean): Step[] {
-  return [...times(40, steps('writeEntry')), ...growth(long ? 12 : 1)];
+  return [...times(140, steps('writeEntry')), ...growth(long ? 12 : 1)];
 }
