@@ -3,14 +3,22 @@ import type { Operation } from '../history/operation.ts';
 import { byKey } from './values.ts';
 import type { Checker } from './verdict.ts';
 
-/** Returns a checker whose verdict is `unknown` if the increments of a key could exceed 2^53. */
+/**
+ * Returns a checker that leaves out each key whose increments could exceed 2^53. Its verdict is
+ * then `unknown`, unless the other keys show a violation.
+ */
 export function withExactSums(checker: Checker): Checker {
   return {
     ...checker,
     check(history, options) {
       const parts = history.some(isIncrement) ? [...byKey(history)] : [];
-      const [key] = parts.find(([, part]) => mayOverflow(part, options?.initial)) ?? [];
+      const inexact = parts.filter(([, part]) => mayOverflow(part, options?.initial));
+      const [key] = inexact[0] ?? [];
       if (key === undefined) return checker.check(history, options);
+      const omitted = new Set(inexact.flatMap(([, part]) => part));
+      const others = history.filter((operation) => !omitted.has(operation));
+      const verdict = checker.check(others, options);
+      if (verdict.type === 'illegal') return verdict;
       const why = `the increments of '${key}' may lead beyond 2^53, where sums are not exact`;
       return { type: 'unknown', why };
     },
@@ -32,5 +40,7 @@ function mayOverflow(operations: readonly Operation[], initial: unknown): boolea
 }
 
 function sizeOf(value: unknown): number {
-  return typeof value === 'object' ? 0 : Math.abs(Number(value)) || 0;
+  // A text such as a hash may look like a number with an exponent.
+  const size = typeof value === 'object' ? 0 : Math.abs(Number(value));
+  return Number.isFinite(size) ? size : 0;
 }

@@ -21,7 +21,9 @@ export function withSmallTimes(operations: readonly Located[], origin?: bigint):
     for (const field of TIMES) {
       const time = timeOf(Object(value)[field]);
       if (time === undefined) continue;
-      const since = Number(time - first);
+      // Tools give an operation that never returned the largest integer as its time.
+      const latest = field === 'return' ? Number.MAX_SAFE_INTEGER : Infinity;
+      const since = Math.min(Number(time - first), latest);
       if (!Number.isSafeInteger(since)) {
         const rule = `${field} is more than 2^53 after the first call: use one clock`;
         throw new HistoryError(line, rule);

@@ -102,3 +102,18 @@ test('[CHECK-461] a history whose numbers would be rounded in a sum does not pas
   const fenced = linesOf([['guarded-write', `{"token":${ODD}}`, 'true']]);
   assert.throws(() => verdictOf('fence', fenced), /not 9007199254740993: a number beyond 2\^53/);
 });
+
+test('[CHECK-461] large numbers hide no violation on another key, and fail no sound history', () => {
+  const line = (call: number, fields: string, end = `${call + 1}`) =>
+    `{"process":${call},"type":"ok","call":${call},"return":${end},${fields}}`;
+  const put = line(0, '"f":"put","key":"a","value":"1234e567"');
+  const get = (output: string) => line(4, `"f":"get","key":"a","output":"${output}"`);
+  const overflow = line(6, `"f":"increment","key":"b","value":${2 ** 53 - 1},"output":null`);
+  const start = line(8, '"f":"put","key":"b","value":5');
+  assert.equal(verdictOf('register', [put, get('1234e567'), overflow, start]), 'unknown');
+  assert.equal(verdictOf('register', [put, get('other'), overflow, start]), 'illegal');
+  const endless = line(2, '"f":"put","key":"a","value":"2"', '9223372036854775807');
+  assert.equal(verdictOf('register', [put, endless, get('1234e567')]), 'ok');
+  const counted = ['"f":"put","key":"a","value":1', '"f":"increment","key":"a","output":2'];
+  assert.equal(verdictOf('register', [put, line(2, counted[0]!), line(4, counted[1]!)]), 'ok');
+});
