@@ -327,3 +327,12 @@ test('[SM-160] one transaction puts keys that end with different sessions', asyn
     assert.throws(() => op.put('a', '1', options), { code: 'invalid-argument' });
   }
 });
+
+test('[SM-160] putIfAbsent and compareAndSwap put a key for another session', async () => {
+  const { time, cluster, registry } = harness();
+  cluster.raise();
+  const owner = await time.until(registry.openSession());
+  await time.until(registry.putIfAbsent('a', '1', { owner }));
+  await time.until(registry.compareAndSwap('b', undefined, '2', { owner }));
+  for (const key of 'ab') assert.equal((await time.until(registry.get(key)))?.session, owner.id);
+});

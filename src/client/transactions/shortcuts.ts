@@ -16,7 +16,7 @@ export async function compareAndSwap(
   options: SwapOptions,
 ): Promise<SwapOutcome> {
   knownOptions('swap', options);
-  const { ttl: _ttl, persist: _persist, ephemeral: _ephemeral, ...sending } = options;
+  const { ttl: _t, persist: _p, ephemeral: _e, owner: _o, ...sending } = options;
   const outcome = await transaction(commit)
     .if(comparisonOf(key, expected))
     .then(putOperation(key, value, options))
