@@ -82,3 +82,10 @@ test('[CONF-19] the API takes the settings that it returns, and undefined for a 
   assert.deepEqual(check(unset), checked);
   assert.throws(() => check({ settings: { tickMs: '20' } }), /a number is expected, not text/);
 });
+
+test('[CONF-19] a limit of connections that is undefined has its default', async () => {
+  const serviceLimits = { maxClientsPerAddress: undefined as never };
+  const store = new MemoryLogStore();
+  await using node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, serviceLimits });
+  assert.equal((await runCli(['put', 'k', 'v', '--endpoints', node.address])).code, 0);
+});

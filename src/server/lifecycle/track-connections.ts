@@ -1,6 +1,7 @@
 import { ConnectionTracker } from '../../connections/index.ts';
 import type { Environment } from '../../node/index.ts';
 import { DEFAULT_SERVICE_LIMITS, type ServiceLimits } from '../limits.ts';
+import { givenSettings } from './setting-schema.ts';
 import { connectionsHeapBytes } from './state-budget.ts';
 
 /** Creates the tracker that all ports of one node share. */
@@ -8,6 +9,6 @@ export function trackConnections(
   log: Environment['log'],
   limits: Partial<ServiceLimits> = {},
 ): ConnectionTracker {
-  const maxHeapBytes = connectionsHeapBytes();
-  return new ConnectionTracker(log, { ...DEFAULT_SERVICE_LIMITS, ...limits, maxHeapBytes });
+  const all = { ...DEFAULT_SERVICE_LIMITS, ...givenSettings(limits) };
+  return new ConnectionTracker(log, { ...all, maxHeapBytes: connectionsHeapBytes() });
 }
