@@ -37,6 +37,9 @@ const counter = (version = 1) =>
 
 const zones = (i: number) => ({ zone: 'xxyyzz'[i]! });
 
+const logged = ({ log }: Service, pattern: RegExp) =>
+  until(String(pattern), () => log.some((line) => pattern.test(line)));
+
 const isPending = (promise: Promise<unknown>, ms: number) =>
   Promise.race([
     promise.then(
@@ -152,7 +155,7 @@ cases.set(
     await service.stop(others, { handOver: 0 });
     const starting = service.start();
     assert.ok(await isPending(starting, 9_000));
-    assert.ok(service.log.some((line) => /^warn not ready.*a cluster exists at/.test(line)));
+    await logged(service, /^warn not ready.*a cluster exists at/);
     assert.equal(first!.status().replica!.waitsFor, '');
     await saveBackup(first!.backup({ consistency: 'local' }), file);
 
@@ -169,7 +172,7 @@ cases.set(
       assert.ok((await termOf(node)) > term);
     }
     assert.ok(await waiting);
-    assert.ok(forbidden.log.some((line) => /`create` does not allow/.test(line)));
+    await logged(forbidden, /`create` does not allow/);
   },
 );
 
