@@ -21,8 +21,8 @@ export interface Build {
 const BUILDS = resolve('dist/releases');
 /** What a server and a client are made from. */
 const SOURCES = ['bin', 'src', 'adapters', 'package.json', 'package-lock.json'];
-/** The steps of building after the compiler's. Earlier releases lack some of them. */
-const STEPS = ['src/gateways/http/join-page.mjs', 'src/link-entries.mjs'];
+/** The steps of building after the compiler's. Each release has only some of these files. */
+const STEPS = ['src/http/join-page.mjs', 'src/gateways/http/join-page.mjs', 'src/link-entries.mjs'];
 const COMPILER = resolve('node_modules/typescript/bin/tsc');
 /** Of those that only building takes, what decides what comes out. */
 const BUILDING = ['typescript', '@types/node', '@types/better-sqlite3'];
