@@ -21,5 +21,5 @@ export function peerAt(id: string, address: string): string {
 
 /** Whether a log line says that nothing listens at the address of a peer, or that it hung up. */
 export function isAboutClosedPeer(line: string): boolean {
-  return /peer '\w+' .*ECONN(?:REFUSED|RESET)/.test(line);
+  return /peer '[^']+' .*ECONN(?:REFUSED|RESET)/.test(line);
 }
