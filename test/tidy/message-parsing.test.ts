@@ -15,6 +15,7 @@ const ALLOWED: Readonly<Record<string, string>> = {
   'src/base/file-descriptors.ts': 'the same',
   'src/base/legacy-error-fields.ts': 'older nodes send no fields',
   'src/base/apply-errors.ts': 'JavaScript has no code for a lack of memory',
+  'src/base/error-origin.ts': 'nor for a stack overflow',
   'src/cli/config/start-options.ts': "adds where the operator's own settings come from",
   'src/cli/exit.ts': 'prints advice only once',
   'src/client/link/tcp-endpoint.ts': 'adds a hint to a fixed text of Node.js',
