@@ -1,6 +1,6 @@
 /**
- * Access is closed in a cluster that comes from an earlier release. Clients of that release go on:
- * first as guests, who may do everything, then as the user that their certificate stands for.
+ * Closes access in a cluster that was upgraded from an earlier release. Clients of that release
+ * keep working: first as guests with all rights, then as the user that their certificate names.
  */
 import { readFileSync } from 'node:fs';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -12,9 +12,9 @@ import type { Finding } from '../upgrade/findings.ts';
 import { runSteps, type NamedStep } from '../upgrade/named-steps.ts';
 
 const IDS = ['a', 'b', 'c'];
-/** The certificates of clients: an admin, a user with few rights, and somebody without a login. */
+/** Client certificates: an admin, a user with few rights, and one that matches no login. */
 const [ADMIN, ADA, OUTSIDER] = ['me', 'ada', 'stranger'] as const;
-/** Clients have certificates for the same host as nodes, so only the names tell them apart. */
+/** Clients have certificates for the same host as nodes, so only the names differ. */
 const NEW_NODES = ['--peer-certificates', 'id', '--hold-level'];
 /** Code and message. Clients before 0.3.0 do not know these codes, and put them in the message. */
 const REJECTIONS = [
@@ -67,7 +67,7 @@ async function replace(cluster: SecuredCluster): Promise<void> {
   }
 }
 
-/** Clients write all the time, so the node need not have all that the others have. */
+/** Clients write all the time, so the node need not have every entry that its peers have. */
 async function catchesUp(cluster: SecuredCluster, id: string): Promise<void> {
   await using client = await cluster.connect();
   const endAt = performance.now() + PATIENCE_MS;
@@ -132,7 +132,7 @@ class AccessClients {
     await Promise.all(this.#works.map((work) => work.end()));
   }
 
-  /** Sessions belong to whoever opened them, so those of guests would end. */
+  /** A session belongs to the user that opened it, so the sessions of guests would end. */
   async closeAccess(): Promise<void> {
     await this.end();
     await this.begin();

@@ -1,8 +1,8 @@
-/** What clients of one release do while a cluster is upgraded and closed: they count. */
+/** Clients of one release that increment counters while a cluster is upgraded and closed. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HoldfastClient, HoldfastError } from '../../src/client/index.ts';
 
-/** All that clients may do once access is closed. */
+/** The only prefix that clients may use once access is closed. */
 export const PREFIX = 'work/';
 const PAUSE_MS = 10;
 
@@ -63,7 +63,7 @@ export class AccessWork {
     else this.#rejections.add(`${code}: ${message}`);
   }
 
-  /** Waits until calls and events go on. @throws after a refusal, or when nothing happens */
+  /** Waits for further calls and events. @throws after a rejection, or without progress */
   async goesOn(): Promise<void> {
     const [counted, reported] = [this.#counted, this.#reported];
     const endAt = performance.now() + 20_000;

@@ -1,4 +1,4 @@
-/** A process of `npm run test:upgrade`. Its argument is the release; it sends what it finds. */
+/** A child process of `npm run test:upgrade`. It takes a release, and sends its findings. */
 import { buildOf } from '../upgrade/builds.ts';
 import { RELEASES } from '../upgrade/releases.ts';
 import { closeAccess } from './close-access.ts';

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../dist/src/client/index.js';
 
 const IDS = ['a', 'b', 'c'];
-/** For each step. A step that works takes a few seconds. */
+/** The timeout of each step. A step that works takes a few seconds. */
 const LONGEST_MS = 60_000;
 /** The dashboard has panels for state machines. */
 const MACHINES = `import { defineStateMachine } from 'holdfast';
@@ -118,7 +118,7 @@ async function loseAll(nodes, firing) {
   await until('all nodes are back', async () => (await firing()) === '');
 }
 
-/** The options of a node with a certificate for a year, whose authority ends within days. */
+/** The options of a node whose certificate lasts a year, but whose CA expires within days. */
 function certificates(directory) {
   const openssl = (options) =>
     execFileSync('openssl', options.split(' '), { cwd: directory, stdio: 'pipe' });
@@ -129,7 +129,7 @@ function certificates(directory) {
   return Object.entries(files).flatMap(([option, file]) => [option, join(directory, file)]);
 }
 
-/** The files of `deploy`, but for the addresses, and with seconds in place of minutes. */
+/** The files of `deploy`, with local addresses, and with seconds in place of minutes. */
 function configure(directory, endpoints) {
   const [from, rules] = ['deploy/prometheus', 'holdfast.rules.yml'];
   cpSync(join(from, rules), join(directory, rules));

@@ -1,7 +1,7 @@
 /**
  * `npm run test:alerts`: checks the files for Prometheus and Grafana in `deploy` with Debian's
- * Prometheus, which it installs where it is missing. First each rule is tried on made-up series,
- * then Prometheus watches a real cluster in which a follower stands still.
+ * Prometheus, which it installs if missing. First each rule is tested on synthetic series, then
+ * Prometheus scrapes a real cluster with a frozen follower.
  */
 import { spawnSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';

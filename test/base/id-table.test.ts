@@ -10,7 +10,7 @@ type Step =
 
 const anyId = fc.oneof(
   { weight: 3, arbitrary: fc.integer({ min: 1, max: 100 }) },
-  // The same place in every ring, and beyond 32 bits.
+  // Ids that collide in one slot of the ring, and ids beyond 32 bits.
   {
     weight: 1,
     arbitrary: fc.constantFrom(5, 5 + 2 ** 20, 5 + 2 ** 40, 2 ** 31, 2 ** 32, 2 ** 53 - 1),

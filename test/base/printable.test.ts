@@ -1,4 +1,4 @@
-/** Text that came from elsewhere, made fit for a line that people read. */
+/** Sanitizing untrusted text for a line that people read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, oneLine, printableJson } from '../../src/base/index.ts';

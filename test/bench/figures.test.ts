@@ -31,7 +31,7 @@ test('medians are taken figure by figure, over the runs that have it', () => {
 });
 
 test('a ratio compares runs of the same turn, so that drift cancels', () => {
-  // The machine became ten times slower for both, but each turn still has the factor two.
+  // The machine became ten times slower for both, but each round still has the factor two.
   assert.equal(ratio(row('a', 200, 20, 18), row('b', 100, 10, 9), 'perSecond'), 2);
   assert.equal(ratio(row('a', 1), row('b', 1), 'p50Ms'), undefined);
 });

@@ -11,7 +11,7 @@ const NAMES = ['chromium', 'chromium-browser', 'google-chrome'];
 
 export async function startBrowser(): Promise<Browser> {
   const executablePath = process.env['HOLDFAST_BROWSER'] ?? inPath() ?? installed();
-  // Chromium's sandbox refuses to run as root.
+  // Chromium's sandbox does not run as root.
   const args = process.getuid?.() === 0 ? ['--no-sandbox'] : [];
   return await chromium.launch({ executablePath, args });
 }

@@ -24,13 +24,13 @@ async function killedJob(endpoints: readonly string[]): Promise<number> {
   return job.pid!;
 }
 
-/** The lock is given to each of them in turn, and kept by the first. */
+/** Queues several waiters. The first one to get the lock keeps it. */
 function queueUp(registry: Registry): void {
   for (let i = 0; i < WAITING; i++) {
     const waiting = registry.withLock('nightly-report', { ttl: '20s' }, async ({ signal }) => {
       await once(signal, 'abort');
     });
-    // It ends with the client.
+    // The wait fails when the client closes.
     waiting.catch(() => undefined);
   }
 }

@@ -40,7 +40,7 @@ async function open(hash: string, width = 1400): Promise<Page> {
   return page;
 }
 
-/** Types as somebody who has no mouse. */
+/** Logs in with the keyboard only. */
 async function enter(page: Page, user: string, password: string): Promise<void> {
   await page.getByRole('form', { name: 'Log in' }).waitFor();
   await page.waitForFunction(() => document.activeElement?.id === 'login-user');

@@ -1,4 +1,4 @@
-/** Serves the live page on loopback, with answers from a made-up cluster. */
+/** Serves the live page on loopback, with data from a mock cluster. */
 import { createServer, type IncomingMessage, type Server, type ServerResponse } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { text } from 'node:stream/consumers';

@@ -1,6 +1,6 @@
 /**
- * A made-up cluster of three nodes with a past of ten minutes: what the mock server answers from.
- * Each lock, session and key has a list of states, so that any moment of the past can be asked for.
+ * The data of the mock server: a cluster of three nodes with ten minutes of history. Each lock,
+ * session and key has a list of states, so that any earlier time can be queried.
  */
 import type {
   ChangeView,
@@ -42,9 +42,9 @@ export interface Mock {
   readonly locks: Map<string, State<LockView>[]>;
   readonly sessions: Map<number, State<SessionView>[]>;
   readonly changes: ChangeView[];
-  /** A node that does not answer the others. */
+  /** A node that its peers cannot reach. */
   lost: string | undefined;
-  /** Why requests are refused that look, and those that change something. */
+  /** The errors with which reads and writes are rejected. */
   rejectsView: string | undefined;
   rejectsChange: string | undefined;
 }

@@ -10,7 +10,7 @@ interface Opened extends AsyncDisposable {
   readonly page: Page;
   readonly mock: Mock;
   readonly url: string;
-  /** Errors in the page, and whatever it said on its console. */
+  /** Errors in the page, and its console output. */
   readonly complaints: string[];
 }
 
@@ -268,7 +268,7 @@ test('[PAGE-8] a change in the moment of saving is rejected, and nothing is lost
   const { page, mock } = opened;
   const value = page.getByRole('textbox', { name: 'Value' });
   await value.fill('mine');
-  // The page cannot know of this one, since the request is already on its way.
+  // The page cannot know of this write, since its request is already in flight.
   await page.route('**/ui/key', async (route) => {
     if (route.request().method() === 'PUT') put(mock, 'config/flags/mail', 'theirs');
     await route.continue();

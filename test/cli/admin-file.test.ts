@@ -1,4 +1,4 @@
-/** An admin who has lost every way in comes back by a file beside a node. */
+/** An admin who has lost all credentials regains access through a file on a node. */
 import assert from 'node:assert/strict';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

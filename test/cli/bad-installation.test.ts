@@ -1,4 +1,4 @@
-/** Mistakes in how nodes are started: each is refused with a line that says what to do. */
+/** Mistakes in starting nodes: each is rejected with a line that says what to do. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { createServer } from 'node:net';
@@ -195,7 +195,7 @@ test('[CLI-33] a store whose driver is not installed says what to install', asyn
     throw Object.assign(new Error('not found'), { code: 'ERR_MODULE_NOT_FOUND' });
   }`;
   const register = `import { register } from 'node:module'; register('${moduleUrl(hook)}');`;
-  // Its successor is not in Node.js 20, and newer versions warn of this one.
+  // The successor of `register` is not in Node.js 20, and newer versions deprecate `register`.
   process.env['NODE_OPTIONS'] = `--disable-warning=DEP0205 --import ${moduleUrl(register)}`;
   try {
     for (const [store, driver] of Object.entries(drivers)) {
@@ -224,7 +224,7 @@ test('[CLI-186] a driver built for another Node.js says how to build it anew', a
       const other = start(...flags('a', await address(), store, `other-${store}`));
       assertRejected(1, message, await other.result);
     }
-    // A driver that does not load is none: new data are kept in files.
+    // A driver that does not load counts as missing: new data go into the file store.
     const data = join(directory, 'usual');
     const usual = start('--id', 'a', '--listen', await address(), '--data', data);
     await usual.printed(/a serves/);

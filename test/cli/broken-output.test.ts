@@ -18,7 +18,7 @@ const NO_FULL_DEVICE = existsSync('/dev/full') ? false : 'there is no /dev/full'
 interface Server {
   readonly child: ChildProcess;
   readonly endpoint: string;
-  /** Resolves once it has answered a client, which made it write into its log, too. */
+  /** Resolves once the node has served a client, which also made it write to its log. */
   readonly responds: () => Promise<void>;
 }
 
@@ -120,7 +120,7 @@ test('[CLI-502] after nohup the end of the terminal ends no command', async () =
   const env = { ...process.env, _: '/usr/bin/nohup' };
   const child = spawn(process.execPath, [PROGRAM, ...wait], { stdio: 'ignore', env });
   const ended = once(child, 'exit');
-  // Once the program runs, it may be hung up.
+  // Send SIGHUP only once the program runs.
   await sleep(3_000);
   child.kill('SIGHUP');
   await sleep(300);
@@ -129,7 +129,7 @@ test('[CLI-502] after nohup the end of the terminal ends no command', async () =
   await ended;
 });
 
-/** Runs a program on a terminal of its own, which takes nothing after the first line. */
+/** Runs a program on its own terminal, which accepts no output after the first line. */
 const ON_FROZEN_TERMINAL = `
 import os, pty, signal, sys
 pid, terminal = pty.fork()

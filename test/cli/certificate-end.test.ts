@@ -1,4 +1,4 @@
-/** Certificates that end, and an authority that ends before those that it has signed. */
+/** Certificates that expire, and a CA that expires before the certificates it has signed. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

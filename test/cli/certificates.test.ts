@@ -1,6 +1,6 @@
 /**
- * Every way in which a node comes in, or comes back, where each node has a certificate of its own,
- * and with every rule for these certificates.
+ * Every way in which a node joins or rejoins when each node has its own certificate, under every
+ * rule of `--peer-certificates`.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -67,7 +67,7 @@ for (const rule of RULES) {
     await using cluster = await bootstrapped(rule);
     await cluster.kill('b');
     await cluster.move('b', '127.0.0.2');
-    // The others check the host that they have on record until they know the new one.
+    // Its peers verify the recorded host until they know the new one.
     cluster.certify('b', 'ca', '127.0.0.1');
     cluster.serve('b', INITIAL_MEMBERS);
     await cluster.votes(...INITIAL_MEMBERS);

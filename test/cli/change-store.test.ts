@@ -135,7 +135,7 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   assert.match(again.stderr, /holds a file store already/);
   assert.equal(existsSync(join(data, 'former-store')), false, 'it would take space for ever');
 
-  // Two stores that differ are not the work of this command.
+  // Two stores that differ cannot be the result of an interrupted `change-store`.
   await fill('sqlite', before.replace('before', 'else'));
   cpSync(join(directory, 'else'), data, { recursive: true });
   const more = await createStore('sqlite', join(directory, 'else'));
@@ -151,7 +151,7 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   assert.ok(existsSync(join(data, 'holdfast.db')) && existsSync(join(data, 'holdfast-log')));
 });
 
-/** As if the disk stood still before the new store is moved into its place, until `go` exists. */
+/** Simulates a disk that stalls before the new store is moved into place, until `go` exists. */
 function startHesitating(data: string, go: string): RunningCli {
   const file = join(directory, 'hesitates.cjs');
   writeFileSync(

@@ -143,7 +143,7 @@ test('[REPLICA-50] the settings of a replica come from flags, variables and the 
   );
   const replica = ['--discover', 'dns:app:7400', '--store', 'memory'];
   const right = [...replica, '--create', 'true'];
-  // Flags move a node over whose file still has its fixed peers.
+  // Flags override the fixed peers that are still in the node's file.
   const shown = await config([...right, '--config', save('fixed.yaml', SAMPLE)]);
   assert.match(shown.stdout, /^id\t-\t.*^discover\tdns:app:7400\t--discover$.*^voters\t3\t/ms);
   await rejected(/serve needs --create.*begins empty/, replica);

@@ -1,4 +1,4 @@
-/** debug and log-level: what operators ask of running nodes when something is wrong. */
+/** debug and log-level: the commands with which operators diagnose running nodes. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** A refusal for a limit tells its name, its value and the command that changes it. */
+/** The error for an exceeded limit has its name, its value and the command that changes it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

@@ -1,4 +1,4 @@
-/** Commands under a lock that are stopped, ask questions, or lose the process that holds it. */
+/** Commands under a lock that are stopped, prompt for input, or lose the lock holder's process. */
 import assert from 'node:assert/strict';
 import { spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';

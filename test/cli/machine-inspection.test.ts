@@ -26,7 +26,7 @@ const job = z.object({
 });
 type Job = z.output<typeof job>;
 
-/** Its commands are no JSON in the log. */
+/** Its commands are not JSON in the log. */
 const jobs = defineStateMachine({
   name: 'jobs',
   command: job,

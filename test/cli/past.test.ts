@@ -1,4 +1,4 @@
-/** Earlier moments and changes, as operators ask for them. */
+/** Earlier states and changes, as operators query them. */
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'node:test';

@@ -133,7 +133,7 @@ test('[CLI-206] recover says that a node was started meanwhile, and keeps its da
 });
 
 test('[CLI-132] of several survivors, the last entry decides as in an election', async () => {
-  // The first leader went on alone: more entries and a higher revision, but an earlier term.
+  // The first leader continued alone: more entries and a higher revision, but an earlier term.
   const alone = await survivor('a', [1, 1, 1, 1, 1, 1]);
   const behind = await survivor('b', [1, 1, 2]);
   const best = await survivor('c', [1, 1, 2, 2]);

@@ -208,7 +208,7 @@ void describe('replicas', { concurrency: true, timeout: 120_000 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });
 
-// A profile holds this process up for seconds, so nothing runs beside it.
+// Profiling blocks this process for seconds, so no other test runs concurrently.
 test('[REPLICA-53] debug takes a spare as its endpoint', async () => {
   await using service = new Service({ voters: 1 });
   await service.startMany(3);

@@ -18,7 +18,7 @@ export class SecuredCluster {
   readonly directory: string = mkdtempSync(join(tmpdir(), 'holdfast-secured-'));
   /** Where each node listens. */
   readonly addresses: Map<string, string> = new Map();
-  /** What its nodes run; undefined: this release. */
+  /** The program that the nodes run; undefined for this release. */
   program: string | undefined = undefined;
   readonly #rule: readonly string[];
   readonly #running = new Map<string, RunningCli>();
@@ -42,7 +42,7 @@ export class SecuredCluster {
     this.#openssl('req', '-x509', '-newkey', ...KEY, ...subject, ...files);
   }
 
-  /** Puts a new certificate in place of the present one, for the host where the node is. */
+  /** Replaces a node's certificate with a new one for its current host. */
   certify(id: string, by: string = 'ca', ...otherHosts: readonly string[]): void {
     const host = this.addresses.get(id)?.split(':')[0] ?? '127.0.0.1';
     const hosts = [host, ...otherHosts].map((one) => `IP:${one}`).join(',');
@@ -70,7 +70,7 @@ export class SecuredCluster {
   }
 
   #write(name: string, text: string): void {
-    // As an operator would: never half a file.
+    // Replace the file atomically, as an operator would.
     execFileSync('tee', [this.path('next')], { input: text, stdio: ['pipe', 'ignore', 'inherit'] });
     renameSync(this.path('next'), this.path(name));
   }
@@ -98,7 +98,7 @@ export class SecuredCluster {
     return node;
   }
 
-  /** Until every node has taken its files anew so many times. */
+  /** Waits until every node has reloaded its files this many times. */
   async haveRenewed(times: number): Promise<void> {
     const lines = new RegExp(`(new connections use the new certificate[^]*){${times}}`);
     await Promise.all([...this.#running.values()].map((node) => node.printed(lines)));
@@ -115,7 +115,7 @@ export class SecuredCluster {
     rmSync(this.path(`data-${id}`), { recursive: true });
   }
 
-  /** Makes a cluster of its own of what a node has. */
+  /** Recovers a new cluster from one node's data. */
   async recover(id: string): Promise<void> {
     const data = ['recover', '--data', this.path(`data-${id}`)];
     const asked = await runCli(data);
@@ -141,7 +141,7 @@ export class SecuredCluster {
     return await connect({ endpoints: this.endpoints, tls, requestTimeout: LONGEST_MS });
   }
 
-  /** Writes as much as makes every node save a snapshot. */
+  /** Writes enough to make every node save a snapshot. */
   async write(count = 120): Promise<void> {
     await using client = await this.connect();
     const keys = Array.from({ length: count }, (_, i) => `k${i}`);
@@ -152,7 +152,7 @@ export class SecuredCluster {
     });
   }
 
-  /** Until all of these vote, are connected, and have applied what the others have. */
+  /** Waits until all of these nodes are connected voters, and have caught up. */
   async votes(...ids: readonly string[]): Promise<void> {
     await using client = await this.connect();
     let seen = '';

@@ -122,7 +122,7 @@ test('[CLI-60] a cluster of one node has nothing to compare, and says so', async
   assert.match(stdout, /\na\tequal\nthere is one replica: nothing to compare it with\n$/);
 });
 
-/** A millisecond may be enough for all of it, or until the node is asked for its tree. */
+/** A millisecond may suffice for the whole run, or until the node is asked for its tree. */
 function isEarly({ code, stderr }: CliResult): boolean {
   return code === 0 || stderr.startsWith('holdfast: not-compared: ');
 }

@@ -1,4 +1,6 @@
-/** Locks by a handle: exclusion within a process, news of a loss, and releases that fail once. */
+/**
+ * Lock handles: exclusion within a process, notification of a loss, and releases that fail once.
+ */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HoldfastError } from '../../src/client/index.ts';
@@ -108,7 +110,7 @@ test('[LOCK-114] a write under a lock of the same client says which session to p
   const rejected = await failure(time.until(registry.put('pay/7', 'v')));
   assert.equal(rejected.code, 'locked');
   assert.match(rejected.message, new RegExp(`pass \\{ session: ${lock.session} \\}$`));
-  // The write is numbered, so it is sent again after its answer was lost.
+  // The write is numbered, so it is retried after its response was lost.
   let lost = 0;
   cluster.fateOf = (request) =>
     request.type === 'propose' && lost++ === 0 ? { type: 'cutAfter' } : { type: 'served' };

@@ -219,7 +219,7 @@ test('[LOCK-105] a proclamation confirmed after its leadership ended is in doubt
   const session = await time.until(registry.openSession({ ttl: '2s', keepAlive: false }));
   const leadership = await time.until(registry.election('n').campaign('one', { session }));
   await time.advance(1_850);
-  // The write arrives in time, and its answer after the session may have expired.
+  // The write arrives in time, and its response after the session may have expired.
   cluster.latencyMs = () => 70;
   const error = await failure(time.until(leadership.proclaim('two')));
   assert.deepEqual([error.code, error.outcome], ['session-expired', 'unknown']);

@@ -1,4 +1,4 @@
-/** The addresses that a client tries beside those that it was given. */
+/** The addresses that a client tries in addition to its configured endpoints. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';

@@ -98,7 +98,7 @@ test('[API-21] [API-32] [API-77] a write is applied once and seen once', async (
   await fc.assert(
     fc.asyncProperty(fc.integer({ min: 1, max: 2 ** 31 - 1 }), async (seed) => {
       const { time, cluster, registry, another } = harness({ seed, requestTimeout: '8s' });
-      // At the newest level writes of one tick share a request, and so all that happens to it.
+      // At the newest level, the writes of one tick share a request, and so its faults.
       if (seed % 2 === 0) cluster.raise();
       const watch = registry.watch({ prefix: 'w/' });
       const { revision } = await time.until(watch.started);

@@ -1,4 +1,4 @@
-/** A client whose leader stands still with its connections open. */
+/** A client whose leader freezes with its connections open. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeCommand } from '../../src/registry/index.ts';

@@ -1,4 +1,4 @@
-/** Earlier moments, as a client reads them. */
+/** Reads of earlier states through the client. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { failure, harness, type Harness } from './support/harness.ts';
@@ -97,7 +97,7 @@ test('[PAST-3] changes of maps have the names of their entries', async () => {
 test('[PAST-8] a node of an older release is named as the reason', async () => {
   const { time, cluster, registry } = await dated();
   const query = cluster.registry.query.bind(cluster.registry);
-  // Release 0.1.0 refuses the numbers of these queries like this.
+  // Release 0.1.0 rejects the tags of these queries in this way.
   cluster.registry.query = (bytes) => {
     const isNew = bytes[1]! >= 30 && bytes[1]! <= 37;
     return query(isNew ? Uint8Array.of(bytes[0]!, 99) : bytes);

@@ -1,6 +1,6 @@
 /**
- * Whatever a node answers, the client's calls end with a documented error. A failure names its
- * seed. To run only that one: `HOSTILE_SEED=17 node test/run.mjs hostile-answers`.
+ * Whatever a node responds, the client's calls end with a documented error. A failure names its
+ * seed. To run only that one: `HOSTILE_SEED=17 node test/run.mjs hostile-responses`.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -11,7 +11,7 @@ import type { VirtualTime } from './support/virtual-time.ts';
 
 const SEEDS = 60;
 const CALLS = 40;
-/** A call whose answers are all damaged connects often, but never in a tight loop. */
+/** A call whose responses are all damaged connects often, but never in a tight loop. */
 const MAX_DIALS = 400;
 
 type Call = (registry: Registry, time: VirtualTime) => Promise<unknown>;

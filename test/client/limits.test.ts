@@ -1,4 +1,4 @@
-/** Limits changed by clients, and the outcome of a change whose answer is lost. */
+/** Limits changed by clients, and the outcome of a change whose response is lost. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Request } from '../../src/protocol/index.ts';

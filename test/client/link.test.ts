@@ -155,7 +155,7 @@ test("[API-17] a stall of the client's event loop does not count against the nod
   cluster.latencyMs = () => 200;
   cluster.fateOf = (request) => ({ type: request.type === 'query' ? 'lost' : 'served' });
   const read = failure(registry.get('k', { timeout: '40s' }));
-  // The node's answer to a status request is on its way when the client stalls.
+  // The node's response to a status request is in flight when the client stalls.
   await time.advance(1_100);
   time.stall(30_000);
   await time.advance(1_000);

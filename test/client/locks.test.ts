@@ -297,7 +297,7 @@ test('[LOCK-61] a waiter whose node was cut off still gets the lock', async () =
   const other = another();
   const waiting = other.lock('n');
   await time.advance(500);
-  // Its node still answers, but no longer receives what the cluster commits.
+  // Its node still responds, but no longer receives what the cluster commits.
   cluster.node('a:1').heldBackAt = cluster.registry.revision;
   cluster.elect('b:1');
   await time.until(holder.unlock());

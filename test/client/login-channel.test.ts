@@ -1,4 +1,4 @@
-/** How a client logs in on one connection, with a node that the test plays. */
+/** How a client logs in on one connection, against a mock node. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -42,7 +42,7 @@ class Connection {
     this.#node?.response(response);
   }
 
-  /** Answers the last request. */
+  /** Responds to the last request. */
   async respond(response: LoginResponse | ErrorCode): Promise<void> {
     const { id } = this.asked.at(-1)!;
     if (typeof response === 'string') {

@@ -1,4 +1,4 @@
-/** However a lost lock is let go, its lock-delay stays in force. */
+/** However a lost lock is released, its lock-delay stays active. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { AcquireOptions, Lock, Registry } from '../../src/client/index.ts';
@@ -52,7 +52,7 @@ test('[LOCK-121] a lock that was lost keeps its lock-delay, however its holder e
       .catch(() => undefined)
       .finally(() => (hasEnded = true));
     await time.advance(1_000);
-    // No renewal arrives, and everything else does.
+    // Drop renewals, and deliver all other requests.
     cluster.fateOf = ({ type }) => (type === 'leaderQuery' ? { type: 'lost' } : { type: 'served' });
     await time.advance(6_000);
     assert.ok(hasEnded, how);
@@ -64,7 +64,7 @@ test('[LOCK-121] a lock that was lost keeps its lock-delay, however its holder e
 test('[LOCK-121] a lost session without lock-delays is closed at once', async () => {
   const { time, cluster, registry, another } = harness();
   const lock = await time.until(registry.acquire('job', { ttl: '3s' }));
-  // It is lost a little earlier here than on the cluster.
+  // The client considers the lock lost a little earlier than the cluster does.
   cluster.fateOf = ({ type }) => (type === 'leaderQuery' ? { type: 'lost' } : { type: 'served' });
   await time.advance(2_960);
   assert.ok(lock.signal.aborted);

@@ -1,4 +1,4 @@
-/** Notices as a client consumes them: each once, whatever happens to connections and answers. */
+/** Notices as a client consumes them: each once, whatever happens to connections and responses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connectionIds, makeEdges, nextOf, pendingOn, type Edges } from './support/notices.ts';
@@ -315,7 +315,7 @@ test('[TABLE-69] notices of a disconnected edge are not seen, waiting or in tran
   assert.equal(pendingOn(harnessed, edges.session), 0);
 });
 
-/** Holds back pages of notices and answers to disconnects. */
+/** Holds back pages of notices and responses to disconnects. */
 function holdBack(request: Request): Fate {
   if (request.type === 'query') return { type: 'held' };
   const isDisconnect =
@@ -323,7 +323,7 @@ function holdBack(request: Request): Fate {
   return { type: isDisconnect ? 'held' : 'served' };
 }
 
-/** More turns than pass between an answer and the code that waits for its effects. */
+/** More turns than pass between a response and the code that waits for its effects. */
 const MOST_TURNS = 30;
 
 test('[TABLE-69] a page and the response to a disconnect may arrive together', async () => {

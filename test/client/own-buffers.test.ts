@@ -1,4 +1,4 @@
-/** Callers use their buffers again while a call is still to be sent, or goes on. */
+/** Callers reuse their buffers while a call is still queued or in flight. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { codecs, compare, op, type Registry } from '../../src/client/index.ts';

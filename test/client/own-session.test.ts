@@ -9,7 +9,7 @@ test('[API-20] a write that waits for a first session ends when the registry clo
   let asked = 0;
   let fail: ((error: HoldfastError) => void) | undefined;
   const open = (): Promise<never> => {
-    // A call that is refused at once leaves no time for anything else.
+    // A call that is rejected at once would loop without yielding.
     if (++asked > 2) throw new Error('asked for a session again and again');
     return new Promise((_resolve, reject) => {
       fail = reject;

@@ -15,7 +15,7 @@ const query: RangeQuery = {
 };
 const view: KeyView = { record: undefined, lock: undefined };
 
-/** Returns prepared answers in order, and records the queries. */
+/** Returns prepared responses in order, and records the queries. */
 function responding(...responses: readonly QueryResult[]) {
   const asked: RangeQuery[] = [];
   const ask = (one: RangeQuery): Promise<QueryResult> => {

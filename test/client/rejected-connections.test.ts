@@ -7,7 +7,7 @@ import { failure } from './support/harness.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
 /**
- * Number of connections after which the nodes stop refusing, so that a client that never pauses
+ * Number of connections after which the nodes stop rejecting, so that a client without backoff
  * cannot block the test forever.
  */
 const MOST_OPENED = 1_000;
@@ -73,7 +73,7 @@ test('[API-22] the other endpoints are tried meanwhile', async () => {
   link.close();
 });
 
-/** Endpoints that answer after `responseMs`, and the times at which they were tried. */
+/** Endpoints that respond after `responseMs`, and the times at which they were tried. */
 function slowEndpoints(
   time: VirtualTime,
   responseMs: number,
@@ -118,7 +118,7 @@ test('[API-511] a client that stood still waits again for the response', async (
   const { open, triedAt } = slowEndpoints(time, 600, false);
   const link = linkTo(['a'], open, time);
   const called = link.call({ ...QUERY, timeoutMs: 60_000 });
-  // The answer is there, but the timer that gives up runs before it is read.
+  // The response has arrived, but the timeout fires before it is read.
   time.stall(20_000);
   assert.equal((await time.until(called)).response.type, 'ok');
   assert.equal(triedAt.length, 1);

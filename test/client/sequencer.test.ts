@@ -1,4 +1,4 @@
-/** The numbers of writes, and which answers the registry may delete. */
+/** The sequence numbers of writes, and which results the registry may delete. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Sequencer } from '../../src/client/calls/write-sequencer.ts';

@@ -21,7 +21,7 @@ test('[SESS-50] a session is renewed in the background every third of its TTL', 
 });
 
 test('[SESS-511] one client renews thousands of sessions with few requests', async () => {
-  // With a request for each session, renewals would leave no room for other calls.
+  // With a request for each session, renewals would use up `maxInFlight`.
   const { time, cluster, registry } = harness({ maxInFlight: 50 });
   let requests = 0;
   const sessions: Session[] = [];
@@ -102,7 +102,7 @@ test('[SESS-53] after a stall the session expires before other events are handle
   const read = registry.get('k', { timeout: '60s' }).then(() => order.push('answered'));
   cluster.latencyMs = () => 0;
   await time.advance(0);
-  // The answer is ready to be read when the loop continues; timers run after it.
+  // The response is ready to be read when the loop continues; timers run after it.
   const channel = [...cluster.nodes.values()].flatMap((node) => [...node.channels])[0];
   time.stall(10_000);
   channel?.announceLeader();
@@ -172,7 +172,7 @@ test('[SESS-56] a first write without a quorum says so and is not applied', asyn
 test('[SESS-57] after the own session ended, later writes get a new one', async () => {
   const { time, cluster, registry } = harness({ sessionTtl: '2s', requestTimeout: '10s' });
   await time.until(registry.put('k', 'one'));
-  // The write is applied and its answer lost. Then no node answers until the session has expired.
+  // The write is applied and its response lost. Then no node responds until the session expires.
   cluster.fateOf = (request) => ({ type: request.type === 'propose' ? 'cutAfter' : 'served' });
   const write = failure(registry.put('k', 'two'));
   await time.advance(1);
@@ -298,7 +298,7 @@ test('[SM-167] a session is shown with its keys and time left, and not renewed',
 test('[SM-167] a leader of an earlier release does not report the time left', async () => {
   const { time, cluster, registry } = harness();
   const session = await time.until(registry.openSession({ ttl: '9s', keepAlive: false }));
-  // Leaders of earlier releases answer so.
+  // Leaders of earlier releases send this response.
   cluster.leaseResponse = encodeLeaseResponse({ type: 'keepAlive', ttlMs: [] });
   const shown = await time.until(registry.session(session.id));
   assert.deepEqual([shown?.id, shown?.remainingMs], [session.id, undefined]);

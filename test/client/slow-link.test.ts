@@ -1,4 +1,4 @@
-/** Large values behind a slow link: bytes that arrive are a sign of life. */
+/** Large values over a slow link: any bytes that arrive show that the peer is alive. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { harness, type Harness } from './support/harness.ts';

@@ -1,4 +1,4 @@
-/** Tables through the client: requests, results, and input that is refused. */
+/** Tables through the client: requests, results, and input that is rejected. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -142,7 +142,7 @@ test('[TABLE-54] a store whose response is lost is sent again and reports succes
 test('[TABLE-59] a full table or session rejects a write at once', async () => {
   const harnessed = harness();
   const { time, cluster } = harnessed;
-  // Refusals name the table, and its name must not look like a limit that clears by itself.
+  // Errors name the table, and its name must not be mistaken for a transient limit.
   const table = await openTable(harnessed, 'jobs (maxWindow)');
   const nobody = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
   const limits = { maxTableRecords: 3, maxSessionEdges: 1 };

@@ -57,7 +57,7 @@ async function listen(serve: (socket: Socket) => void): Promise<Listening> {
   };
 }
 
-/** A node that accepts all clients and answers requests by `respond`. */
+/** A node that accepts all clients and handles requests with `respond`. */
 function node(
   respond: (request: Request, socket: Socket) => Response | undefined,
   clusterId = '',

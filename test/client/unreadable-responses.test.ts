@@ -9,7 +9,7 @@ import type { SessionId } from '../../src/registry/index.ts';
 import { failure } from './support/harness.ts';
 import { callsOver } from './support/calls.ts';
 
-/** A link that answers every request with the same bytes. */
+/** A link that responds to every request with the same bytes. */
 function responding(payload: Uint8Array): Link {
   const response: LinkResult = {
     response: { type: 'ok', id: 1, payload },

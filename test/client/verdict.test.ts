@@ -1,4 +1,4 @@
-/** Which replicas are correct, judged by the state of each member's tree. */
+/** Which replicas count as correct, given the state of each member's tree. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { verdictOf, type Compared, type Reading } from '../../src/client/verify/majority-state.ts';

@@ -11,11 +11,11 @@ import type { StatusReport } from '../../src/protocol/index.ts';
 import type { Revision, TreeResponse } from '../../src/registry/index.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
-/** The answers of the trees' lock and of three members. */
+/** The responses of the trees' lock and of three members. */
 interface Script {
-  /** The answers to attempts to lock; the last one is repeated. */
+  /** The results of attempts to lock; the last one is repeated. */
   readonly locks: readonly TreeLocked[];
-  /** Returns the answer of a member's tree at index 7. */
+  /** Returns the response of a member's tree at index 7. */
   readonly reports: (id: string) => TreeReply;
   readonly resets?: (id: string) => 'ok' | 'postponed';
   /** The state machines of users; by default there are none. */

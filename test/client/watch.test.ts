@@ -78,7 +78,7 @@ test('[API-32] a watch leaves a node that is cut off from the cluster', async ()
     const watch = registry.watch({ prefix: 'w/' });
     await time.until(watch.started);
     await write(harnessed, 1, 1);
-    // The node still answers, but applies nothing more and knows no leader.
+    // The node still responds, but applies nothing more and knows no leader.
     cluster.node('a:1').heldBackAt = cluster.registry.revision;
     cluster.leader = '';
     cluster.node('a:1').announceLeader();

@@ -6,7 +6,7 @@ import { NO_SESSION } from '../../src/registry/schema/basics.ts';
 import type { FakeCluster } from './support/fake-cluster.ts';
 import { failure, harness, type Harness, type HarnessOptions } from './support/harness.ts';
 
-/** A client of a cluster that joins writes, with an open session. */
+/** A client of a cluster that batches writes, with an open session. */
 async function batching(options: HarnessOptions = {}): Promise<Harness> {
   const one = harness(options);
   one.cluster.raise();
@@ -19,7 +19,7 @@ function sentTo(cluster: FakeCluster): { readonly type: string }[] {
   return [...cluster.node('a:1').channels][0]!.received;
 }
 
-/** The commands that arrived at the leader, each as its type or as the types it joins. */
+/** The commands that arrived at the leader, each as its type or as the types in its batch. */
 function commandsAt(cluster: FakeCluster): (string | string[])[] {
   return sentTo(cluster).flatMap((request) => {
     if (request.type !== 'propose') return [];

@@ -1,4 +1,4 @@
-/** Quick checks of the files in `deploy`. `npm run test:deploy` tries them out. */
+/** Quick checks of the files in `deploy`. `npm run test:deploy` runs them. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -15,7 +15,7 @@ const directory = resolve(process.argv[2]);
 const image = JSON.parse(readFileSync(join(directory, 'image.json'), 'utf8'));
 const [userId, groupId] = image.user.split(':').map(Number);
 const LONGEST_MS = 60_000;
-/** Of `docker stop`, by default. */
+/** The default grace period of `docker stop`. */
 const GRACE_MS = 10_000;
 
 run('ip', ['link', 'set', 'lo', 'up']);
@@ -115,7 +115,7 @@ class Pods {
     this.#pods.set(id, { pod, address });
   }
 
-  /** What the cluster's DNS says; without an address the name is unknown. */
+  /** Sets a pod's DNS record; without an address the name is unknown. */
   name(id, address) {
     this.#names.set(id, address);
     const lines = [...this.#names].filter(([, known]) => known !== undefined);
@@ -138,7 +138,7 @@ class Pods {
   }
 }
 
-/** Writes one key after the other, until it is told to end. */
+/** Writes one key after the other, until it is stopped. */
 async function load(registry, ending) {
   const written = [];
   let longestMs = 0;

@@ -1,7 +1,7 @@
 /**
- * `npm run test:deploy`: checks the files in `deploy` as far as a machine without a container engine
- * can, and the workflow for GitHub. It takes Linux, root, Debian's packages, the npm registry and
- * micromamba.
+ * `npm run test:deploy`: checks the files in `deploy` as far as a machine without a container
+ * engine can, and the workflow for GitHub. It needs Linux, root, Debian's packages, the npm
+ * registry and micromamba.
  */
 import { spawnSync } from 'node:child_process';
 import { cpSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';

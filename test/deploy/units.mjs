@@ -1,4 +1,4 @@
-/** Whether systemd takes the units of `deploy/systemd`, and how well they are shut in. */
+/** Whether systemd accepts the units of `deploy/systemd`, and how well they are sandboxed. */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -6,7 +6,7 @@ import { run } from './image.mjs';
 
 const FROM = 'deploy/systemd';
 const PROGRAM = '/opt/holdfast/node_modules/.bin/holdfast';
-/** Of 10, by `systemd-analyze security`. */
+/** The highest accepted exposure, out of 10, in `systemd-analyze security`. */
 const MOST_EXPOSED = 2;
 
 export function checkUnits(directory) {

@@ -1,4 +1,4 @@
-/** Whether the programs a page names take the command lines it shows. Nothing is carried out. */
+/** Checks that the programs accept the command lines that a page shows. Nothing is executed. */
 import { existsSync, readFileSync } from 'node:fs';
 import { CommanderError, type Command } from 'commander';
 import { createProgram as createJepsenLite } from '../../jepsen-lite/cli/program.ts';
@@ -38,7 +38,7 @@ async function faultOf(words: readonly string[]): Promise<string | undefined> {
   return undefined;
 }
 
-/** What the program's own parser says against the arguments. */
+/** The error that the program's own parser reports for the arguments. */
 async function rejection(program: Command, args: readonly string[]): Promise<string | undefined> {
   let complaint = '';
   disarm(program, (text) => (complaint += text));

@@ -26,9 +26,9 @@ const SETTINGS = {
   },
 };
 
-/** Where newcomers copy programs from, also into TypeScript. */
+/** The pages from which newcomers copy programs, also into TypeScript. */
 const STRICT = new Set(['README.md', 'docs/getting-started.md', 'docs/nightly-job.md']);
-/** What has no type, because JavaScript cannot say one: parameters, fields, lookups. */
+/** Errors for types that JavaScript cannot declare: of parameters, fields and lookups. */
 const UNTYPED = /^error TS70(?:05|06|08|19|31|34|53):/;
 
 /** Works in a new folder whose modules can import the package by its name. */
@@ -56,13 +56,13 @@ export function typeFaults(directory: string, blocks: readonly Block[]): string[
     const isTaken = locations.has(`types/${name}.${kind}ts`);
     const path = isTaken ? `${name}-${block.line}.${kind}` : `${name}.${kind}`;
     write(`types/${path}ts`, text + block.declarations, block);
-    // The compiler refuses types in a JavaScript file; it checks nothing else there.
+    // The compiler rejects type annotations in a JavaScript file; it checks nothing else there.
     if (block.language === 'js') write(`syntax/${path}js`, text, block);
   }
   writeFileSync(join(directory, 'prelude.d.ts'), PRELUDE);
   writeFileSync(join(directory, 'tsconfig.json'), JSON.stringify(SETTINGS));
   let found = compile(directory);
-  // Where something is no program at all, the compiler looks no further, at no other one either.
+  // After a syntax error in one file, the compiler checks the types of no file.
   const unreadable = found.filter(({ message }) => /^error TS[18]\d{3}:/.test(message));
   if (unreadable.length > 0) {
     for (const { path } of unreadable) rmSync(join(directory, path), { force: true });

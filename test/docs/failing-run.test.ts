@@ -8,7 +8,7 @@ import { simulate } from '../../jepsen-lite/index.ts';
 import type { StateMachine } from '../../src/index.ts';
 import { blocksOf } from './pages.ts';
 
-/** Each replica answers differently, so the first command shows a violation. */
+/** Each replica returns another result, so the first command shows a violation. */
 class Random implements StateMachine {
   apply(): Uint8Array {
     return Buffer.from(String(Math.random()));
@@ -24,7 +24,7 @@ class Random implements StateMachine {
   }
 }
 
-/** What the lines that explain the others begin with. */
+/** The labels of the summary's explanatory lines. */
 const labelsOf = (summary: string): string[] =>
   summary.split('\n').flatMap((line) => /^(?:the shrunk|to repeat)[^:]*:/.exec(line) ?? []);
 

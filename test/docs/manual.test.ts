@@ -22,7 +22,7 @@ import { withoutTimingWarnings } from './timing-warnings.ts';
 
 const run = promisify(execFile);
 const RUN_LIMIT_MS = 30_000;
-/** Other names of these languages; blocks marked so would be looked at by no test. */
+/** Aliases of these languages. No test would check a block that is marked with one. */
 const ALIASES = /^(?:|javascript|mjs|typescript|mts|bash|shell|console|zsh)$/;
 
 const blocks = manualPages().flatMap(blocksOf);
@@ -96,7 +96,7 @@ test('every piece of JSON parses', () => {
 test('programs of the manual that are run in one folder have separate data', () => {
   const pagesOf = new Map<string, string[]>();
   for (const { page, line, text } of ofLanguage('js', 'text')) {
-    if (page.startsWith('docs/reference/')) continue; // fragments, which nobody runs in turn
+    if (page.startsWith('docs/reference/')) continue; // fragments, not run in sequence
     // A program that copies a store takes it `from` another program on purpose.
     for (const [, path = ''] of text.matchAll(/(?<!from = )new \w+Store\(.*?['`](.+?)['`]/g)) {
       const location = path.replace('${id}', 'a');

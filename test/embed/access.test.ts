@@ -12,7 +12,7 @@ import {
 } from '../../src/index.ts';
 import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
 
-/** A cluster that all tests of this file share. Nobody may do anything without a login. */
+/** A cluster that all tests of this file share. Every call requires a login. */
 let nodes: readonly HoldfastNode[] = [];
 let endpoints: readonly string[] = [];
 

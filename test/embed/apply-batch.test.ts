@@ -8,7 +8,7 @@ import { startMachines, Texts } from './support/machines.ts';
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const text = (data: Uint8Array): string => Buffer.from(data).toString();
 
-/** Refuses `no` in a batch, and breaks off batches with `all`. */
+/** Rejects `no` in a batch, and aborts batches with `all`. */
 class Batching extends Texts {
   readonly sizes: number[] = [];
 

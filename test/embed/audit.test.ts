@@ -21,7 +21,7 @@ function start(audit: string): Promise<HoldfastNode> {
   });
 }
 
-/** Who wrote what, from the lines of the file that have keys. */
+/** The authors and keys of writes, from the audit lines that have keys. */
 function writes(path: string): unknown[] {
   const lines = readFileSync(path, 'utf8').trimEnd().split('\n');
   return lines

@@ -55,7 +55,7 @@ async function total(node: HoldfastNode): Promise<number> {
   return sum;
 }
 
-/** Moves money about until told to stop; resolves to how often. */
+/** Transfers money until it is stopped; resolves to the number of transfers. */
 async function transfers(node: HoldfastNode, stop: AbortSignal): Promise<number> {
   let count = 0;
   for (; !stop.aborted; count++) {
@@ -90,7 +90,7 @@ test('[BACKUP-1] [BACKUP-4] [BACKUP-5] a cluster is restored on other stores', a
   const report = await inspectBackup(file);
   assert.equal(report.clusterId, source.status().clusterId);
   assert.equal(report.keys, ACCOUNTS + 50 + 2);
-  // The old cluster goes on, and is lost with what it does then.
+  // The old cluster keeps running. Its later writes are lost with it.
   await lock.unlock();
   const late = await registry.lock('job', { session: await registry.openSession() });
 

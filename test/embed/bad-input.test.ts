@@ -1,4 +1,4 @@
-/** Every verb given something it cannot take: told the rule, and nothing happens. */
+/** Every method with invalid input: the error names the rule, and nothing changes. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import {
@@ -249,7 +249,7 @@ after(async () => {
   await node.stop();
 });
 
-/** All that there is to be seen. */
+/** The whole observable state. */
 async function seen(): Promise<unknown> {
   const { records, revision } = await node.registry.list();
   return { revision, records: records.map(({ key, modRevision }) => [key, modRevision]) };

@@ -1,4 +1,4 @@
-/** What an error says of the program that did not catch it. */
+/** What an uncaught error shows of the calling program. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { inspect } from 'node:util';

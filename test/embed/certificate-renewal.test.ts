@@ -1,4 +1,4 @@
-/** Certificates that take the place of others while a node runs. */
+/** Certificates that are replaced while a node runs. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { once } from 'node:events';

@@ -1,4 +1,4 @@
-/** A client keeps to its cluster when another one takes its endpoints over. */
+/** A client stays pinned to its cluster when another one takes its endpoints over. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, Holdfast, MemoryLogStore } from '../../src/index.ts';
@@ -38,7 +38,7 @@ test('[API-128] a client with a cluster id skips endpoints of other clusters', a
   await using foreign = await startAlone(other);
   await own.waitForLeader();
   const { clusterId } = own.status();
-  // Which endpoint is tried first is drawn.
+  // The endpoint that is tried first is random.
   for (let i = 1; i <= 5; i++) {
     await using client = await connect({ endpoints: [other, mine], clusterId });
     assert.equal((await client.registry.put('k', 'v')).version, i);

@@ -1,4 +1,4 @@
-/** The limits of connections spare honest clients, and hanging ones give way to them. */
+/** Connection limits spare well-behaved clients, and evict stalled ones in their favour. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect as connectTcp, type Socket } from 'node:net';

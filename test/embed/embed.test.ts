@@ -144,7 +144,7 @@ test('[API-55] a node is added through a client, and removed again', async () =>
   assert.match(removed.message, /d was removed from the cluster, says [abc]/);
   assert.ok(removed.cause instanceof HoldfastError);
   assert.equal(removed.cause.code, 'removed-node');
-  // A client that is connected to the removed node turns to another.
+  // A client that is connected to the removed node fails over to another.
   await using other = await connect({ endpoints: [address, cluster.endpoints[0]!] });
   assert.equal((await other.registry.get('k'))?.text(), 'v');
 });

@@ -45,7 +45,7 @@ before(
       .on('warning', ({ message }) => warnings.push(message)),
 );
 
-/** The callback of the row under way, by the name of its place in `mails` and the node. */
+/** The failing callback of the current row, by the name of its hook in `mails` or the node. */
 const planted = new Map<string, Failing>();
 function unlessPlanted<T>(place: string, usual: () => T): T {
   return (planted.get(place) ?? usual)();

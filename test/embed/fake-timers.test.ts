@@ -18,7 +18,7 @@ const NAMES = [
 
 const never = (): unknown => ({ ref: () => undefined, unref: () => undefined });
 
-/** Replaces the timers by some that never fire, and the date by one that stands still. */
+/** Replaces the timers with ones that never fire, and freezes the date. */
 function fakeTimers(): () => void {
   const real = Object.fromEntries(NAMES.map((name) => [name, globalThis[name]]));
   const { Date } = globalThis;

@@ -33,7 +33,7 @@ async function bothWays(body: (registry: Registry, how: string) => Promise<void>
 
 type Known = Extract<PrefixHash, { type: 'ok' }>;
 
-/** The hash once the node's tree stands for the index. */
+/** Returns the hash once the node's tree has reached the index. */
 async function hashAt(
   tree: HashTree,
   node: string,

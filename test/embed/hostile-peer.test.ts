@@ -1,4 +1,4 @@
-/** A node's log keeps its lines, whatever strangers call themselves. */
+/** Names that unauthenticated peers send cannot forge lines in a node's log. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { connect } from 'node:net';

@@ -1,4 +1,4 @@
-/** How lists of keys are made of what a user may see. */
+/** How key lists are built from the ranges that a user may read. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { partsOf, readParts } from '../../src/gateways/http/ui/readable-ranges.ts';

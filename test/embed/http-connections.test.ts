@@ -26,7 +26,7 @@ afterEach(() => {
   for (const close of closing.splice(0)) close();
 });
 
-/** A door on a port, and a function that connects to it. */
+/** An HTTP server on a port, and a function that connects to it. */
 async function open(
   limits: Partial<ConnectionLimits>,
   mounted?: MountedApi,
@@ -45,7 +45,7 @@ async function open(
   return async () => {
     const socket = connect(port, '127.0.0.1').on('error', () => undefined);
     await once(socket, 'connect');
-    // An unread answer would keep the socket open.
+    // An unread response would keep the socket open.
     return socket.resume();
   };
 }

@@ -1,4 +1,4 @@
-/** Who sees what by HTTP once guests have no rights. */
+/** What each user sees over HTTP once guests have no rights. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { Agent, request as tlsRequest } from 'node:https';
@@ -15,7 +15,7 @@ const ELSEWHERE = { 'x-forwarded-for': '192.0.2.1' };
 const PASSWORD = 'päss';
 
 let cluster: TestCluster;
-/** A node that does not lead: it has to ask for what only the leader knows. */
+/** A follower, which has to ask the leader for some of the data. */
 let follower: HoldfastNode;
 let leader: HoldfastNode;
 
@@ -59,7 +59,7 @@ after(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-// The answers are compared with values, so their types would add nothing.
+// The responses are compared with values, so their types would add nothing.
 // oxlint-disable-next-line typescript/no-explicit-any
 type Json = any;
 
@@ -111,7 +111,7 @@ async function enter(user: string, password = PASSWORD, node = follower): Promis
 test('[HTTP-30] while guests have all rights, no client has to log in', async () => {
   assert.equal((await ask('GET /ui/key?key=secret/1')).status, 200);
   assert.equal((await ask('GET /ui/key?key=secret/1', { headers: ELSEWHERE })).status, 403);
-  // A header for somebody else, such as a proxy, is no reason to refuse.
+  // A header that is meant for another server, such as a proxy, causes no rejection.
   assert.equal((await ask('GET /ui/keys', { headers: basic('x', 'y') })).status, 200);
   assert.equal((await ask('GET /ui/cluster')).json.user, undefined);
   await leader.registry.access.close();
@@ -236,7 +236,7 @@ test('[HTTP-33] a follower asks the leader for the user, and shows no more', asy
   assert.deepEqual([shown.name, others.length], [own.name, 0]);
   const [holder] = shown.holders;
   assert.ok(holder.remainingMs > 0);
-  // Who holds it takes the right to see sessions.
+  // Seeing the holder's client requires the right to see sessions.
   assert.equal(holder.client, undefined);
   // With a token the follower needs no rights of its own to ask.
   const { cookie } = await enter('ada');

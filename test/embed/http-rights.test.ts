@@ -86,7 +86,7 @@ test('[HTTP-10] proxies on this machine are recognised in several ways', async (
   assert.match(await askOldStyle('/readyz'), /^HTTP\/1\.1 200 /);
 });
 
-/** As nginx asks by default. */
+/** Sends the request as nginx does by default. */
 async function askOldStyle(path: string): Promise<string> {
   const [host, port] = plain.split(':');
   const socket = connect(Number(port), host);

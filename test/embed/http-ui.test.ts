@@ -7,7 +7,7 @@ import { startCluster, until, type TestCluster } from './support/cluster.ts';
 
 let cluster: TestCluster;
 let client: HoldfastClient;
-/** A node that does not lead: it has to ask for what only the leader knows. */
+/** A follower, which has to ask the leader for some of the data. */
 let follower: HoldfastNode;
 
 before(async () => {
@@ -23,7 +23,7 @@ after(async () => {
   await cluster[Symbol.asyncDispose]();
 });
 
-// The answers are compared with values, so their types would add nothing.
+// The responses are compared with values, so their types would add nothing.
 // oxlint-disable-next-line typescript/no-explicit-any
 type Reply = any;
 

@@ -1,4 +1,4 @@
-/** Limits of a cluster: agreed on when it is founded, and its own from then on. */
+/** Limits of a cluster: agreed on at bootstrap, and replicated state from then on. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, HoldfastError, MemoryLogStore, type HoldfastNode } from '../../src/index.ts';
@@ -79,7 +79,7 @@ test('[LEVEL-25] one command changes the limits of a running cluster permanently
     await b!.registry.put(key(150), '', { timeout });
     assert.match(await rejection(b!.registry.put(key(201), '', { timeout })), /limit is 200 /);
   });
-  // The nodes were started with the same as before, so what was said since still holds.
+  // The nodes restart with an unchanged option, so the limit that was set since still applies.
   await during(at, 100, async ([a]) => {
     await a!.registry.put(key(190), '', { timeout });
   });
@@ -91,7 +91,7 @@ test('[LEVEL-25] one command changes the limits of a running cluster permanently
 const IDS = ['a', 'b', 'c'];
 const key = (bytes: number): string => 'k'.repeat(bytes);
 
-/** Runs the cluster, with this limit, as long as `use` takes. */
+/** Runs the cluster with this limit until `use` ends. */
 async function during(
   at: Fixture,
   maxKeyBytes: number,
@@ -119,7 +119,7 @@ test('[API-126] after a restart of all nodes, new limits hold at once', async ()
   const at = await fixture();
   const timeout = '10s';
   await during(at, 100, async ([a, b]) => {
-    // Nobody leads yet, and still nothing is judged by other limits than these.
+    // There is no leader yet, and requests are already checked against these limits.
     assert.match(await rejection(a!.registry.put(key(101), '', { timeout })), /limit is 100 /);
     await b!.registry.put(key(90), 'old', { timeout });
   });

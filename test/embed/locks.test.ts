@@ -6,7 +6,7 @@ import { startCluster } from './support/cluster.ts';
 
 const WAIT = { wait: '10s' };
 
-/** Two hold, a third waits, and gets it when both have left. */
+/** Two sessions hold the lock. A third waits, and gets it when both have released it. */
 async function passOn(one: Registry, two: Registry, three: Registry, how: LockOptions) {
   const name = `kind/${how.mode ?? 'permits'}`;
   const [first, second] = await Promise.all([

@@ -16,7 +16,7 @@ import { SETTINGS, until } from './support/cluster.ts';
 
 type Command = { readonly text: string; readonly afterMs?: number };
 
-/** Refuses an empty text, at once or after a time. */
+/** Rejects an empty text, at once or after a time. */
 const notes = defineStateMachine({
   name: 'notes',
   state: () => ({ text: '' }),
@@ -74,7 +74,7 @@ test('[SM-99] [SM-100] a node shows what its state machines hold and do', async 
   assert.match(said!, /^machine notes has a dead letter: timer \w+: "notes" threw: no text\. /);
 });
 
-/** A mistake, and a refusal on purpose. */
+/** A bug, and a deliberate rejection. */
 const faulty = defineStateMachine({
   name: 'faulty',
   state: () => ({ notes: new StateMap<string, unknown>() }),

@@ -13,7 +13,7 @@ import {
 import { SETTINGS } from './support/cluster.ts';
 import { startBehindProxies } from './support/losing-proxy.ts';
 
-/** Counts, and tells of each count under the topics that a command names. */
+/** Counts, and emits an event for each count under the topics that a command names. */
 const counter = defineStateMachine({
   name: 'counter',
   event: ofType<{ readonly count: number }>(),

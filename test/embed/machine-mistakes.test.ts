@@ -8,7 +8,7 @@ import { startMachines, Texts } from './support/machines.ts';
 const bytes = (text: string): Uint8Array => Buffer.from(text);
 const text = (data: Uint8Array): string => Buffer.from(data).toString();
 
-/** Programs in JavaScript return what they like. */
+/** JavaScript programs can return values of any type. */
 function responding(result: () => unknown): StateMachine {
   const texts = new Texts();
   return {
@@ -88,7 +88,7 @@ for (const [what, snapshot, says] of [
     await using cluster = await startMachines(() => new Broken(), { settings });
     const leader = await cluster.leader();
     for (const times of [1, 2]) {
-      // An attempt has to end before the next is due, which would be left out otherwise.
+      // An attempt has to end before the next is due, which would otherwise be skipped.
       for (let i = 0; i < 5; i++) await leader.propose(bytes(`${i}`));
       await until(`attempt ${times}`, () => (leader.status().snapshotFailure?.times ?? 0) >= times);
     }

@@ -13,7 +13,7 @@ interface Alarm {
   readonly rang: readonly number[];
 }
 
-/** Notes when each alarm should ring, and when it does. */
+/** Records when each alarm should ring, and when it does. */
 const alarms = defineStateMachine({
   name: 'alarms',
   state: () => ({ all: new StateMap<string, Alarm>() }),

@@ -89,7 +89,7 @@ test('[SM-57] a command counts once, though results are lost and the leader chan
   const work = Promise.all(Array.from({ length: 10 }, one));
   await until('half of the work', () => results.length >= 100);
   const leader = await cluster.leader();
-  // Its answer must not be lost, so it does not go through a proxy.
+  // The response to the transfer must not be lost, so it bypasses the proxies.
   await leader.transfer(cluster.nodes.find((node) => node !== leader)!.id);
   await work;
   assert.ok(cluster.lost > 3);

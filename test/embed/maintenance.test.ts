@@ -1,4 +1,4 @@
-/** One node is taken out, and installed anew, while the cluster and its clients go on. */
+/** One node is quarantined and reinstalled, while the cluster and its clients keep working. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { mkdtempSync, rmSync } from 'node:fs';
@@ -29,7 +29,7 @@ function votes(node: HoldfastNode, id: string): boolean {
   return node.members().some((member) => member.id === id && member.role === 'voter');
 }
 
-/** Writes one after another until told to stop; resolves to how many were acknowledged. */
+/** Writes sequentially until it is stopped; resolves to the number of acknowledged writes. */
 function keepWriting(registry: Registry): { readonly stop: () => Promise<number> } {
   const state = { stopped: false };
   const writing = (async (): Promise<number> => {
@@ -136,7 +136,7 @@ test('[TREE-51] [TREE-54] reinstall empties stores on disk, and survives a stop'
     assert.ok(one !== undefined && two !== undefined && three !== undefined);
     assert.equal((await two.registry.get('k', { consistency: 'local' }))?.text(), 'kept');
     const { storeId } = three.status();
-    // Its own registry stays open, and looks for the next life meanwhile.
+    // The node's own registry stays open, and reconnects to the node's next instance.
     assert.equal((await three.registry.get('k'))?.text(), 'kept');
     const reinstalling = client.reinstall('c').catch(() => undefined);
     await until('its store is given up', () => {
@@ -144,7 +144,7 @@ test('[TREE-51] [TREE-54] reinstall empties stores on disk, and survives a stop'
       return members.some(([id, recorded]) => id === 'c' && recorded.storeId !== storeId);
     });
     await three.stop();
-    // As its process would do after a crash: on whatever is left there.
+    // Restart on the remaining files, as its process would after a crash.
     nodes[2] = await start('c', levelAt());
     await reinstalling;
     await until('it votes again', () => one.members().every(({ role }) => role === 'voter'));
@@ -172,13 +172,13 @@ test('[TREE-53] reinstall is rejected for a single node, or while another is awa
     assert.match(error.message, new RegExp(`${two.id} cannot be reached`));
     return true;
   });
-  // It was refused, so it serves on.
+  // The reinstall was rejected, so the node keeps serving.
   assert.equal((await one.registry.get('k'))?.text(), '2');
   const unknown = await failure(client.reinstall('zz'));
   assert.match(unknown.message, /zz is no member: there are a, b, c/);
 });
 
-/** Its second life begins when it is told to. */
+/** A store whose second `open` waits for `begin`. */
 class WaitingStore extends MemoryLogStore {
   lives = 0;
   begin: () => void = () => undefined;

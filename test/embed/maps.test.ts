@@ -20,7 +20,7 @@ import {
   type TestCluster,
 } from './support/cluster.ts';
 
-/** So few that the log is cut and history forgotten while the tests run. */
+/** So few that the log and the history are compacted while the tests run. */
 const HISTORY_REVISIONS = 60;
 const limits = { historyRevisions: HISTORY_REVISIONS };
 const settings = { ...SETTINGS, snapshotEveryEntries: 50, trailingEntries: 5 };
@@ -48,7 +48,7 @@ function embedded(i: number): Registry {
   return node.registry;
 }
 
-/** Once acting on an embedded node while the network client looks on, once the other way round. */
+/** Runs twice: an embedded node writes while a network client observes, and the reverse. */
 async function bothWays(
   run: (one: Registry, two: Registry, name: string) => Promise<void>,
 ): Promise<void> {
@@ -171,7 +171,7 @@ test('[B6] a subscription begins with a snapshot or a revision, and yields each 
     })();
     await using whole = theirs.subscribe({ initial: true });
     await using since = theirs.subscribe({ from: revision });
-    // A snapshot that was taken later would not tell of it.
+    // A snapshot taken after the removal would not report it.
     const removing = Promise.all([writing, whole.started]).then(() => mine.remove('n0'));
     const all = await take(since, 31);
     assert.deepEqual(
@@ -179,7 +179,7 @@ test('[B6] a subscription begins with a snapshot or a revision, and yields each 
       [...Array(30).keys(), 'remove'],
     );
     await removing;
-    // The snapshot and what follows come to the same map, in growing revisions after it.
+    // The snapshot and the later events yield the same map, with increasing revisions.
     const { revision: asOf } = await whole.started;
     const built = new Map<string, unknown>();
     let last = 0;

@@ -1,4 +1,4 @@
-/** A client's certificate is no vote: who may join as a node where clients have one, too. */
+/** Which certificates may join as a node when clients have certificates, too. */
 import assert from 'node:assert/strict';
 import { createPrivateKey } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -90,7 +90,7 @@ async function staysOutside(tls: ServerTls, reason: RegExp): Promise<void> {
     abort.abort();
   }
   const node = await starting;
-  // One that believes nobody does not even start.
+  // A node that trusts none of its peers does not even start.
   if (node === undefined) return;
   const { role, lastIndex, commitIndex } = node.status();
   assert.deepEqual([role, lastIndex, commitIndex], ['joining', 0, 0]);

@@ -12,7 +12,7 @@ import {
 import { SETTINGS } from './support/cluster.ts';
 import { failure } from './support/failure.ts';
 
-/** Once it breaks it refuses a write, and has lost its log when it is opened again. */
+/** Once broken, it rejects a write, and has lost its log when it is reopened. */
 class ForgetfulStore extends MemoryLogStore {
   breaks = false;
 

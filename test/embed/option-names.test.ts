@@ -1,4 +1,4 @@
-/** Options by a name that there is not, from programs that no compiler looks at. */
+/** Misspelt option names, from programs that no compiler checks. */
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { LevelLogStore } from '../../adapters/level/index.ts';
@@ -38,7 +38,7 @@ after(async () => {
   await node.stop();
 });
 
-/** What is called, the name that is wrong, the one that is meant, and the call. */
+/** The API, the wrong name, the intended name, and the call. */
 type Case = readonly [
   what: string,
   wrong: string,
@@ -46,13 +46,13 @@ type Case = readonly [
   call: (options: never) => unknown,
 ];
 
-/** What is begun only when somebody asks for its first item. */
+/** Requests the first item, which starts a lazy iterable. */
 function first(items: AsyncIterable<unknown>): Promise<unknown> {
   return items[Symbol.asyncIterator]().next();
 }
 
 const own = { id: 'a', listen: LISTEN };
-/** Of a client or a node, as many as there are ways to look at options. */
+/** One case for each way in which a client or a node validates options. */
 const cases: readonly Case[] = [
   ['Holdfast.start', 'storre', 'store', (o) => Holdfast.start(o)],
   ['Holdfast.start', 'state_machine', 'stateMachine', (o) => Holdfast.start(o)],
@@ -97,7 +97,7 @@ const cases: readonly Case[] = [
   ['options', 'nodes', 'node', (o) => node.registry.hashTree.reset(o)],
 ];
 
-/** A call that is not refused may wait for ever. */
+/** A call that is not rejected may wait forever. */
 const LIMIT = { timeout: 10_000 };
 
 for (const [what, wrong, meant, call] of cases) {

@@ -1,4 +1,4 @@
-/** What probes are told of a node. */
+/** What a node reports to probes. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checksOf } from '../../src/embed/readiness.ts';

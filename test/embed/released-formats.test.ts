@@ -1,4 +1,4 @@
-/** What released versions stored is read; what later ones store is neither damage nor nothing. */
+/** Data of released versions is read. Data of later ones counts as neither damaged nor empty. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -38,7 +38,7 @@ const fixtures = resolve('test/compat/data');
 const scratch = mkdtempSync(join(tmpdir(), 'holdfast-formats-'));
 after(() => rmSync(scratch, { recursive: true, force: true }));
 
-/** The registry as this store tells it: its snapshot, then its log. */
+/** The registry as restored from this store: its snapshot, then its log. */
 async function replayed(store: LogStore): Promise<RegistryStateMachine> {
   const registry = new RegistryStateMachine();
   const { snapshot, lastIndex, firstIndex } = await store.open({ newStoreId: 'unused' });

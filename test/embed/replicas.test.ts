@@ -49,7 +49,7 @@ const isPending = (promise: Promise<unknown>, ms: number) =>
     sleep(ms, true),
   ]);
 
-/** Where a node sends its clients. A standby that still fills would keep their reads waiting. */
+/** The addresses that a node gives its clients. A standby that is catching up would delay reads. */
 function addressesReportedBy({ address }: HoldfastNode): Promise<readonly string[]> {
   const options = { clusterName: '', pin: undefined, tls: undefined, connectTimeoutMs: 20_000 };
   return new Promise((resolve, reject) => {

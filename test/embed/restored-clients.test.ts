@@ -50,7 +50,7 @@ test('[API-940] after a restore sessions end, watches are compacted, and maps re
   const watching = failure(watch[Symbol.asyncIterator]().next());
   await old.stop();
 
-  // The client meets node a while that still waits for b.
+  // The client reaches node a while a still waits for b.
   const starting = restored(backup, { a, b });
   await until('a listens', async () => (await client.status())[0]?.status !== undefined);
   assert.equal((await failure(registry.get('k', { timeout: 150 }))).code, 'connection-lost');

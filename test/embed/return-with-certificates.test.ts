@@ -1,4 +1,4 @@
-/** Nodes with a certificate each get in with an empty store, whatever the log begins with. */
+/** Nodes with their own certificates rejoin with an empty store, whatever the log begins with. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { afterEach, beforeEach, test } from 'node:test';
@@ -49,7 +49,7 @@ async function start(
   return node;
 }
 
-/** Until the log of every node begins with a snapshot. */
+/** Waits until the log of every node begins with a snapshot. */
 async function takeSnapshots(): Promise<void> {
   const [one] = nodes.values();
   await one!.registry.put('k', 'kept');
@@ -103,7 +103,7 @@ test('[TREE-58] a node that the others would not let in again is not emptied', a
   const [a, b] = await Promise.all(INITIAL_MEMBERS.map((id) => start(id, INITIAL_MEMBERS, 'id')));
   await a!.registry.put('k', 'kept');
   const { storeId } = a!.status();
-  // Connections that exist stay open, but nobody else trusts the new authority.
+  // Existing connections stay open, but no other node trusts the new CA.
   const [own, other] = [pem('a'), pem('../renewal/first')];
   a!.renewCertificates({ cert: other, key: other, ca: ca + pem('../renewal/ca') });
   const error = await failure(a!.reinstall('a'));

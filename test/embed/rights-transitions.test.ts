@@ -52,7 +52,7 @@ async function restartedAlone(
   });
 }
 
-/** The ways in at which a client gets what only a user with permissions may have. */
+/** The entry points at which a client gets data that requires permissions. */
 async function waysIn(address: string, timeout: number, token?: string): Promise<string[]> {
   const headers = token === undefined ? {} : { authorization: `Bearer ${token}` };
   const http = async (path: string, body?: object): Promise<boolean> => {

@@ -1,4 +1,4 @@
-/** What a program meets that may use a part of the keys only. */
+/** The behaviour of a program that may use only a part of the keys. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect } from '../../src/client/index.ts';
@@ -17,7 +17,7 @@ const ROOT_ROLE = 1;
 const HEADER = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a', login: NODE };
 const at = 0 as Revision;
 
-/** Resolves to the id of the record; undefined if the command was refused. */
+/** Resolves to the id of the record; undefined if the command was rejected. */
 function change({ node }: RunningServer, command: RightsCommand): Promise<number | undefined> {
   return new Promise((resolve) => {
     node.propose(encodeCommand(HEADER, command), (response) => {
@@ -37,7 +37,7 @@ async function allow(server: RunningServer, end: string, id = 0): Promise<number
 async function close(server: RunningServer): Promise<number> {
   const admin = { id: 0, name: 'admin', roles: [ROOT_ROLE], maxSessions: 0, writesPerSecond: 0 };
   let user: number | undefined;
-  // The cluster is refused rights until it has reached its newest level.
+  // Changes of rights are rejected until the cluster has reached its newest level.
   while (user === undefined) user = await change(server, { type: 'putUser', at, user: admin });
   const way = { type: 'certificate', name: 'admin' } as const;
   await change(server, { type: 'putLogin', at, login: { id: 0, user, endsAt: 0, way } });

@@ -1,4 +1,4 @@
-/** A client that leaks sessions is named before it keeps everybody from taking locks. */
+/** A client that leaks sessions is reported before it keeps other clients from taking locks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ClusterView } from '../../src/gateways/http/page/data.ts';

@@ -1,4 +1,4 @@
-/** The way past a log entry that stops every node. */
+/** Skipping a log entry that stops every node. */
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { test } from 'node:test';
@@ -73,7 +73,7 @@ test('[SKIP-1] [SKIP-2] [SKIP-5] one command of a batch is skipped, and no other
   const skips = IDS.map((id) => cluster.log(id).split(`error skips ${token}`).length - 1);
   assert.equal(Math.max(...skips), 1);
 
-  // The option goes from one node after the other. Where it is left, it does no harm.
+  // Remove the option from the nodes one at a time. It is harmless on a node that keeps it.
   for (const [id, skipEntries] of [
     ['a', []],
     ['b', [token]],

@@ -8,7 +8,7 @@ interface Relay extends AsyncDisposable {
   readonly address: string;
 }
 
-/** Connects whoever comes to a port of this machine, but only after a while. */
+/** Relays each connection to a port of this machine, after a delay. */
 async function startRelay(port: number, afterMs: number): Promise<Relay> {
   const server = createServer((socket) => {
     socket.on('error', () => undefined);

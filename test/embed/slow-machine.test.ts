@@ -90,8 +90,8 @@ test('[OWN-3] commands that outlast the budget of a turn are applied one a turn'
 });
 
 /**
- * What a node answers in each turn, if the queries take so long, and so many arrived together;
- * `true` if it goes on later.
+ * The queries that a node serves in each iteration, given their durations and how many arrived
+ * together; `true` if more are scheduled.
  */
 function resultsByIteration(
   queries: readonly { readonly tookMs: number; readonly isQuick: boolean }[],
@@ -129,7 +129,7 @@ function resultsByIteration(
     scheduled = 0;
     reads.submit(environment.now(), index);
     reads.applied(index);
-    // Applying goes on within the turn, and calls again.
+    // More entries are applied within the same iteration, which calls this again.
     reads.applied(index);
     return [...responded.splice(0), scheduled > 0];
   });

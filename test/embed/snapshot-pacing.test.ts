@@ -1,4 +1,4 @@
-/** Snapshots of any size leave the event loop to others between their chunks. */
+/** Snapshots of any size yield to the event loop between their chunks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type SnapshotMeta, type StateMachine } from '../../src/index.ts';
@@ -14,7 +14,7 @@ function work(durationMs: number): void {
   while (performance.now() < end);
 }
 
-/** Writes down in which turn of the event loop each chunk was asked for, or came. */
+/** Records in which turn of the event loop each chunk was requested or received. */
 class Large implements StateMachine {
   readonly written: number[] = [];
   readonly read: number[] = [];
@@ -22,7 +22,7 @@ class Large implements StateMachine {
   #turn = 0;
   #counting = true;
 
-  /** Making every second chunk takes `workMs`, and the saver rests after these only. */
+  /** Every second chunk takes `workMs` to make, and the saver pauses only after these. */
   constructor(workMs = 0) {
     this.#workMs = workMs;
     const count = (): void => {
@@ -57,7 +57,7 @@ class Large implements StateMachine {
   }
 }
 
-/** Asks for the next chunk, and then blocks the event loop for longer than the saver rests. */
+/** Requests the next chunk, and then blocks the event loop for longer than the saver pauses. */
 class BlockingStore extends MemoryLogStore {
   override saveSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     return super.saveSnapshot(meta, readAhead(chunks));

@@ -255,7 +255,7 @@ test('[NODE-93] a start that takes long says why on standard error', async (t) =
   t.mock.method(process.stderr, 'write', (text: string) => said.push(text));
   const signal = AbortSignal.timeout(5_500);
   const common = { id: 'a', peers: { a, b }, signal };
-  // A start that has failed says nothing later.
+  // A failed start logs nothing later.
   const failing = { id: 'failed', listen: '127.0.0.1:0', store: new MemoryLogStore() };
   const stateMachine = Object.assign(new Sum(), { configuration: 'x'.repeat(100_000) });
   await assert.rejects(Holdfast.start({ ...failing, stateMachine }), { code: 'invalid-argument' });

@@ -25,7 +25,7 @@ class SlowStore extends MemoryLogStore {
 const PATIENCE = { timeout: '30s' };
 const SMALL_BYTES = 300_000;
 
-/** Puts keys until one is refused; returns their number and the refusal. */
+/** Puts keys until one is rejected; returns their number and the error. */
 async function fill(registry: Registry): Promise<{ count: number; rejection: HoldfastError }> {
   for (let count = 0; count < 5_000; count++) {
     try {

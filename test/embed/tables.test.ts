@@ -48,7 +48,7 @@ function everyWay(name: string, body: (fixture: Fixture) => Promise<void>): void
   }
 }
 
-/** The next so many notices, one after the other. */
+/** Takes the next `count` notices. */
 async function take(notices: AsyncIterator<Notice>, count: number): Promise<Notice[]> {
   const seen: Notice[] = [];
   while (seen.length < count) {
@@ -59,7 +59,7 @@ async function take(notices: AsyncIterator<Notice>, count: number): Promise<Noti
   return seen;
 }
 
-/** A session that traps exits, and what it is told; nothing of earlier tests. */
+/** A new session that traps exits, and its notices, which are none of earlier tests. */
 async function listener(registry: Registry): Promise<{
   readonly id: number;
   readonly notices: AsyncIterator<Notice>;
@@ -78,7 +78,7 @@ function keysOf(records: readonly { readonly key: string }[]): string[] {
   return records.map(({ key }) => key);
 }
 
-/** What a notice says, in short. */
+/** A short form of a notice. */
 function summary({ type, connection, reason }: Notice): unknown[] {
   return [type, connection.type, connection.key, connection.id, reason];
 }
@@ -189,7 +189,7 @@ everyWay('[T7] after disconnect no notice of the edge follows', async (fixture) 
   await table.disconnect(early);
   await table.disconnect(early);
   await table.erase('k');
-  // The first is in hand now, and the next waits here or on the cluster.
+  // The first notice is consumed now, and the next waits in the client or on the cluster.
   const seen = await take(notices, 1);
   await table.disconnect(waiting);
   const sentinel = await table.connect('monitor', id, 'k');
@@ -322,7 +322,7 @@ test('[T10] [TABLE-57] an exit notice does not close the own session of a regist
   assert.equal((await registry.get('mine'))?.session, notice?.connection.peer);
 });
 
-// Last: it leaves two nodes.
+// This test runs last, since it leaves only two nodes.
 test("[T10] [TABLE-70] each notice comes once even if the client's node stops", async () => {
   const count = 60;
   const leader = await cluster.leader();

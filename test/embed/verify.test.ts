@@ -26,7 +26,7 @@ async function fill(registry: Registry): Promise<void> {
   await registry.put('config', 'c');
 }
 
-/** Where nothing was heard in time, it is given more: how long that takes is not what is tested. */
+/** Retries with a longer timeout if no member responded in time: speed is not tested here. */
 async function rejectionOfVerify(remote: HoldfastClient): Promise<string> {
   for (let timeout = 300; ; timeout *= 2) {
     const { code } = await failure(remote.verify({ timeout }));
@@ -34,7 +34,7 @@ async function rejectionOfVerify(remote: HoldfastClient): Promise<string> {
   }
 }
 
-/** Counts up until told to stop; resolves to how often it was acknowledged. */
+/** Increments until it is stopped; resolves to the number of acknowledged increments. */
 function keepCounting(registry: Registry): () => Promise<number> {
   const state = { stopped: false };
   const counting = (async (): Promise<number> => {
@@ -109,7 +109,7 @@ test('[TREE-43] verify trusts the majority, even against the leader', async () =
   await fill(remote.registry);
   await cluster.restart('b');
   await cluster.lead('b');
-  // Asked of itself: on a busy machine another may lead by now, and would answer for the rest.
+  // Read at b itself: on a busy machine another node may lead by now, and would serve the client.
   const held = await cluster.node('b').registry.get('jobs/x');
   assert.equal(held?.text(), 'evil value');
   const found = await remote.verify();
@@ -117,7 +117,7 @@ test('[TREE-43] verify trusts the majority, even against the leader', async () =
   assert.notEqual(found.reference, 'b');
   await remote.quarantine('b');
   await until('another leads', async () => (await cluster.node('a').waitForLeader()) !== 'b');
-  // Taken out, it can still be compared.
+  // A quarantined node can still be compared.
   assert.deepEqual(differencesOf(await remote.verify(), 'b'), ['different jobs/x']);
   await remote.reinstall('b');
   assert.equal(states(await remote.verify()), 'a equal, b equal, c equal');
@@ -156,7 +156,7 @@ test('[TREE-45] [TREE-46] verify reports unreachable members, and waits for the 
   const waiting = remote.verify();
   await session.close();
   assert.equal(states(await waiting), 'a equal, b equal, c equal');
-  // And it leaves the lock behind for the next.
+  // `verify` has released the lock on the trees.
   const again = await remote.registry.hashTree.lock();
   assert.equal(again.type, 'ok');
   await remote.registry.hashTree.release();

@@ -8,7 +8,7 @@ const MAX_FRAME_BYTES = 65_536;
 
 let cluster: TestCluster;
 let client: HoldfastClient;
-/** Of a follower, too: it serves watches from what it has applied. */
+/** A client of a follower, which serves watches from the entries that it has applied. */
 let other: HoldfastClient;
 
 before(async () => {

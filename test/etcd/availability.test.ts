@@ -1,4 +1,4 @@
-/** Clients of gRPC send calls to every node that has greeted them, and repeat no failed write. */
+/** gRPC clients send calls to every node that has greeted them, and retry no failed write. */
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { Agent, request } from 'node:http';
@@ -13,7 +13,7 @@ import { EtcdClient } from './support/client.ts';
 import { bytes } from './support/node.ts';
 
 const NOT_PROCESSED = /NGHTTP2_REFUSED_STREAM/;
-/** Longer than a node takes to look at its connections again. */
+/** Longer than the interval at which a node rechecks its connections. */
 const QUIET_MS = 150;
 
 async function putAt(address: string): Promise<void> {
@@ -147,7 +147,7 @@ test('[ETCD-100] a replica that was a spare for a while serves its clients again
   await until('all are members', areReady);
   for (const { address } of first) assert.equal(await putInJson(address, agent), 200);
 
-  // Replicas in other zones take the seats.
+  // Replicas in other zones become members instead.
   const others = await service.startMany(2, (i) => ({ zone: 'yz'[i]! }));
   const findSpare = (): HoldfastNode | undefined =>
     first.find((node) => node.status().role === 'spare');

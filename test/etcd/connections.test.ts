@@ -1,4 +1,4 @@
-/** Connections of etcd's clients that are not as usual: with TLS. */
+/** Connections of etcd's clients with TLS. */
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';

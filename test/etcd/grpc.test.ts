@@ -23,7 +23,7 @@ function notGrpc(stream: Stream): StreamHandler {
   return IGNORED;
 }
 
-/** Answers calls as `begin` says, and returns a client of them. */
+/** Handles calls with `begin`, and returns a client. */
 async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<ClientHttp2Session> {
   const rest = { message: () => undefined, halfClosed: () => undefined, closed: () => undefined };
   const peer = {

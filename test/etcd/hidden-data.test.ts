@@ -1,4 +1,4 @@
-/** The gateways show a user nothing of what it may not see, and nothing that depends on it. */
+/** The gateways show a user no data that it may not read, and nothing derived from such data. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { test } from 'node:test';

@@ -29,7 +29,7 @@ test('[ETCD-34] a change by a client of etcd has its author', async () => {
   const [author] = await registry.authors([revision]);
   assert.deepEqual(author?.client, { name: SOFTWARE, host: '127.0.0.1', pid: 0 });
   assert.deepEqual(await registry.access.ownersOf([author.id]), [{ isGuest: false, user: 'ada' }]);
-  // Whoever ends that session does the client no harm.
+  // Closing that session does not affect the client.
   await registry.closeSession(author.id);
   await etcd.call('Put', { key: bytes('k') }, headers);
   await etcd.call('Put', { key: bytes('k') }, headers);

@@ -86,7 +86,7 @@ test('[ETCD-90] a response that has waited is not sent if its permission has end
   await fillLarge(limited());
   const readFirst = await begunRange(etcd);
   const waiting = assert.rejects(etcd.call('Range', LARGE), { message: /user name is empty/ });
-  // Its first queries are answered before those of this call.
+  // The first queries of the range are served before those of this call.
   await etcd.call('Txn', { success: [{ request_range: MANY }, { request_range: MANY }] });
   await node.registry.access.addUser('admin', { roles: ['root'], password: 'a long password' });
   await node.registry.access.close();

@@ -31,7 +31,7 @@ test('[ETCD-5] without a choice the node gives out an id, and lists the leases',
   const { ID, TTL } = await etcd.call('LeaseGrant', { TTL: 0 });
   assert.ok(ID > 0n);
   assert.equal(TTL, 2);
-  // Sessions of other clients are no leases.
+  // Sessions of other clients are not leases.
   await using session = await node.registry.openSession({ ttl: '10s' });
   assert.ok(session.id > 0);
   const { leases } = await etcd.call('LeaseLeases', {});

@@ -124,7 +124,7 @@ test('[ETCD-41] a call that was given up does not take the lock from the next on
   for (let i = 0; i < 20; i++) {
     const name = bytes(`n${i}`);
     const first = begin('Lock', { name, lease });
-    // At different points of its way.
+    // Cancel at different stages of the call.
     await sleep(i % 4);
     first.cancel();
     const { key } = await etcd.call('Lock', { name, lease });
@@ -179,7 +179,7 @@ test('[ETCD-42] an election has one leader, who can speak and resign', async () 
   assert.equal(seen(await observed.next()), 'bob');
   const late = etcd.call('Proclaim', { leader: won.leader, value: bytes('x') });
   await assert.rejects(late, { code: 2, message: 'election: not leader' });
-  // Whoever campaigns again only changes the value.
+  // A second campaign by the same lease only changes the value.
   const again = await etcd.call('Campaign', { name, lease: other, value: bytes('bob 2') });
   assert.deepEqual([again.leader?.rev, await leader()], [successor?.rev, 'bob 2']);
   const missing = { code: 2, message: '"leader" field must be provided' };
@@ -197,7 +197,7 @@ test('[ETCD-42] a leader that proclaims without its lease still ends with it', a
   assert.deepEqual(await keysUnder('p'), []);
 });
 
-/** Cancels a second call of a lease that waits, and returns the keys in the order of turns. */
+/** Cancels a second call of a waiting lease, and returns the keys in queue order. */
 async function turnsAfterCancel(
   name: Uint8Array,
   one: EtcdClient,

@@ -33,7 +33,7 @@ test('[ETCD-30] a token gives each call the rights of its user', async () => {
   await access.grant('team', { to: ['read', 'write'], prefix: 'team/' });
   await access.addUser('ada', { roles: ['team'], password: 'a' });
 
-  // Clients that hear this go on without a token, and one of earlier days counts for nothing.
+  // On this error clients continue without a token. An old token is ignored.
   const notEnabled = { code: 9, message: 'etcdserver: authentication is not enabled' };
   await assert.rejects(login('ada', 'b'), notEnabled);
   await assert.rejects(login('bob', 'a'), notEnabled);
@@ -58,7 +58,7 @@ test('[ETCD-30] a token gives each call the rights of its user', async () => {
     assert.rejects(put('team/4', { token: `${token.slice(0, -2)}AA` }), INVALID),
   ]);
 
-  // The password ends all tokens that it has given.
+  // A new password revokes all tokens that were issued for the old one.
   await access.setPassword('ada', 'new');
   await assert.rejects(put('team/1', { token }), INVALID);
   await assert.rejects(login('ada', 'a'), { code: 3, message: wrong });

@@ -37,7 +37,7 @@ test('[ETCD-43] a snapshot is a backup of the node, sealed as clients of etcd ex
   await writeFile(file, backup);
   const { keys } = await inspectBackup(file);
   assert.ok(keys >= 3);
-  // A flaw behind the end is found, too.
+  // Damage in the last byte is detected, too.
   backup[backup.length - 1]! ^= 1;
   await writeFile(file, backup);
   await assert.rejects(inspectBackup(file), { code: 'corrupt-data', message: /after the end/ });

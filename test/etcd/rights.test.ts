@@ -40,7 +40,7 @@ test('[ETCD-7] clients of etcd have the rights of guests', async () => {
   await assert.rejects(etcd.call('Put', { key: bytes('open/1') }), denied);
 });
 
-/** What each of these users gets: the status of the call. */
+/** The users for which the table lists the status of each call. */
 const USERS = ['nobody', 'reader', 'writer', 'both', 'operator'] as const;
 const OWN = { key: bytes('a/1') };
 const RANGE = { request_range: OWN };
@@ -127,7 +127,7 @@ test('[ETCD-33] a lease serves the user who was granted it', async () => {
   assert.deepEqual([await renew(bob), await renew(eve)], [0, 60]);
   assert.ok((await etcd.call('LeaseTimeToLive', { ID }, bob)).TTL > 50);
   await assert.rejects(etcd.call('LeaseTimeToLive', { ID, keys: true }, bob), denied);
-  // Whoever reads the key knows its lease, as with etcd.
+  // A user who reads the key learns its lease, as with etcd.
   assert.equal((await etcd.call('Range', OWN, bob)).kvs[0]?.lease, ID);
   await etcd.call('LeaseRevoke', { ID }, eve);
   await access.open();
@@ -150,7 +150,7 @@ test('[ETCD-9] calls that ask for a leader end while there is none', async () =>
   etcd.close();
 });
 
-/** Takes so long that a client can go before its write is done. */
+/** A store so slow that a client can disconnect before its write is done. */
 class SlowStore extends MemoryLogStore {
   onWrite = (): void => undefined;
 

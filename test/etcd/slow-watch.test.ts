@@ -71,7 +71,7 @@ test('[ETCD-60] many watches of a connection catch up, and delay no other respon
   client.close();
 });
 
-/** The client lets the events pass only after it has got the answer to another call. */
+/** The client reads the events only after it has got the response to another call. */
 async function catchUp(client: RawClient, from: number): Promise<void> {
   const create = { create_request: { key: bytes('many'), start_revision: from } };
   const request = frameMessage(codec.encode('WatchRequest', create));

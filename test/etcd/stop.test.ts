@@ -21,10 +21,10 @@ test('[HTTP2-7] a stopping node completes the calls under way, and sends GOAWAY'
   const lease = etcd.open('LeaseKeepAlive');
   const puts = Array.from({ length: 50 }, (_, i) => etcd.call('Put', { key: bytes(`k${i}`) }));
   await etcd.call('Status', {});
-  // This client never answers the last ping.
+  // This client never acknowledges the last ping.
   const stopped = node.stop();
   await Promise.all(puts);
-  // It carries no error.
+  // The GOAWAY frame carries no error.
   assert.equal((await idle.next(Type.goAway)).payload.readUInt32BE(4), 0);
   await assert.rejects(watch.ended, { code: 14 });
   await assert.rejects(lease.ended, { code: 14 });

@@ -80,7 +80,7 @@ test('[ETCD-6] a watch has the id that its client chose, or a free one', async (
   assert.equal(reason, 'mvcc: duplicate watch ID provided on the WatchStream');
   watches.send({ create_request: { key: bytes('b'), range_end: bytes('a') } });
   assert.equal((await watches.next()).cancel_reason, 'mvcc: watcher range is empty');
-  // A refused watch takes no id.
+  // A rejected watch uses up no id.
   watches.send({ create_request: { ...under('i'), start_revision: 1 } });
   const { watch_id: next, header } = await watches.next();
   assert.deepEqual([next, header?.revision], [3n, 1]);
@@ -112,7 +112,7 @@ test('[ETCD-6] on request a client learns that it was sent everything', async ()
   watches.send({ progress_request: {} });
   const { watch_id: id, header, events } = await watches.next();
   assert.deepEqual([id, header?.revision, events], [-1n, revision, []]);
-  // A watch that joins from earlier on is asked, too, though nothing is written.
+  // A watch from an earlier revision gets progress, too, though nothing is written.
   watches.send({ create_request: { ...under('q'), start_revision: revision - 1 } });
   assert.equal((await watches.next()).created, true);
   watches.send({ progress_request: {} });
@@ -189,7 +189,7 @@ test('[ETCD-6] watches of the same keys get the events as each of them wants the
   });
   for (const stream of streams) await stream.next();
   await write('s/1', 'y');
-  // The fourth wants nothing, so its next message is an answer.
+  // The fourth watch gets no events, so its next message confirms the cancellation.
   streams[3]!.send({ cancel_request: { watch_id: 0n } });
   const seen: unknown[] = [];
   for (const stream of streams) {

@@ -233,7 +233,7 @@ test('[HTTP2-7] a server that stops lets the streams under way end', async () =>
   const closing = connections.close();
   const first = await client.next(Type.goAway);
   assert.deepEqual(first.payload.readUInt32BE(0), 2 ** 31 - 1);
-  // This one was on its way.
+  // This frame was already in flight.
   client.send(frame(Type.headers, ALL, 3, GET));
   await client.next(Type.headers, 3);
   const { payload } = await client.next(Type.ping);

@@ -1,4 +1,4 @@
-/** Bytes of strangers, made from seeds: whatever arrives, in whatever pieces. */
+/** Hostile input, generated from seeds: any bytes, in any chunks. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -9,7 +9,7 @@ import { frame, GET, RawClient, Type } from './support/raw-client.ts';
 
 const MAX_HEADER_BYTES = 4096;
 
-/** Writes down what the frames mean. */
+/** Records the decoded frames. */
 function recorder(events: string[]): FrameReceiver {
   const note =
     (name: string) =>
@@ -32,7 +32,7 @@ function recorder(events: string[]): FrameReceiver {
   };
 }
 
-/** What came of the bytes, and the error that ended it. */
+/** The events that the bytes caused, and the error that ended the connection. */
 function read(chunks: Iterable<Uint8Array>): string[] {
   const events: string[] = [];
   const incoming = new FrameHandler(recorder(events), MAX_HEADER_BYTES);
@@ -55,7 +55,7 @@ const block = fc.constantFrom(
 const bytes = fc.uint8Array({ maxLength: 40 });
 const stream = fc.constantFrom(0, 1, 3, 5);
 const flags = fc.constantFrom(0, 1, 4, 5, 8, 13, 32, 45, 255);
-/** Mostly right, so that much of a connection comes about. */
+/** Mostly valid frames, so that a connection gets far. */
 const anyFrame = fc.oneof(
   {
     weight: 4,

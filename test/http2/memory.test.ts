@@ -1,4 +1,6 @@
-/** What a stranger can make a server keep. Memory is measured after garbage collections. */
+/**
+ * The memory that an unauthenticated client can make a server retain, after garbage collections.
+ */
 import assert from 'node:assert/strict';
 import { connect } from 'node:net';
 import { test } from 'node:test';
@@ -20,7 +22,7 @@ setFlagsFromString('--expose-gc');
 const collect = runInNewContext('gc') as () => void;
 const CLIENTS = 10;
 const SETTLING_TRIES = 20;
-/** What the server may keep as long as the client stays, buffers for answers included. */
+/** What the server may retain while the client is connected, including response buffers. */
 const MOST_BYTES = 64 * 1024;
 
 function usedBytes(): number {
@@ -59,10 +61,10 @@ for (const [what, bytes] of Object.entries(ATTACKS)) {
     for (const socket of sockets) socket.write(opening);
     const all = async (length: number): Promise<void> => {
       while (server.receivedBytes() < length) await sleep(2);
-      // The answers leave in a later turn.
+      // The responses are sent in a later turn.
       await sleep(2);
     };
-    // With the first one, the code of the server takes its memory.
+    // The first connection includes the memory for the server's code.
     const [first, ...others] = sockets;
     first!.write(bytes);
     await all(CLIENTS * opening.length + bytes.length);
@@ -76,7 +78,7 @@ for (const [what, bytes] of Object.entries(ATTACKS)) {
       return (usedBytes() - before) / others.length;
     };
     let keptBytes = kept();
-    // The clients are in this process, so answers count until they have read them.
+    // The clients are in this process, so responses count until they have read them.
     for (let i = 0; i < SETTLING_TRIES && keptBytes >= MOST_BYTES; i++) {
       await sleep(50);
       keptBytes = kept();

@@ -77,7 +77,7 @@ test('[HTTP2-4] a change of the first window counts for the streams that are ope
   client.send(ask(1), ask(3));
   await client.synchronize();
   assert.deepEqual(arrived(client), { 1: 100, 3: 100 });
-  // 50 less than nothing is left, so the next 100 open the window by 50.
+  // The window is at -50, so the next 100 open it by 50.
   client.send(frame(Type.settings, 0, 0, `0004${uint32(50)}`), allow(1, 100));
   await client.synchronize();
   assert.deepEqual(arrived(client), { 1: 150, 3: 100 });

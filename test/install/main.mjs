@@ -23,11 +23,11 @@ const modules = join(checkout, 'node_modules');
 const LONGEST_MS = 300_000;
 const ENVIRONMENT = {
   ...process.env,
-  // Whatever compiles a driver fails, also where a compiled one could be downloaded.
+  // Make every compilation of a driver fail, even if a prebuilt one could be downloaded.
   CC: 'false',
   CXX: 'false',
   npm_config_build_from_source: 'better-sqlite3',
-  // npm 12 installs from git repositories only when told to; older versions do so anyway.
+  // npm 12 installs from git repositories only with this option; older versions always do.
   npm_config_allow_git: 'root',
   npm_config_audit: 'false',
   npm_config_fund: 'false',
@@ -41,7 +41,7 @@ process.once('exit', () => rmSync(directory, { recursive: true, force: true, max
 const ending = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) process.once(signal, () => ending.abort());
 
-/** What a command prints. It fails with that if the command does. */
+/** Returns a command's output. Throws an error with that output if the command fails. */
 async function run(cwd, command, ...args) {
   ending.signal.throwIfAborted();
   // A process group of its own, so that what it has started can be ended with it.

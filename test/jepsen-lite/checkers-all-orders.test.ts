@@ -33,7 +33,7 @@ interface Met {
   unknown: number;
 }
 
-/** Judges each random history; both verdicts must occur often enough. */
+/** Checks each random history; both verdicts must occur often enough. */
 function forEachHistory(check: (random: Random) => Verdict['type']): void {
   const met: Met = { ok: 0, illegal: 0, unknown: 0 };
   for (let seed = 1; seed <= HISTORIES; seed++) {

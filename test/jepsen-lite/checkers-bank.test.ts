@@ -80,8 +80,8 @@ test('[CHECK-7] a bank: transfers of unknown outcome explain what they can', () 
 test('[CHECK-7] a bank: operations without a revision are placed where others need them', () => {
   const unknown = open(3, 'transfer', 2, { value: { from: 'a', to: 'b', amount: 4 } });
   const idle = open(4, 'transfer', 2, { value: { from: 'b', to: 'a', amount: 1 } });
-  // The transfer was refused while the balance was too low, not at the end of its time, when it
-  // sufficed again.
+  // The transfer was rejected while the balance was too low, not at the end of its time, when the
+  // balance sufficed again.
   const value = { from: 'a', to: 'b', amount: 7 };
   const rejected = done(5, 'transfer', [6, 20], { value, output: false });
   const back = done(1, 'transfer', [9, 10], {

@@ -298,7 +298,7 @@ test('[CHECK-15] without tokens it is a mutex: from lock to unlock there is one 
     'l: no order explains it: after one operation the state is held by process 1, and ' +
       'unlock l by process 2 (10.000 ms to 20.000 ms: ok) fits nowhere',
   );
-  // A refusal that was returned as an answer, and a lock of unknown outcome, exclude no other
+  // A rejection that was returned as a result, and a lock of unknown outcome, exclude no other
   // holder.
   const rejected = { ...plain(2, 'lock', 3, 4), output: false };
   assertFine(lock, [plain(1, 'lock', 0, 5), rejected, open(3, 'lock', 1, { key })]);

@@ -103,7 +103,7 @@ test('[CHECK-24] only one of two swaps of the same value succeeds', () => {
     'x: read x by process 2 (4.000 ms to 5.000 ms: 1) is stale: what it found had been replaced ' +
       'by the end of cas x [1,2] by process 1 (2.000 ms to 3.000 ms: true)',
   );
-  // The swap was refused, though the key never had another value.
+  // The swap was rejected, though the key never had another value.
   assertIllegal(
     register,
     [first, swap(1, [1, 2], 2, false)],

@@ -37,7 +37,7 @@ test('[CHECK-440] whatever is accepted without its right is found', () => {
   const cases: readonly Operation[] = [
     done(1, 'put', [10, 12], { key: 'a', value: WRITE, revision: 21 }),
     done(1, 'local-list', [30, 31], { key: 'a', value: READ, revision: 25 }),
-    // Without a revision, the time of the call tells that the right was gone.
+    // Without a revision, the time of the call shows that the right was revoked.
     done(1, 'get', [12, 13], { key: 'a', value: READ }),
     seen(1, 'event', 12, { key: 'a', value: READ, revision: 21 }),
   ];
@@ -62,7 +62,7 @@ test('[CHECK-440] what crosses a change of rights may be accepted or rejected', 
     // It was sent before the right was gone.
     seen(3, 'event', 15, { key: 'a', value: READ, revision: 19 }),
     again,
-    // A watch from the past, by the rights of today.
+    // A watch of past revisions is authorized by the current rights.
     seen(3, 'event', 22, { key: 'a', value: READ, revision: 25 }),
   ]);
 });

@@ -1,4 +1,4 @@
-/** The shape and contents that histories need for each model to judge them. */
+/** The shape and contents that each model requires of a history. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { checkers } from '../../jepsen-lite/checkers/index.ts';
@@ -296,7 +296,7 @@ for (const model of Object.keys(checkers)) {
             return true;
           },
         );
-        // An operation without an answer needs no output.
+        // An operation of unknown outcome needs no output.
         if ('output' in fields) parseHistory(line({ ...good, ...fields, type: 'fail' }), rule);
       }
     }

@@ -29,7 +29,7 @@ test('[CHECK-430] a timer may fire late, or not yet, or be cancelled', () => {
   assertOk(timers, [set, read('read', 0), read('last-read', 1, 900)]);
   assertOk(timers, [set, cancel(true), read('last-read', 0)]);
   assertOk(timers, [set, cancel(false), read('read', 1)]);
-  // Nobody knows whether these took effect.
+  // It is unknown whether these took effect.
   assertOk(timers, [set, open(0, 'cancel', 2, { key }), read('last-read', 0)]);
   assertOk(timers, [open(0, 'set', 0, { key, value: 50 }), read('last-read', 0)]);
 });

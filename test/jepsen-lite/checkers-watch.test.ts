@@ -26,7 +26,7 @@ function put(key: string, revision: number, value = `v${revision}`): Operation {
   const call = clock++;
   return done(2, 'put', [call, clock++], { key, value, revision });
 }
-/** A put whose answer was lost: only watches show it. */
+/** A put whose response was lost: only watches show it. */
 function lost(key: string, revision: number): Operation {
   return open(4, 'put', clock++, { key, value: `v${revision}` });
 }

@@ -1,4 +1,4 @@
-/** Histories as files: accepted lines, the errors for refused lines, and written files. */
+/** Histories as files: accepted lines, the errors for rejected lines, and written files. */
 import assert from 'node:assert/strict';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';

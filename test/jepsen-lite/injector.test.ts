@@ -18,7 +18,7 @@ const configuration = {
   settings: { ...drawn.settings, electionTimeoutMs: 150, heartbeatMs: 30, tickMs: 15 },
 };
 
-/** The calls and answers of all clients, with their times. */
+/** The calls and results of all clients, with their times. */
 async function historyUnder(...faults: readonly Fault[]): Promise<string> {
   const { record } = await runSimulation({ seed: SEED, configuration, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);

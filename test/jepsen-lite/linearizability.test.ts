@@ -68,8 +68,8 @@ function verdictWithin(history: readonly Operation[], looks: number): Verdict['t
 }
 
 /**
- * Overlapping calls increment a counter. Every fifth call is never answered, and half of these take
- * effect, long after. `lastSum` is the answer to the last call.
+ * Overlapping calls increment a counter. Every fifth call never returns, and half of these take
+ * effect, long after. `lastSum` gives the result of the last call.
  */
 function countedHistory(lastSum: (sum: number) => number): Operation[] {
   const history: Operation[] = [];

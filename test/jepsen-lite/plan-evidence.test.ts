@@ -1,4 +1,4 @@
-/** What `jepsen-lite run` keeps of a violation, and what it says of faults that did not act. */
+/** What `jepsen-lite run` saves of a violation, and how it reports faults that had no effect. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';

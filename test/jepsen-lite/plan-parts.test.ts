@@ -160,7 +160,7 @@ function isThere(pid: number): boolean {
   }
 }
 
-/** What was killed is there until the system has collected it. */
+/** A killed process exists until it has been reaped. */
 async function mustEnd(pid: number): Promise<void> {
   const deadline = Date.now() + LONG_MS;
   while (isThere(pid) && Date.now() < deadline) await sleep(POLL_MS);

@@ -1,4 +1,4 @@
-/** How a wrong read is told: by the calls that contradict each other most plainly. */
+/** How a wrong read is reported: by the calls that contradict each other most plainly. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';

@@ -1,4 +1,4 @@
-/** The checks at the end of a run, when every call has to be answered. */
+/** The checks at the end of a run, when every call has to return. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Operation } from '../../jepsen-lite/history/operation.ts';

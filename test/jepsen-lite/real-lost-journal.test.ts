@@ -1,4 +1,4 @@
-/** Stores whose journal is taken away between two lives of their node. */
+/** Stores whose journal is removed while their node is down. */
 import assert from 'node:assert/strict';
 import { cpSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

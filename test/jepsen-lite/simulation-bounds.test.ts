@@ -1,4 +1,4 @@
-/** The limits of faults, and the conditions for judging a cluster. */
+/** The limits of faults, and the conditions for checking a cluster. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';

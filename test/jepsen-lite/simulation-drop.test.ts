@@ -51,7 +51,7 @@ function dropsUnderLoad(): Workload {
   };
 }
 
-/** An attempt without an answer may have dropped it. */
+/** An attempt without a response may have dropped the machine. */
 function isGone(error: HoldfastError): boolean {
   return error.code === 'no-such-machine';
 }

@@ -12,7 +12,7 @@ const NODES = ['n1', 'n2', 'n3'];
 const GOOD = Buffer.from('good value');
 const PATIENCE = 200;
 
-/** The replica stores a value with a flipped bit, but returns the same answer as the others. */
+/** The replica stores a value with a flipped bit, but returns the same result as the others. */
 function flipped(application: Application): Application {
   const { stateMachine } = application;
   const apply = stateMachine.applyInSteps!.bind(stateMachine);

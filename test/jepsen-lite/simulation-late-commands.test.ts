@@ -1,4 +1,4 @@
-/** Commands of clients that arrive once more after they were answered. */
+/** Commands of clients that arrive again after their response. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';

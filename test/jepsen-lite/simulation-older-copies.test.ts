@@ -8,11 +8,11 @@ import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-/** The last node goes back while the one before it lacks the latest writes. */
+/** The last node reverts to an older disk while the one before it lacks the latest writes. */
 async function runOf(...others: readonly Fault[]): Promise<RunRecord> {
   const seed = 3;
   const wishes = { workload: 'register', faultsMs: 4_000, nodes: 3, clients: 1, extras: [] };
-  // Nodes of the first release do not tell how far they are.
+  // Nodes of the first release do not report their log position.
   const configuration = { ...drawConfiguration(seed, wishes), newestLevels: undefined };
   const links = bothWays(['n2'], ['n1', 'n3']);
   const faults: readonly Fault[] = [

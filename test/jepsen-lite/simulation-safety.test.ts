@@ -193,7 +193,7 @@ test('[JEPSEN-12] states: order, content and results of commands must be equal e
 
 const never = (): never => assert.fail('not in this test');
 
-/** A node that returns the given answer. */
+/** A node that returns the given result. */
 function responding(response: CallResult): RaftNode {
   return {
     id: a,

@@ -1,4 +1,4 @@
-/** A fault counts only if it acted, and a run that tested nothing says so. */
+/** A fault counts only if it had an effect, and a run that tested nothing says so. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';

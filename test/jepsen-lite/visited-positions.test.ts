@@ -32,7 +32,7 @@ interface Position {
   readonly used: readonly number[];
 }
 
-/** Whether `a` has all that `b` has, as often. */
+/** Whether the multiset `a` contains `b`. */
 function contains(a: readonly number[], b: readonly number[]): boolean {
   const left = [...a];
   return b.every((kind) => left.includes(kind) && left.splice(left.indexOf(kind), 1).length === 1);
@@ -46,7 +46,7 @@ test('[CHECK-27] a position is skipped exactly if one with fewer open calls used
     const [met, used] = [new VisitedPositions(), new UsedCalls()];
     const known: Position[] = [];
     const placed = new Set<number>();
-    /** What to undo, the latest last: an answered operation, or an open call of some kind. */
+    /** The undo stack, latest last: a completed operation, or an open call of some kind. */
     const moves: { readonly operation?: number; readonly kind?: number }[] = [];
     for (let move = 0; move < MOVES; move++) {
       const last = random() < 0.5 ? moves.pop() : undefined;

@@ -1,6 +1,4 @@
-/**
- * What only the durable stores of this project promise: places that are not theirs, logs of logs.
- */
+/** Guarantees of the built-in durable stores only: foreign directories, and write-ahead logs. */
 import assert from 'node:assert/strict';
 import {
   mkdirSync,
@@ -36,7 +34,7 @@ const KINDS = [
   { exportName: 'createLevel', create: createLevel, location: 'log' },
   { exportName: 'createFile', create: createFile, location: 'log' },
 ] as const;
-/** Those whose driver keeps a write-ahead log. */
+/** The stores whose driver keeps a write-ahead log. */
 const DRIVEN = KINDS.slice(0, 2);
 type Kind = (typeof KINDS)[number];
 
@@ -118,7 +116,7 @@ for (const kind of KINDS) {
       await store.storeEntries(entries(1, 10));
       await store.saveSnapshot(snapshotMeta(3), chunksOf(new Uint8Array(10)));
       await store.close();
-      // Something that cannot be removed as a file is: there it breaks off.
+      // A directory cannot be removed like a file, so `destroy` fails at this point.
       const snapshot = filesBelow(directory).find((path) => /snapshot-\d+$/.test(path))!;
       rmSync(snapshot);
       mkdirSync(snapshot);
@@ -140,7 +138,7 @@ for (const kind of DRIVEN) {
     withRig(kind.create, async (rig, directory) => {
       const { file, expected } = await killedChild(kind, directory, 7);
       const intact = readFileSync(file);
-      // Somewhere in the first third: much that was acknowledged stands behind it.
+      // Damage the first third, so that many acknowledged writes follow it.
       for (const share of [0.05, 0.1, 0.2, 0.3]) {
         const bytes = Buffer.from(intact);
         bytes[Math.floor(bytes.length * share)]! ^= 4;
@@ -171,7 +169,7 @@ test('[LOG-26] sqlite: opening cuts off what a torn transaction left', () =>
       const at = 32 + (number - 1) * frameBytes;
       return bytes.subarray(at, at + frameBytes);
     };
-    // Of one transaction a frame was torn, of another that had gone further two are left behind it.
+    // A torn frame of one transaction, and behind it two frames of another that had gone further.
     const torn = Buffer.from(frameAt(frames));
     torn.writeUInt32BE(0, 4);
     const alone = Buffer.concat([bytes, torn]);

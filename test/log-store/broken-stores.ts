@@ -41,7 +41,7 @@ class OffByOneStore extends SqliteLogStore {
   }
 }
 
-/** Takes damage for a reason to start over. */
+/** Treats damage as a reason to start over. */
 class ForgetfulStore extends SqliteLogStore {
   override async open(options: OpenOptions): Promise<RecoveredLog> {
     try {

@@ -1,4 +1,4 @@
-/** What compaction leaves behind goes bit by bit: no write takes long for it. */
+/** Compacted entries are removed incrementally, so that no write takes long. */
 import assert from 'node:assert/strict';
 import { readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
@@ -17,7 +17,7 @@ import {
 } from '../../src/log-store/conformance/rig.ts';
 import { withRig } from './with-rig.ts';
 
-/** Notes how many blocks each write took away. */
+/** Records how many blocks each write removed. */
 class WatchedMedium extends SqliteMedium {
   readonly removed: number[] = [];
 
@@ -27,7 +27,7 @@ class WatchedMedium extends SqliteMedium {
   }
 }
 
-/** Four of a write's size go with it, but no less than 512 KiB at a time. */
+/** A write removes four times its own size, but at least 512 KiB at a time. */
 const data = new Uint8Array(20_000);
 const MOST_AT_ONCE = 28;
 
@@ -85,7 +85,7 @@ test('[LOG-27] level: few writes remove compacted entries and free their space',
     await store.close();
     const files = readdirSync(join(directory, 'db'));
     const size = files.reduce((sum, name) => sum + statSync(join(directory, 'db', name)).size, 0);
-    // What went with the second write waits for the next time.
+    // The entries that the second write removed wait for the next compaction.
     assert.ok(size < 22e6, `${size} bytes are left of 40,000,000`);
   });
 });

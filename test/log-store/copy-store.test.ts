@@ -1,4 +1,4 @@
-/** What `copyLogStore` refuses. That it copies everything is tested with `change-store`. */
+/** What `copyLogStore` rejects. That it copies everything is tested with `change-store`. */
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -1,4 +1,4 @@
-/** What SQLite and LevelDB leave to the system, and the adapters do in their place. */
+/** Duties that SQLite and LevelDB leave to the system, and that the adapters take over. */
 import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { open } from 'node:fs/promises';

@@ -93,7 +93,7 @@ test('[LOG-17] a decoded entry is a view that can be stored as it is', () => {
   assert.deepEqual(decodeRecord(bytes, recordLength(decoded[0]!)), decoded[1]);
 });
 
-/** Fails unless `decode` refuses `bytes` with any one bit flipped, and with any part cut off. */
+/** Fails unless `decode` rejects `bytes` with any one bit flipped, and at any truncation. */
 function assertEveryFlipRejected(bytes: Uint8Array, decode: (bytes: Uint8Array) => unknown): void {
   decode(bytes);
   for (let bit = 0; bit < bytes.length * 8; bit++) {

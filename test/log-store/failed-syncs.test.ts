@@ -1,4 +1,4 @@
-/** What a sync that fails, and a second store on the same file, must not do to a SQLite store. */
+/** A failed sync, or a second store on the same file, must not damage a SQLite store. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import fs from 'node:fs';
@@ -19,7 +19,7 @@ import { withRig } from './with-rig.ts';
 
 const ADAPTER = new URL('../../adapters/sqlite/index.js', import.meta.url).href;
 
-/** Until it is called, syncs of files fail with this code. */
+/** Makes file syncs fail with this code, until the returned function is called. */
 function failSyncs(t: TestContext, code: string): () => void {
   const error = Object.assign(new Error(code), { code });
   const mocks = [

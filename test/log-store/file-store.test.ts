@@ -33,7 +33,7 @@ function segmentsOf(directory: string): string[] {
   return names.toSorted().map((name) => join(directory, 'log', name));
 }
 
-/** Changes the file's bytes from `at`, counted from the first place of `text`. */
+/** Changes the file's bytes from `at`, counted from the first occurrence of `text`. */
 function overwrite(file: string, text: string, at: number, bytes: Uint8Array): void {
   const all = fs.readFileSync(file);
   const found = all.indexOf(text);
@@ -171,7 +171,7 @@ test('[LOG-506] file: of very many files that are no longer needed, 16 are kept'
     await assertLog(again, entries(1501, 1502));
   }));
 
-/** Until it is called, writes fail with this code when they sync what they have written. */
+/** Makes the syncs of writes fail with this code, until the returned function is called. */
 function failSyncs(t: TestContext, code: string): () => void {
   const error = Object.assign(new Error(code), { code });
   const { write } = fs;

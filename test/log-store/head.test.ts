@@ -1,4 +1,6 @@
-/** The head, which tells what must be there: who writes it when, and what it then notices. */
+/**
+ * The head record, which states what the log must contain: when it is written, and what it detects.
+ */
 import assert from 'node:assert/strict';
 import { copyFileSync, cpSync, mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +21,7 @@ import type { Rig } from '../../src/log-store/conformance/rig.ts';
 import { withRig } from './with-rig.ts';
 
 class WatchedMedium extends SqliteMedium {
-  /** Of each write, whether it had a head. */
+  /** For each write, whether it had a head. */
   readonly heads: boolean[] = [];
 
   override async commit(change: BlockChange): Promise<void> {
@@ -33,14 +35,14 @@ function create(directory: string): BackedLogStore {
   return new BackedLogStore(new BlockBackend(medium));
 }
 
-/** What is there if the process dies now. */
+/** Copies the files as a crash at this moment would leave them. */
 function imageOf(directory: string, rig: Rig): string {
   const image = rig.directory();
   cpSync(directory, image, { recursive: true });
   return image;
 }
 
-/** As many take more than what the write-ahead log may hold. */
+/** This many entries exceed the size limit of the write-ahead log. */
 const COUNT = 700;
 
 test('[LOG-10] sqlite: entries lost from the database file are reported', async () => {

@@ -11,7 +11,7 @@ import type { Rig } from '../../src/log-store/conformance/rig.ts';
 import { createLevel } from './stores.ts';
 import { withRig } from './with-rig.ts';
 
-/** Flips tried in a file, besides the last bytes of it, where all are. */
+/** The number of bit flips tried in a file. Its last bytes are all tried in addition. */
 const FLIPS = 60;
 const LAST_BYTES = 16;
 const LAST_INDEX = 40;
@@ -19,7 +19,7 @@ const LAST_INDEX = 40;
 interface Stored {
   readonly rig: Rig;
   readonly directory: string;
-  /** Of the database itself. */
+  /** The directory of the database itself. */
   readonly location: string;
   readonly file: (pattern: RegExp) => string;
 }

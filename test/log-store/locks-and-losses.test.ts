@@ -1,4 +1,4 @@
-/** One store at a time in a place, and a store that knows when its newest writes are gone. */
+/** Only one store at a time may use a path, and a store detects the loss of its newest writes. */
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import {
@@ -36,7 +36,7 @@ const LAST_WRITES = [
   },
 ] as const;
 
-/** What another process is told that opens the store of a directory. */
+/** The outcome for another process that opens the store in this directory. */
 function fromElsewhere(exportName: string, directory: string): string {
   const script = `
     const { ${exportName}: create } = await import(process.argv[1]);

@@ -1,4 +1,4 @@
-/** The suite is worth something only if a store that breaks the contract fails it. */
+/** The suite is useful only if a store that breaks the contract fails it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { testLogStore } from '../../src/log-store/conformance/index.ts';

@@ -17,7 +17,7 @@ const CASES = {
   'flipped bit': /between two records/,
   restart: /recovered after a kill/,
 };
-/** Names a method of the store and a file, or else the place of a flipped bit. */
+/** Names a method of the store and a file, or else the offset of a flipped bit. */
 const MESSAGE = /^(?=.*\b(open|write|store\w+|deleteRange|saveSnapshot)\(|.*byte \d+ of).*'[^']+'/s;
 
 const rows = readFileSync('test/log-store/mutants/README.md', 'utf8')

@@ -2,7 +2,7 @@ import { Rig } from '../../src/log-store/conformance/rig.ts';
 import type { CreateStore } from '../../src/log-store/conformance/options.ts';
 import { module } from './stores.ts';
 
-/** A rig for tests beside the conformance suite; all it made is gone when `use` is over. */
+/** A rig for tests outside the conformance suite. It is cleaned up when `use` ends. */
 export async function withRig(
   create: CreateStore,
   use: (rig: Rig, directory: string) => Promise<void>,

@@ -1,4 +1,4 @@
-/** The table of ways into a node, by the phase in which a client stops. */
+/** The table of a node's entry points, by the phase in which a client stalls. */
 import { frame, GET, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
 import {
   grpcGet,

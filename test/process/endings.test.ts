@@ -1,4 +1,4 @@
-/** Processes that share a port, end, or hold a lock while the cluster goes. */
+/** Processes that share a port, exit, or hold a lock while the cluster stops. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';

@@ -23,7 +23,7 @@ import {
 import type { Report, SmallOptions } from './small-node.ts';
 
 const PATIENCE_MS = 30_000;
-/** On a busy machine calls may take long; only the answers matter. */
+/** On a busy machine calls may take long; only the results matter. */
 const PATIENT = { timeout: PATIENCE_MS };
 const MAX_FRAME_BYTES = 32 * 1024 * 1024;
 
@@ -112,7 +112,7 @@ export class GreedyClient implements Disposable {
     this.#frames = new FrameWriter(socket, { maxFrameBytes: MAX_FRAME_BYTES });
   }
 
-  /** Rejects with the node's message if it refuses the connection. */
+  /** Rejects with the node's message if the node rejects the connection. */
   static async connect(address: string): Promise<GreedyClient> {
     const { host, port } = parseAddress(address);
     const socket = connectTcp(port, host);

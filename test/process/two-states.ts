@@ -1,6 +1,6 @@
 /**
- * Fills a registry up to the limit that this process has for it, and restores it from its own
- * snapshot beside the first, as a follower does. Tells its parent how many records it held.
+ * Fills a registry up to this process's memory limit, and restores a second one from its snapshot
+ * beside the first, as a follower does. Sends its parent the number of records.
  */
 import { encodeCommand, RegistryStateMachine, type SessionId } from '../../src/registry/index.ts';
 import { stateBudget } from '../../src/server/lifecycle/state-budget.ts';

@@ -26,7 +26,7 @@ const RUNS = [
   ['redis.mjs', ['--faults', 'kill'], 1, /was acknowledged, and is lost: .*FAULT: crash /s],
   ['redis-kept.mjs', [], 0, PASSED],
   ['etcd.mjs', [], 0, PASSED],
-  // A follower that is a moment behind answers with old values, too, so no fault has to precede it.
+  // A follower that lags briefly also returns stale values, so no fault has to precede it.
   ['etcd.mjs', MANY_READS, 1, /violation of register: .*How it came about:/s, STALE],
   ['holdfast.mjs', [], 0, PASSED],
 ];
@@ -60,7 +60,7 @@ function plansOfPage() {
 
 /**
  * A project that has the package installed. Within the package itself, `npx holdfast` would take a
- * lock in npm's cache, and whoever is killed then keeps all others waiting for a minute.
+ * lock in npm's cache, and a process killed while holding it blocks all others for a minute.
  */
 function makeProject() {
   const folder = mkdtempSync(join(tmpdir(), 'holdfast-plans-'));

@@ -1,4 +1,4 @@
-/** The generated pages of `docs/reference` are up to date, and whole. */
+/** The generated pages of `docs/reference` are up to date and complete. */
 import assert from 'node:assert/strict';
 import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';

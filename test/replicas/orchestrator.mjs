@@ -12,7 +12,7 @@ const GRACE_MS = 30_000;
 const DNS_LAG_MS = 500;
 
 export class Orchestrator {
-  /** Those that run, including those that start or stop. */
+  /** The running pods, including those that are starting or stopping. */
   pods = new Set();
   log = [];
   discover = '';

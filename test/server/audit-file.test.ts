@@ -28,7 +28,7 @@ function figures(file: AuditFile): (number | undefined)[] {
   return file.metrics.map(({ samples }) => samples[0]?.value);
 }
 
-/** What is in the file once all lines of `file` are written. */
+/** The file's contents once all lines of `file` are written. */
 async function written(file: AuditFile, path: string): Promise<string> {
   await file.flush();
   return readFileSync(path, 'utf8');

@@ -16,7 +16,7 @@ import { delivered, TestService } from './support/service.ts';
 const SECRET = 'do-not-show-this';
 const NOTHING = new Uint8Array(0);
 
-/** A service that notes the lines of its audit file without time and client. */
+/** A service that records the lines of its audit file without time and client. */
 function audited(): { readonly service: TestService; readonly lines: () => unknown[] } {
   const texts: string[] = [];
   const file = { metrics: [], append: (line: string) => void texts.push(line) };

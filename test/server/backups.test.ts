@@ -28,7 +28,7 @@ async function begin(service: TestService, channel: TestChannel, id: number): Pr
   await settle(service);
 }
 
-/** Counts the cuts that are still held. */
+/** Counts the snapshot views that are still open. */
 function countSnapshots(service: TestService): () => number {
   const { registry } = service.node;
   const captured = registry.snapshotChunks.bind(registry);

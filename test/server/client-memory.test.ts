@@ -1,6 +1,4 @@
-/**
- * The memory that clients can make a node use is limited, and each client is told its own limits.
- */
+/** The memory that clients can make a node use is limited, and each client gets its own limits. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
@@ -105,7 +103,7 @@ test('[SRV-39] a client that reads very quickly does not hold up the node', asyn
   assert.ok(most < 3 * limits.pauseOutputBytes, `${most} bytes were answered in one turn`);
 });
 
-/** The most that leaves a node at once while a client has its say and is answered. */
+/** The most bytes that a node sends at once while it serves a client's requests. */
 async function mostAtOnce(
   pauseOutputBytes: number,
   say: (client: NetworkClient) => void,

@@ -1,4 +1,4 @@
-/** Waits for places in the queues of locks: which clients are answered, and when. */
+/** Waits for places in the queues of locks: which clients are notified, and when. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
@@ -61,7 +61,7 @@ class Log {
   }
 }
 
-/** A registry, those who wait in it, and who of them has been told. */
+/** A registry, its lock waiters, and which of them have been notified. */
 class Model {
   readonly log: Log = new Log(registryWith({}));
   readonly grants: Grants = new Grants(this.log.registry);
@@ -90,7 +90,7 @@ class Model {
 test('[SRV-24] a release notifies only the next holder, however many wait', () => {
   const { log, grants, reported, wait, batch } = new Model();
   const places = Array.from({ length: 100 }, () => log.join('n', log.open()));
-  // In any order: some of them wait here only since they lost another node.
+  // The order is arbitrary: some clients wait here only because they lost another node.
   for (const place of places.toReversed()) wait(place);
   batch();
   assert.deepEqual(reported, places.slice(0, 1), 'the holder');
@@ -250,7 +250,7 @@ interface Waiting {
   readonly next: LockPlaceRef;
 }
 
-/** One holds, one waits. */
+/** One session holds the lock, and one waits. */
 function waiting(setup: ConstructorParameters<typeof TestService>[0] = {}): Waiting {
   const service = new TestService(setup);
   const log = new Log(service.node.registry);

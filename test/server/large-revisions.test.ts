@@ -1,4 +1,4 @@
-/** Revisions that change so many keys that a node tells of them in several turns. */
+/** Revisions that change so many keys that a node dispatches their events in several turns. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -27,7 +27,7 @@ test('[WATCH-81] a revision with very many changes reaches each watch whole and 
   const one = model.watch({ start: 'a/7', end: 'a/7\0' });
   const other = model.watch({ start: 'b/', end: 'b0' });
   model.apply(deleteAll, put('b/1', 'y'));
-  // It comes in the middle, and reads the same revision from history.
+  // A watch opens during the dispatch, and reads the same revision from history.
   model.hub.dispatch();
   const late = model.watch({ start: 'a/', end: 'a0' }, model.registry.revision - 1);
   const next = model.watch({ start: '', end: undefined });

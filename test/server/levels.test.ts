@@ -17,7 +17,7 @@ const NONE = new Uint8Array(0);
 
 interface Held {
   readonly session: SessionId;
-  /** Has the holder's lock broken. */
+  /** Breaks the holder's lock. */
   break(): void;
 }
 
@@ -39,7 +39,7 @@ function lockIn({ node }: TestService): Held {
   return { session, break: () => void node.apply(encodeCommand(header, breaking)) };
 }
 
-/** Everything that was applied so far is told. */
+/** Dispatches the events of everything that was applied so far. */
 async function settled({ node, schedule }: TestService): Promise<void> {
   node.onApplied();
   schedule.drain();
@@ -61,7 +61,7 @@ function keysOf(client: TestChannel, id: number): string[] {
   });
 }
 
-/** As release 0.1.0 asks for it, which knows a place by its key only. */
+/** A watch as release 0.1.0 requests it, which knows a place by its key only. */
 function watchByKey(id: number, place: string): Request {
   const watch = { type: 'watch', start: place, end: `${place}\0`, from: 1 } as const;
   return decodeRequest(encodeRequest({ ...watch, id, filter: UNFILTERED }, 5));
@@ -179,7 +179,7 @@ test('[LEVEL-6] a command of a level that was not reached does not get into the 
     rejected.message,
     /needs level 2, and the cluster is at level 1; `holdfast level` shows/,
   );
-  // This node has not heard of it yet when it is asked, but the cluster is there.
+  // The cluster has reached the level, but this node learns that only after the request.
   client.send({ type: 'propose', id: 2, timeoutMs: 0, command });
   raise(service);
   service.node.turn();

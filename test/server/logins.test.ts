@@ -1,4 +1,4 @@
-/** How a node lets users in, without a network. */
+/** How a node authenticates users, without a network. */
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
@@ -17,7 +17,7 @@ import { ClosedService, toRead } from './support/rights.ts';
 import { delivered, TestChannel, TestService } from './support/service.ts';
 
 const ANY = 0 as Revision;
-/** What the cluster keeps of the password `pass`, and what its owner does. */
+/** The cluster's record of the password `pass`, and the client's side of it. */
 const KEPT = await passwordLogin('pass');
 assert.ok(KEPT.type === 'password');
 const KEYS = await keysOfPassword('pass', KEPT);
@@ -114,7 +114,7 @@ test('[SRV-73] a client with the password has the rights of its user, until it e
   assert.equal(await client.read('b'), 'denied');
   service.change({ type: 'dropLogin', at: ANY, id: login });
   assert.equal(await client.read('a'), 'not-logged-in');
-  // Everybody may ask for a status.
+  // Any client may request a status.
   assert.equal((await client.ask({ type: 'status' })).type, 'status');
 });
 
@@ -187,7 +187,7 @@ test('[SRV-75] a node that has not heard of the end of a login learns of it firs
   await (await client.begin('password', 'ann')).prove(KEYS);
   const way = await passwordLogin('next');
   assert.ok(way.type === 'password');
-  // The leader has refused the login that this node still knows.
+  // The leader has rejected the login that this node still knows.
   const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) } as const;
   client.channel.send({ type: 'login', id: 99, step });
   service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, way } });

@@ -28,7 +28,7 @@ function get(id: number): Request {
   return { ...GET, id };
 }
 
-/** The server hands what it has been asked to the fake node, whose turn it then is. */
+/** Waits until the server has passed its requests to the fake node, and then runs that node. */
 async function asked(service: NetworkService, count: number): Promise<void> {
   await until(() => service.node.status().pendingCommands >= count, `${count} requests arrive`);
   service.node.turn();

@@ -41,7 +41,7 @@ test('[HTTP-35] a right password is hashed once, until its login ends', async ()
   await assert.rejects(find('wrong'), /wrong/);
   assert.equal(checks, 3);
   assert.equal(await find('right'), 1);
-  // The password was changed, and back.
+  // The password was changed, and then changed back.
   ended = 1;
   assert.equal(await find('right'), 4);
 });

@@ -160,7 +160,7 @@ test('[SRV-4] a patience is whole milliseconds, cut to one day', () => {
   assert.equal(sent(0.2), 1);
   assert.equal(sent(-5), 0);
   assert.equal(sent(Infinity), MAX_REQUEST_TIMEOUT_MS);
-  // From somebody who does not cut it, and means 2^35 ms.
+  // A request from a client that does not clamp its timeout of 2^35 ms.
   const query = { type: 'leaderQuery', id: 1, timeoutMs: 0, query: NO_BYTES } as const;
   const none = encodeRequest(query, FIRST_CLIENT_PROTOCOL_VERSION);
   const greedy = decodeRequest(Buffer.concat([none.subarray(0, -1), GREEDY_VARINT]));

@@ -1,4 +1,4 @@
-/** What a node in quarantine refuses, and what it still answers. */
+/** What a quarantined node rejects, and what it still serves. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {

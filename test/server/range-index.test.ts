@@ -56,7 +56,7 @@ test('[WATCH-50] a lookup finds exactly the ranges that contain the key, each on
   );
 });
 
-/** A key that counts how often it is compared, hashed or cut: the work of a lookup. */
+/** A key that counts how often it is compared, hashed or sliced: the work of a lookup. */
 function comparisons(index: RangeIndex<KeyRange>, key: string): number {
   let count = 0;
   const counting = {

@@ -1,6 +1,6 @@
 /**
- * What each request needs, whichever way it comes in. A request that is in none of these tables
- * fails a test here, or does not compile.
+ * The permissions that each request requires, at every entry point. A request that is in none of
+ * these tables fails a test here, or does not compile.
  */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
@@ -111,7 +111,7 @@ const HTTP: Readonly<Record<string, Right>> = {
 test('[SM-143] each request that is no command needs the rights of its line', () => {
   const now = {
     isOpen: (session: number) => session === SESSION,
-    // Places had clients' keys up to revision 1.
+    // Up to revision 1, places in lock queues were stored under ordinary keys.
     keyOfPlace: (name: string, from: number) =>
       from === 1 || name !== place ? name : `\0qjob${place.slice(-16)}`,
   };

@@ -1,4 +1,4 @@
-/** Requests that are no commands: who may make them, and what ends when a right is taken. */
+/** Requests other than commands: who may make them, and what ends when a right is revoked. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError, NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -81,7 +81,7 @@ test('[SM-145] a watch is sent nothing from a state in which its right is gone',
   service.write(put('a', '1'));
   service.write(put('b', '1'));
   await settle(service);
-  // The watches hear of all three in one batch.
+  // The watches get all three changes in one batch.
   service.write(put('b', 'before'));
   service.role('ann', [toRead('a', 'b')]);
   service.write(put('b', 'after'));
@@ -123,7 +123,7 @@ test('[SM-145] a watch that reads history ends, even if not notified of the chan
   const { length } = keysSent(client, 1);
   assert.ok(length > 0 && length < 200, String(length));
   service.role('ann', NOTHING);
-  // The service hears nothing while a long command is unfinished, and watches read on.
+  // The service is not notified while a long command is unfinished, and watches keep reading.
   service.schedule.drain();
   await delivered();
   assert.equal(keysSent(client, 1).length, length);
@@ -217,7 +217,7 @@ test('[SM-147] any client may ask for the status, and operators for the log', as
   assert.equal((await responseTo(service, guest, { type: 'status', id: 1 }))?.type, 'status');
   const diagnose = { type: 'examine', id: 2, diagnostic: { type: 'log' } } as const;
   assert.equal(rejection(await responseTo(service, guest, diagnose)), 'not-logged-in');
-  // This node cannot be examined, which only those learn who may ask.
+  // This node has no diagnostics, which only authorized users learn.
   const operator = service.client('ann', NOTHING, ['operate']);
   assert.equal(rejection(await responseTo(service, operator, diagnose)), 'invalid-argument');
 });

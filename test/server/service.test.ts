@@ -138,7 +138,7 @@ test('[SRV-14] a client with too much in flight is overloaded, others are not', 
   });
   const client = open();
   client.send(query(1, 'local'), query(2, 'local'), query(3, 'local'));
-  // Cancelling does not take work back from the node, so it does not make room either.
+  // Cancelling does not withdraw work from the node, so it frees no capacity either.
   client.send({ type: 'cancel', id: 1 }, query(4, 'local'));
   const other = open();
   other.send(query(1, 'local'));
@@ -158,7 +158,7 @@ test('[SRV-14] a client with too much in flight is overloaded, others are not', 
   client.send({ type: 'cancel', id: 6 }, watchAll(8, 1));
   await delivered();
   assert.equal(client.single(8)?.type, 'watchStarted');
-  // What was answered no longer counts.
+  // Completed requests no longer count.
   for (let id = 10; id < 15; id++) {
     client.send(propose(id, put('a', 'x')), {
       type: 'transfer',
@@ -183,7 +183,7 @@ test('[SRV-15] cancelling responds at once, and the late result is dropped', asy
   assert.equal(write.code, 'aborted');
   assert.equal(write.outcome, 'unknown');
   assert.equal(errorOf(client.single(2)).outcome, 'not-applied');
-  // The id is free again, and the first request's answer is not taken for the second's.
+  // The id is free again, and the first request's result is not taken for the second's.
   const lockQueue = encodeQuery({ type: 'lockQueue', name: 'a', after: 0, limit: 0 });
   client.send({ type: 'query', id: 1, timeoutMs: 0, consistency: 'local', query: lockQueue });
   node.turn();

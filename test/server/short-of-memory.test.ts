@@ -12,7 +12,7 @@ const COUNT = 80;
 /** Several of them fill a slab, and a new one takes memory. */
 const VALUE = 'B'.repeat(1_000);
 
-/** While this replica next asks for memory to put values in, there is none. */
+/** Makes this replica's next allocation for values fail. */
 function failNextAllocation({ registry }: RunningServer): void {
   const applied = registry.applyInSteps.bind(registry);
   const withoutMemory: typeof applied = (...args) => {
@@ -62,7 +62,7 @@ test('[SRV-52] no replica continues without a key for which it lacked memory', a
   await cluster.stop(id);
   const again = await cluster.run(id);
   assert.deepEqual(await missingAt(again), []);
-  // It may lead later on: then all depends on what it has.
+  // The node may lead later on, and then its state is the one that counts.
   await cluster.leader();
   await again.node.transfer(again.node.id, PATIENCE);
   assert.deepEqual(await missingAt(await cluster.leader()), []);
@@ -71,7 +71,7 @@ test('[SRV-52] no replica continues without a key for which it lacked memory', a
 test('[SRV-52] an error in the registry itself is no rejection either', () => {
   const registry = new RegistryStateMachine();
   const context = { index: 1, term: 1, time: 1 };
-  // Stands for any: a command meets a state that cannot be.
+  // Stands for any internal error, such as a command that meets an impossible state.
   Object.defineProperty(context, 'term', {
     get: () => {
       throw new TypeError('term of undefined');

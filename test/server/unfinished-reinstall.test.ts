@@ -1,4 +1,4 @@
-/** A re-installation that was interrupted. */
+/** A reinstall that was interrupted. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { NodeId } from '../../src/raft/index.ts';
@@ -13,11 +13,11 @@ async function followerOf(cluster: TestCluster): Promise<RunningServer> {
   return [...cluster.servers.values()].find((server) => server !== leader)!;
 }
 
-/** On another store, and with all it takes to vote. */
+/** Waits until the node is a voter again, on a new store. */
 async function votesAnew(cluster: TestCluster, id: NodeId, storeId: string): Promise<void> {
   await until(() => {
     const { membership, role, storeId: now } = cluster.servers.get(id)!.node.status();
-    // While it reads the log, it may be one of those who voted long ago.
+    // While it replays the log, an old membership may list it as a voter.
     return now !== storeId && role !== 'joining' && membership!.voters.includes(id);
   }, `${id} votes on another store`);
 }

@@ -1,4 +1,4 @@
-/** When a node warns that effects of its state machines wait in vain. */
+/** When a node warns that effects of its state machines have no handler. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { HostedMachine } from '../../src/registry/index.ts';

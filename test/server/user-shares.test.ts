@@ -1,4 +1,4 @@
-/** What all clients of one user may have under way at a node, and how often they may write. */
+/** The limits on pending requests and write rate that all clients of one user share at a node. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { encodeLeaseQuery, GUEST, type Revision } from '../../src/registry/index.ts';
@@ -20,7 +20,7 @@ function watch(id: number): Request {
   return { type: 'watch', id, start: 'a', end: 'b', from: 1, filter: UNFILTERED };
 }
 
-/** Sends more writes than there is room for, and returns how many are under way. */
+/** Sends more writes than the limit allows, and returns how many are pending. */
 async function fill(...clients: readonly TestChannel[]): Promise<number> {
   const before = clients.map(({ responses }) => responses.length);
   for (let i = 0; i < SENT; i++) for (const client of clients) client.send(propose());

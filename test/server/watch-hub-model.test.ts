@@ -1,4 +1,4 @@
-/** Random changes, consumers, losses and compactions against a registry that forgets nothing. */
+/** Random changes, consumers, losses and compactions, against a registry that never compacts. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';

@@ -46,7 +46,7 @@ test('[WATCH-55] watchers of one range and filter share one encoding, wherever t
   model.hub.dispatch();
   const deletes = { types: 'delete', causes: [], previous: true } as const;
   const bare = { types: 'all', causes: [], previous: false } as const;
-  // In turn, as if many had come back at once.
+  // The filters alternate, as if many clients had reconnected at once.
   const runs = [0, 1, 2].flatMap(() => [
     model.watch(UNDER_A, 1),
     model.watch(UNDER_A, 1, bare),
@@ -101,7 +101,7 @@ test('[WATCH-68] a mark that was asked for comes once everything up to it was se
   model.settle();
   assert.ok(slow.target.newest >= 30);
   for (const run of model.runs) model.check(run);
-  // Asked for without end, it costs what the window allows.
+  // However many marks are requested, the window bounds their cost.
   for (let i = 0; i < 1000; i++) model.askForMark(idle, 1);
   assert.ok(idle.target.unacknowledged <= HUB_OPTIONS.windowBytes + 10);
 });
@@ -247,7 +247,7 @@ test('[WATCH-60] history is read in bounded steps with time for other work betwe
     const sent = behind.target.unacknowledged - before;
     before = behind.target.unacknowledged;
     assert.ok(sent <= HUB_OPTIONS.sliceBytes * 5, `${sent} bytes in one step`);
-    // What is committed meanwhile follows in its place.
+    // Revisions that are committed meanwhile follow in order.
     if (steps % 10 === 0) {
       model.apply(put('b', String(steps)));
       model.hub.dispatch();

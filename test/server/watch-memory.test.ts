@@ -16,7 +16,7 @@ import { RecordingTarget } from './support/watch-client.ts';
 
 const KEPT_REVISIONS = 20;
 
-/** Keeps few revisions, and notes every one it ever made without holding it. */
+/** Retains few revisions, and tracks all that it has created without retaining them. */
 class ForgetfulSource implements WatchSource {
   readonly machines = { known: new Map(), inForce: new Map(), dropped: new Set<string>() };
   revision = 0 as Revision;
@@ -72,7 +72,7 @@ class ForgetfulSource implements WatchSource {
   }
 }
 
-/** A client that notes how much it was sent, and throws it away. */
+/** A client that counts how much it was sent, and discards it. */
 class SlowTarget extends RecordingTarget {
   override send(): void {
     return;
@@ -104,7 +104,7 @@ test('[WATCH-61] watches that do not read hold on to nothing that is to be sent'
     hub.dispatch();
     hub.credit(watchers[0]!, 1000);
     schedule.drain();
-    // Marks are asked for without end.
+    // Marks are requested all the time.
     for (const watcher of watchers) hub.markAt(watcher, i);
   }
   await nextTurn();

@@ -1,4 +1,4 @@
-/** An authority may end before the certificates that it has signed. */
+/** A CA may expire before the certificates that it has signed. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

@@ -1,4 +1,4 @@
-/** By which names a certificate is known. */
+/** The names that identify a certificate. */
 import assert from 'node:assert/strict';
 import { X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';

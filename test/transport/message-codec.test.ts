@@ -25,9 +25,7 @@ import { identityOf } from './support/recorder.ts';
 
 const LIMIT = 1 << 24;
 
-/**
- * Release 0.1.0 takes nothing that it does not know, so neither is it sent any, nor read from it.
- */
+/** Release 0.1.0 rejects unknown fields, so such fields are neither sent to it nor read from it. */
 const FIRST = { from: FROM, to: TO, version: FIRST_PROTOCOL_VERSION };
 const NEWEST = { from: FROM, to: TO, version: PROTOCOL_VERSION };
 
@@ -46,7 +44,7 @@ function frameOf(message: PeerMessage, version?: number): Frame {
   return frame;
 }
 
-/** Entries come back with the record they travelled as, which the sent ones have since then too. */
+/** Decoded entries carry their encoded record, and encoding has added it to the sent ones, too. */
 function comparable(message: PeerMessage | PeerIdentity): unknown {
   return JSON.parse(
     JSON.stringify(message, (_, value: unknown) =>

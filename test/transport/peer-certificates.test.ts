@@ -23,7 +23,7 @@ afterEach(() => network.closeAll());
 interface Started {
   readonly certificate?: string;
   readonly identity?: Partial<PeerIdentity>;
-  /** Whom it has on record: ids, or what is known of them. */
+  /** The members that the node has on record, by id. */
   readonly members?: Readonly<Record<string, Partial<MembersOnRecord[NodeId]>>>;
   readonly tls?: Partial<TlsOptions>;
 }

@@ -12,7 +12,7 @@ const PAYLOAD = new Uint8Array(256 << 10);
 let network: TcpTestNetwork;
 let stuck: StuckServer;
 let a: TcpTestNode;
-/** What `a` was told of its peer, in order. */
+/** The events that `a` has received about its peer, in order. */
 let reported: string[];
 
 beforeEach(async () => {

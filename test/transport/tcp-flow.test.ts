@@ -146,7 +146,7 @@ test('[NET-61] the parts of a long message are reported while they arrive', asyn
 test('[NET-25] a peer without a sign of life is disconnected and dialed again', async () => {
   const limits = { pingIntervalMs: 10, missedPings: 3 };
   const a = await network.start('a', {}, '127.0.0.1:0', { limits });
-  // It reads and says nothing, as a process that hangs after the handshake.
+  // The peer reads but sends nothing, like a process that hangs after the handshake.
   const mute = await stuckServer('peer', 'bulk');
   a.transport.setPeers(new Map([[nodeId('x'), mute.address]]));
   await eventually('it is given up', () => a.recorder.noticed(/no sign of life for 30 ms/) > 0);
@@ -189,7 +189,7 @@ test('[NET-25] a stream that carries bytes reports activity, a silent one is clo
   assert.deepEqual(b.recorder.lost, ['x'], 'it only dialed in: nothing else shows its end');
 });
 
-/** Knows which timers are still set. */
+/** Tracks which timers are still set. */
 class TimerLedger {
   live = 0;
   firedLate = 0;
@@ -241,7 +241,7 @@ test('[NET-25] idle peers stay connected', async () => {
   const a = await network.start('a', {}, '127.0.0.1:0', { limits, environment });
   const b = await network.start('b', {}, '127.0.0.1:0', { limits, environment });
   introduce(a, b);
-  // Eight ends of streams count intervals: some forty each, twice what silence would be allowed.
+  // Eight stream ends count some forty intervals each, twice the idle limit.
   await eventually('many intervals pass', () => intervals > 8 * 40);
   assert.deepEqual([a.recorder.lost, b.recorder.lost], [[], []]);
   assert.deepEqual([a.recorder.notices, b.recorder.notices], [[], []]);

@@ -49,7 +49,7 @@ function newRogue(): Rogue {
 }
 
 let rounds = 0;
-/** The peer that did nothing wrong is still heard, on the connection it had. */
+/** Checks that the well-behaved peer still gets through, on its original connection. */
 async function assertHealthyPeerUnharmed(): Promise<void> {
   const round = ++rounds;
   a.transport.send(heartbeat('a', 'b', round));

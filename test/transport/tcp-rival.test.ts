@@ -13,7 +13,7 @@ beforeEach(() => {
 });
 afterEach(() => network.closeAll());
 
-/** Node c on the same store, as it tells of one start. */
+/** The identity of node c on the same store, for one of its starts. */
 function started(startId: string, address = 'c:1'): PeerIdentity {
   const start = {
     startId,
@@ -38,7 +38,7 @@ test('[NET-48] a restarted process is let in though the one before seems connect
   const b = await network.start('b');
   const before = new Rogue(b.address).greet(started('first'));
   await eventually('the first is in', () => responseTo(before) === 'accepted');
-  // It has ended, and the system still sends what it has written. Nobody answers questions.
+  // The first process has ended, and the kernel still sends its output. Pings get no response.
   const after = new Rogue(b.address).greet(started('second'));
   await eventually('the second is in', () => {
     if (!before.closed) before.send(encodeFrame(FrameKind.ping, new Uint8Array(0)));

@@ -30,7 +30,7 @@ afterEach(() => network.closeAll());
 interface Visit {
   readonly response: OfferResult;
   readonly resumed: boolean;
-  /** With which the next connection can resume the session; it may come after the answer. */
+  /** The ticket that resumes the session; it may arrive after the response. */
   readonly ticket: () => Buffer | undefined;
 }
 

@@ -24,7 +24,7 @@ const SOURCES = ['bin', 'src', 'adapters', 'package.json', 'package-lock.json'];
 /** The steps of building after the compiler's. Each release has only some of these files. */
 const STEPS = ['src/http/join-page.mjs', 'src/gateways/http/join-page.mjs', 'src/link-entries.mjs'];
 const COMPILER = resolve('node_modules/typescript/bin/tsc');
-/** Of those that only building takes, what decides what comes out. */
+/** The build dependencies that affect the output. */
 const BUILDING = ['typescript', '@types/node', '@types/better-sqlite3'];
 const DRIVERS = ['better-sqlite3', 'classic-level'];
 
@@ -68,7 +68,7 @@ export function buildOf(release: Release, origin: Origin): Build {
   return { name, directory };
 }
 
-/** Another run may have been quicker; what it made is the same. */
+/** A concurrent run may have finished first, with the same result. */
 function put(scratch: string, directory: string): void {
   try {
     renameSync(scratch, directory);
@@ -123,7 +123,7 @@ function isServedByOurs(directory: string, others: readonly string[]): boolean {
   });
 }
 
-/** @throws with what it printed when it fails */
+/** @throws an error with the command's output when it fails */
 export function run(command: string, parameters: readonly string[], cwd: string): void {
   execFileSync(command, parameters, { cwd, encoding: 'utf8', stdio: ['ignore', 'pipe', 'pipe'] });
 }

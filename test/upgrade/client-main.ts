@@ -1,6 +1,6 @@
 /**
- * A process of clients that use one release of the package, by its entry point. It does as it is
- * told, leaves a file of history for each workload, and ends with the judge.
+ * A process of clients that use one release of the package, by its entry point. It follows the
+ * commands of its parent, writes a history file for each workload, and ends with its parent.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Recorder, RecordingContext } from '../../jepsen-lite/real/recorder.ts';
@@ -16,9 +16,9 @@ import {
 } from './client-messages.ts';
 import { workloadsOf } from './load.ts';
 
-/** Of each workload, in each process. */
+/** The number of clients of each workload in each process. */
 const CLIENTS = 2;
-/** What workloads' pauses are multiplied by: two cores are to be enough for all processes. */
+/** The factor for the pauses of workloads, so that two cores suffice for all processes. */
 const PACE = 4;
 
 interface ClientEntry {
@@ -28,8 +28,8 @@ interface ClientEntry {
 
 const settings = JSON.parse(process.argv[2] ?? '') as ClientSettings;
 const release = (await import(settings.entry)) as ClientEntry;
-// Workloads ask whether an error is a `HoldfastError` of this build; another throws its own. Where
-// the class is the same, the package itself relies on what `instanceof` says.
+// Workloads test for this build's `HoldfastError`, but another release throws its own class. If the
+// class is the same, `instanceof` stays unchanged, since the package itself relies on it.
 if (release.HoldfastError !== HoldfastError) {
   Object.defineProperty(HoldfastError, Symbol.hasInstance, {
     value: (error: unknown) => error instanceof release.HoldfastError,
@@ -51,7 +51,7 @@ function access(what: Access): Promise<number | boolean | null> {
   return new Promise((resolve) => accesses.set(id, resolve));
 }
 
-/** `at`: where among the endpoints it begins, so that every node has clients of every release. */
+/** `at` selects the first endpoint, so that every node has clients of every release. */
 async function contextOf(recorder: Recorder, at: number): Promise<RecordingContext> {
   const { endpoints: all, clusterName } = settings;
   const home = at % all.length;

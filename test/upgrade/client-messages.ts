@@ -1,4 +1,4 @@
-/** What a process of clients and the judge tell each other. */
+/** The messages between a process of clients and its parent. */
 
 /** The process's one argument, as JSON. */
 export interface ClientSettings {
@@ -8,10 +8,10 @@ export interface ClientSettings {
   readonly clusterName: string;
   /** When the history began, in nanoseconds of the system's monotonic clock. */
   readonly beganNs: string;
-  /** Counts the processes from 0: what each writes is its own. */
+  /** The number of the process, from 0. It keeps the values of each process distinct. */
   readonly number: number;
   readonly processes: number;
-  /** For a file of history for each workload. */
+  /** The directory for the history file of each workload. */
   readonly directory: string;
 }
 
@@ -26,11 +26,11 @@ export type FromClients =
   | { readonly type: 'failed'; readonly message: string }
   | ({ readonly type: 'access'; readonly id: number } & Access);
 
-/** A holder of a lock reads or writes what the lock guards, which the judge keeps. */
+/** A lock holder's read or write of the guarded counter, which the parent process keeps. */
 export interface Access {
   readonly key: string;
   readonly token: number;
-  /** Of a write; a read has none. */
+  /** Set for a write only. */
   readonly change?: { readonly from: number; readonly to: number };
 }
 

@@ -1,4 +1,4 @@
-/** A process of clients, as the judge sees it. */
+/** A process of clients, as its parent sees it. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -13,7 +13,7 @@ export type Stage = 'running' | 'stopped' | 'finished';
 export class ClientProcess {
   readonly #process: ChildProcess;
   readonly #reached = new Set<Stage>();
-  /** What went wrong in it, or its end before it was told to end. */
+  /** The error that the process reported, or its unexpected exit. */
   #failure: string | undefined = undefined;
   #changed: () => void = () => undefined;
 
@@ -29,7 +29,7 @@ export class ClientProcess {
   }
 
   post(message: ToClients): void {
-    // One that is gone has told why.
+    // A process that is gone has already reported why.
     if (this.#process.connected) this.#process.send(message, () => undefined);
   }
 

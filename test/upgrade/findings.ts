@@ -1,4 +1,4 @@
-/** What the histories of all clients say of an upgrade. */
+/** Evaluates an upgrade from the histories of all clients. */
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import { readHistory } from '../../jepsen-lite/history/read.ts';
 import type { Verdict } from '../../jepsen-lite/checkers/verdict.ts';
@@ -14,13 +14,13 @@ export interface Finding {
 
 /** Numbers of processes in a history: each process of clients counts its own from 0. */
 const PROCESSES_EACH = 1_000_000;
-/** For so long at most may no client at all be answered. */
+/** The longest allowed time in which no client gets a result. */
 const MAX_SILENCE_MS = 5_000;
-/** Of all calls, those that failed since no leader was there to answer. */
+/** The largest allowed share of calls that fail for lack of a leader. */
 const MAX_UNSERVED_SHARE = 0.002;
 const NS_PER_MS = 1e6;
 
-/** The cluster could not answer then: a leader or a node was gone. */
+/** The errors of a cluster that could not serve a call: a leader or a node was gone. */
 const UNSERVED: ReadonlySet<string> = new Set([
   'no-quorum',
   'not-leader',
@@ -31,7 +31,7 @@ const UNSERVED: ReadonlySet<string> = new Set([
   'timeout',
   'connection-lost',
 ]);
-/** What the workloads ask for: they wait for locks in vain, and let sessions end. */
+/** Expected errors: the workloads wait for locks in vain, and let sessions expire. */
 const RESULTS: ReadonlySet<string> = new Set([
   'locked',
   'lock-timeout',
@@ -41,12 +41,12 @@ const RESULTS: ReadonlySet<string> = new Set([
 ]);
 
 export interface Histories {
-  /** Where the processes of clients left theirs. */
+  /** The directory with the histories of the client processes. */
   readonly directory: string;
   readonly processes: number;
-  /** What the judge recorded of what locks guard. */
+  /** The recorded accesses to the counters that locks guard. */
   readonly guarded: readonly Operation[];
-  /** When clients were told to stop, in nanoseconds. */
+  /** When the clients were asked to stop, in nanoseconds. */
   readonly stoppedNs: number;
 }
 
@@ -81,7 +81,7 @@ function checkedIn(verdict: Verdict): string {
   return ` (${counts.join(', ')})`;
 }
 
-/** Also of a watch that ended. */
+/** The error code of an operation, or of a watch that ended. */
 function codeOf({ f, error, output }: Operation): string | undefined {
   if (f !== 'watch-ended') return error;
   return (output as { readonly code: string }).code;
@@ -91,7 +91,7 @@ function rejections(all: readonly Operation[]): Finding {
   const rejected = all.flatMap((one) => {
     const code = codeOf(one);
     if (code === undefined || UNSERVED.has(code)) return [];
-    // These wait for long enough, and what they hold is renewed: they lose nothing.
+    // These calls wait long enough, and their sessions are renewed, so they must not fail.
     const isPatient = one.f === 'with-lock' || one.f === 'watch-ended';
     return RESULTS.has(code) && !isPatient ? [] : [`${one.f} ${one.key ?? ''}: ${code}`];
   });
@@ -110,7 +110,7 @@ function unserved(calls: readonly Operation[]): Finding {
   return { what, isGood, why: `more than ${MAX_UNSERVED_SHARE * 100}%: ${JSON.stringify(counts)}` };
 }
 
-/** Of either release: one may be served while the other is not. */
+/** Checks the longest outage for each release: one may be served while the other is not. */
 function silence(calls: readonly Operation[], stoppedNs: number): Finding {
   const latest = new Map<number, number>();
   let longestNs = 0;

@@ -1,6 +1,6 @@
 /**
- * Counters outside the cluster that locks guard. The judge keeps them, since holders are in several
- * processes, and records each access in the order in which it takes place.
+ * Counters outside the cluster that locks guard. The parent process keeps them, since the holders
+ * are in several processes, and records the accesses in order.
  */
 import type { Operation } from '../../jepsen-lite/history/operation.ts';
 import type { Recorder } from '../../jepsen-lite/real/recorder.ts';
@@ -17,7 +17,7 @@ export class GuardedResource {
     this.#process = recorder.newProcess();
   }
 
-  /** What a read sees, null for a token too old; whether a write was taken. */
+  /** Returns the value of a read (null for a stale token), or whether a write was accepted. */
   access({ key, token, change }: Access): number | boolean | null {
     const counter = this.#counters.get(key) ?? new GuardedCounter(true);
     this.#counters.set(key, counter);

@@ -1,6 +1,6 @@
 /**
- * The level of a cluster, where the new release has levels: nodes are told to stay at the old
- * release's until all are upgraded, and then it is raised, under load.
+ * The level of a cluster, if the new release has levels: nodes hold the old release's level until
+ * all are upgraded, and then it is raised, under load.
  */
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
@@ -22,7 +22,7 @@ async function hasLevels(build: Build): Promise<boolean> {
   return (await holdfast(build, 'level', '--help')).startsWith('Usage: holdfast level');
 }
 
-/** What `serve` is told besides, so that the level stays until it is raised here. */
+/** The further arguments of `serve` that hold the level until it is raised here. */
 export async function levelArguments(build: Build): Promise<readonly string[]> {
   return (await hasLevels(build)) ? ['--hold-level'] : [];
 }
@@ -40,8 +40,8 @@ async function levelOf(nodes: Nodes, build: Build): Promise<LevelResponse> {
 }
 
 /**
- * While a node knows a lower level than others, that is the cluster's, and `holdfast level` names
- * the node. A release without a new level has nothing to wait for.
+ * While a node supports a lower level than the others, the cluster stays at that level, and
+ * `holdfast level` names the node. A release without a new level has nothing to wait for.
  */
 export async function checkWaiting(nodes: Nodes, build: Build, olderId: string): Promise<void> {
   if (!(await hasLevels(build))) return;
@@ -70,8 +70,8 @@ async function writeTogether(registry: Registry, raised: Promise<unknown>): Prom
 }
 
 /**
- * Raises the level while a lock is held, and uses what that brings. No older build can go on with
- * the data from then on.
+ * Raises the level while a lock is held, and uses the new features. No older build can use the data
+ * from then on.
  */
 export async function raiseLevel(
   nodes: Nodes,

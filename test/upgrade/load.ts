@@ -14,17 +14,17 @@ import { WatchFollower } from '../../jepsen-lite/workloads/watch-follower.ts';
 import type { Workload, WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
 import type { Access } from './client-messages.ts';
 
-/** Asks for what a lock guards; a read of a token too old answers null. */
+/** Accesses the counter that a lock guards; a read with a stale token returns null. */
 export type AccessGuarded = (access: Access) => Promise<number | boolean | null>;
 
 const MAX_PAUSE_MS = 20;
 const LOOK_MS = 50;
 const WATCHED = 'watched/';
 const WATCHED_KEYS = [0, 1, 2, 3].map((i) => `${WATCHED}${i}`);
-/** What one process writes is numbered from a place of its own. */
+/** Each process numbers its writes in its own range of this size. */
 const NUMBERS_EACH = 1_000_000;
 
-/** `number`: of the process. */
+/** `number` identifies the process. */
 export function workloadsOf(number: number, access: AccessGuarded): readonly Workload[] {
   const first = number * NUMBERS_EACH;
   return [
@@ -50,7 +50,7 @@ function lockWorkload(access: AccessGuarded): Workload {
     checkers: [lock, fence, guardedCounter, sessions],
     run: (context) => lockRounds(context, plan),
     async finish(context) {
-      // What the dead held is free again soon.
+      // The locks of dead holders must be free again soon.
       for (const key of plan.keys) await lockOnce(context, key, () => Promise.resolve());
     },
   };
@@ -75,7 +75,7 @@ function withLockWorkload(access: AccessGuarded): Workload {
   };
 }
 
-/** Not getting it in time fails with `lock-timeout`. */
+/** Fails with `lock-timeout` if the lock is not acquired in time. */
 async function lockOnce(
   context: WorkloadContext,
   key: string,
@@ -99,8 +99,8 @@ async function increment(
 }
 
 /**
- * Each client writes, and follows what all write in one watch from its first revision to the last.
- * Nobody compacts: a watch that cannot go on where it was has a gap.
+ * Each client writes, and follows all writes in one watch from its first revision to the last.
+ * Nothing is compacted, so a watch that cannot resume has a gap.
  */
 function watchWorkload(first: number): Workload {
   let written = first;
@@ -122,7 +122,7 @@ function watchWorkload(first: number): Workload {
         await context.pause(context.random() * MAX_PAUSE_MS);
       }
       const last = await put(context);
-      // The judge does not wait for ever for a client that is told no more.
+      // The parent process times out on a client that gets no more events.
       const isReported = (): boolean => last === undefined || (follower.from ?? 0) > last;
       while (!isReported()) await context.pause(LOOK_MS);
       await watching.stop();

@@ -1,8 +1,8 @@
 /**
- * `npm run test:upgrade`: clusters of every earlier release come to this build node by node, under
- * load, and then a cluster of this build gets a state machine. Exits 1 when anything went wrong.
- * `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`, `--stuck`: only these;
- * `--to DIRECTORY`: to the build in there.
+ * `npm run test:upgrade`: upgrades clusters of every earlier release to this build node by node,
+ * under load, and then adds a state machine to a cluster of this build. Exits 1 when anything went
+ * wrong. `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`, `--stuck`: only
+ * these; `--to DIRECTORY`: to the build in there.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -22,7 +22,7 @@ import { CAUSES } from './stuck/causes.ts';
 import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
 
-/** Each store has the old release from another place, so that both are tried. */
+/** Each store takes the old release from another source, so that both sources are tested. */
 const CASES: readonly { readonly store: Store; readonly origin: Origin }[] = [
   { store: 'sqlite', origin: 'history' },
   { store: 'level', origin: 'packed' },

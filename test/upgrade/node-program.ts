@@ -1,4 +1,6 @@
-/** The life of a process that `ProgramNodes` starts. Its one argument is its settings in JSON. */
+/**
+ * The main function of a process that `ProgramNodes` starts. Its argument is its settings in JSON.
+ */
 import type { HoldfastNode } from '../../src/index.ts';
 
 export interface ProgramSettings<Variant> {

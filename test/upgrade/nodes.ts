@@ -1,4 +1,4 @@
-/** The nodes of a cluster, each of a build of its own, which is changed under way. */
+/** The nodes of a cluster, each with its own build, which is replaced during the run. */
 import { randomUUID } from 'node:crypto';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../../jepsen-lite/real/guard.ts';
@@ -13,16 +13,16 @@ import { cliOf, type Build } from './builds.ts';
 import { levelArguments } from './level-step.ts';
 
 export type Store = 'sqlite' | 'level';
-/** A clean stop, or none. */
+/** A clean stop, or a crash. */
 export type Ending = 'SIGTERM' | 'SIGKILL';
 
 export interface NodesParts {
   readonly store: Store;
   readonly directory: string;
   readonly guard: Guard;
-  /** Of every node at first. */
+  /** The initial build of every node. */
   readonly from: Build;
-  /** Of every node in the end. */
+  /** The final build of every node. */
   readonly to: Build;
 }
 
@@ -38,9 +38,9 @@ export class Nodes {
   readonly cluster: ProcessCluster;
   readonly #builds: Map<string, Build>;
   readonly #ending = new Set<string>();
-  /** Nodes started with a build that has to give up. */
+  /** Nodes started with a build that is expected to fail. */
   readonly #mayFail = new Set<string>();
-  /** Nodes that ended without being told to, and their last words. */
+  /** Nodes that exited unexpectedly, and their last output. */
   readonly #unexpected: string[] = [];
 
   private constructor(cluster: ProcessCluster, build: Build) {
@@ -48,7 +48,7 @@ export class Nodes {
     this.#builds = new Map(cluster.ids.map((id) => [id, build]));
   }
 
-  /** Resolves when they have founded a cluster. */
+  /** Resolves when the nodes have bootstrapped a cluster. */
   static async start({ store, directory, guard, from, to }: NodesParts): Promise<Nodes> {
     let nodes: Nodes | undefined;
     const buildOf = (id: string): Build => nodes?.buildOf(id) ?? from;
@@ -91,7 +91,7 @@ export class Nodes {
     this.#unexpected.push(`${id}, ${this.buildOf(id).name}, with code ${code}:\n${lines}`);
   }
 
-  /** What the node that leads says of itself; waits for one. */
+  /** Waits for a leader, and returns its status. */
   async leader(): Promise<StatusReport> {
     return await this.#until('a leader', async () => {
       const statuses = await this.#statuses(this.cluster.ids);
@@ -128,8 +128,8 @@ export class Nodes {
   }
 
   /**
-   * Starts the node with a build that cannot read its data, waits until that gives up, and starts
-   * the node again as it was.
+   * Starts the node with a build that cannot read its data, waits until that exits, and restarts
+   * the node with its previous build.
    */
   async rejectsDataOf(id: string, build: Build): Promise<void> {
     const own = this.buildOf(id);
@@ -142,7 +142,7 @@ export class Nodes {
     await this.restart(id, 'SIGTERM', own);
   }
 
-  /** Has a node lead, whoever does now. */
+  /** Transfers leadership to this node. */
   async lead(id: string): Promise<void> {
     if ((await this.leader()).id === id) return;
     await this.withClient(this.cluster.ids, (client) => client.transfer(id));
@@ -152,7 +152,7 @@ export class Nodes {
     });
   }
 
-  /** Through these nodes at first; calls find their way to the leader. */
+  /** The client connects to these nodes first, and then finds the leader. */
   async withClient<T>(
     ids: readonly string[],
     use: (client: HoldfastClient) => Promise<T>,
@@ -163,7 +163,7 @@ export class Nodes {
     return await use(client);
   }
 
-  /** Of those that answer. */
+  /** The statuses of the nodes that respond. */
   async #statuses(ids: readonly string[]): Promise<readonly StatusReport[]> {
     const { clusterName } = this.cluster;
     const endpoints = ids.map((id) => this.cluster.endpoint(id));
@@ -183,7 +183,7 @@ export class Nodes {
     }
   }
 
-  /** @throws when a node ended without being told to */
+  /** @throws when a node exited unexpectedly */
   checkEnds(): void {
     const [ended] = this.#unexpected;
     if (ended !== undefined) throw new Error(`a node ended by itself: ${ended}`);

@@ -103,7 +103,7 @@ export class ProgramNodes<Variant> {
     await this.until(`${id} to be ready`, async () => (await this.statusOf(id))?.ready === true);
   }
 
-  /** Starts a node that has to end by itself; resolves to what it says. */
+  /** Starts a node that has to exit by itself; resolves to its error output. */
   async lastWordsOf(id: string, variant: Variant): Promise<string> {
     this.start(id, variant);
     const running = this.#running.get(id)!;
@@ -131,7 +131,7 @@ export class ProgramNodes<Variant> {
     }
   }
 
-  /** The nodes that ended without being told to. */
+  /** The nodes that exited unexpectedly. */
   #ended(): string {
     return Array.from(this.#running)
       .filter(([id]) => this.outputIfEnded(id) !== undefined)

@@ -1,7 +1,7 @@
 /** The releases from which a cluster is upgraded, oldest first. */
 export interface Release {
   readonly version: string;
-  /** What was released. */
+  /** The released commit. */
   readonly commit: string;
 }
 

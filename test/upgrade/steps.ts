@@ -1,9 +1,9 @@
-/** How a cluster comes from one release to another: in which order, and what happens in between. */
+/** The steps of an upgrade between two releases: their order, and what happens in between. */
 import type { Build } from './builds.ts';
 import { checkWaiting, raiseLevel } from './level-step.ts';
 import type { Nodes } from './nodes.ts';
 
-/** Carries out one step, and tells what came of it. */
+/** Runs one step, and reports its outcome. */
 export type Step = (what: string, act: () => Promise<unknown>) => Promise<void>;
 
 export async function replaceNodes(

@@ -1,4 +1,4 @@
-/** One cluster, brought from one release to another under load, and judged. */
+/** Upgrades one cluster from one release to another under load, and checks the result. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Guard } from '../../jepsen-lite/real/guard.ts';
 import { Recorder } from '../../jepsen-lite/real/recorder.ts';
@@ -13,7 +13,7 @@ export interface UpgradeOptions {
   readonly store: Store;
   readonly from: Build;
   readonly to: Build;
-  /** For all that is written; it goes at the end, however that comes. */
+  /** The directory for all files. It is removed at the end, whatever the outcome. */
   readonly directory: string;
   readonly report: (finding: Finding) => void;
 }
@@ -85,7 +85,7 @@ class Upgrade {
     }
   }
 
-  /** Processes of either release, and in each clients that begin at every node. */
+  /** Starts processes of both releases, each with clients that begin at every node. */
   async #begin({ cluster: { endpoints, clusterName } }: Nodes): Promise<void> {
     const { from, to, directory } = this.#options;
     const resource = new GuardedResource(this.#recorder);
@@ -102,7 +102,7 @@ class Upgrade {
     await Promise.all(this.#clients.map((client) => client.reaches(stage, patienceMs)));
   }
 
-  /** Also after a step that failed: the histories may tell why. */
+  /** Also runs after a failed step, since the histories may show the reason. */
   async #end(nodes: Nodes): Promise<void> {
     const { directory, report } = this.#options;
     const stoppedNs = this.#recorder.nowNs();

@@ -21,20 +21,20 @@ import type { VirtualTime } from './virtual-time.ts';
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 type ErrorResponse = Extract<Response, { type: 'error' }>;
 
-/** What happens to a request and its answer. */
+/** What happens to a request and its response. */
 export type Fate =
   | { readonly type: 'served' }
   /** The request is lost, and the connection stays open. */
   | { readonly type: 'lost' }
-  /** The request is applied, and its answer lost with the connection. */
+  /** The request is applied, and its response is lost with the connection. */
   | { readonly type: 'cutAfter' }
   /** The request is lost with the connection. */
   | { readonly type: 'cutBefore' }
   /** The request is applied twice, the second time after a while. */
   | { readonly type: 'repeated'; readonly afterMs: number }
-  /** The request is applied, and its answer is sent when the test releases it. */
+  /** The request is applied, and its response is sent when the test releases it. */
   | { readonly type: 'held' }
-  /** The request is applied, but the node that answers does not know it. */
+  /** The request is applied, but the responding node does not know that. */
   | { readonly type: 'doubted' }
   | { readonly type: 'refused'; readonly code: string };
 
@@ -49,18 +49,15 @@ export class FakeCluster {
   readonly applied: DecodedCommand[] = [];
   /** Number of bytes of events sent to watches so far. */
   sentToWatches = 0;
-  /** Number of waits for a lock that were answered so far. */
+  /** Number of waits for a lock that have got a response so far. */
   grantsSent = 0;
   #index = 0;
-  /**
-   * Functions that send the answers of requests whose fate was `held`, in the order of the
-   * requests.
-   */
+  /** Functions that send the responses to requests whose fate was `held`, in request order. */
   readonly held: (() => void)[] = [];
   /** Decides each request's fate. */
   fateOf: (request: Request, node: FakeNode) => Fate = () => ({ type: 'served' });
   latencyMs: () => number = () => 1;
-  /** Takes the place of the leader's answers to lease queries. */
+  /** Replaces the leader's responses to lease queries. */
   leaseResponse: Uint8Array | undefined = undefined;
 
   constructor(time: VirtualTime, addresses: readonly string[]) {
@@ -128,7 +125,7 @@ export class FakeCluster {
 
 export class FakeNode {
   readonly address: string;
-  /** `silent` nodes accept connections and never answer. */
+  /** `silent` nodes accept connections and never respond. */
   state: 'up' | 'refusing' | 'wrong-cluster' | 'silent' = 'up';
   /** The newest revision that the node has applied, for watches; all unless it is held back. */
   heldBackAt: number | undefined = undefined;

@@ -9,9 +9,7 @@ import { VirtualTime } from './virtual-time.ts';
 const KEPT_BYTES = 3;
 const LARGEST_NUMBER = [255, 255, 255, 255, 255, 255, 255, 15];
 
-/**
- * Nodes whose answers are damaged in random places. They run within the process, without sockets.
- */
+/** Nodes whose responses are damaged at random offsets. They run in process, without sockets. */
 export class Garbler {
   /** Share of the responses that are damaged. */
   share = 0;

@@ -31,8 +31,8 @@ export interface TestCluster extends AsyncDisposable {
 }
 
 /**
- * Three nodes in this process that share nothing but loopback. `optionsOf` gets a node's id. With
- * the addresses and stores of an earlier cluster they go on where that one ended.
+ * Three nodes in this process that share nothing but loopback. `optionsOf` gets a node's id. Given
+ * the addresses and stores of an earlier cluster, they restart that cluster.
  */
 export async function startCluster(
   optionsOf: (id: string) => Partial<RegistryNodeOptions> = () => ({}),
@@ -71,7 +71,7 @@ export async function startCluster(
   };
 }
 
-/** Waits for a condition, generously. */
+/** Waits for a condition, with a generous timeout. */
 export async function until(what: string, holds: () => boolean | Promise<boolean>): Promise<void> {
   const endAt = Date.now() + 20_000;
   while (!(await holds())) {

@@ -1,4 +1,4 @@
-/** Three nodes of which some keep other bytes than they were given: once restarted, they differ. */
+/** Three nodes, some of which store altered commands, and so diverge after a restart. */
 import {
   Holdfast,
   MemoryLogStore,
@@ -8,10 +8,10 @@ import {
 } from '../../../src/index.ts';
 import { freeAddresses, SETTINGS, until } from './cluster.ts';
 
-/** What is found in a command, and what is kept in its place, as long. */
+/** Texts to find in a command, and their replacements of the same length. */
 export type Tampering = Readonly<Record<string, string>>;
 
-/** Its checksums are right, its log is whole, and yet it is not what the others have. */
+/** A store whose checksums are right and whose log is complete, but differs from its peers'. */
 class TamperingStore extends MemoryLogStore {
   readonly #tampering: Tampering;
   /** A slow node saves its state when it stops, and would not replay the changed commands. */

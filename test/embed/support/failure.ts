@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { HoldfastError } from '../../../src/index.ts';
 
-/** What a call that has to fail fails with. */
+/** Returns the error of a call that has to fail. */
 export async function failure(promise: Promise<unknown>): Promise<HoldfastError> {
   const error: unknown = await promise.then(
     () => undefined,

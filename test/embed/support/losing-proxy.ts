@@ -3,7 +3,7 @@ import { startCluster, freeAddresses, type TestCluster } from './cluster.ts';
 import type { RegistryNodeOptions } from '../../../src/index.ts';
 
 interface ProxiedCluster extends TestCluster {
-  /** Ends a connection of clients to each node in place of its next answer. */
+  /** Makes each node's proxy close a client connection instead of relaying the next response. */
   loseResponses(): void;
   readonly lost: number;
 }
@@ -34,9 +34,9 @@ export async function startBehindProxies(
   };
 }
 
-/** Stands between clients and one node, on loopback, and loses answers on request. */
+/** A proxy between clients and one node, on loopback, that drops responses on request. */
 class LosingProxy {
-  /** Connections to end, each in place of the next bytes that the node sends over it. */
+  /** The number of connections to close instead of relaying the node's next bytes. */
   toLose = 0;
   lost = 0;
   readonly #server: Server;

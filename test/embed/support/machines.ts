@@ -60,7 +60,7 @@ export async function startMachines(
   };
 }
 
-/** Keeps the texts it was given, and answers with their number. */
+/** Stores the texts it was given, and returns their number. */
 export class Texts implements StateMachine {
   readonly texts: string[] = [];
 

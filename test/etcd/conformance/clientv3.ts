@@ -20,7 +20,7 @@ async function runSuite(context: SuiteContext): Promise<void> {
     const options = ['-endpoints', cluster.endpoints.join(','), '-time', `${DURATION_S}s`];
     const checked = run(program, options, { timeout: TIMEOUT_MS }).then(
       ({ stdout }) => stdout,
-      // It prints what went wrong, and has an exit code then.
+      // On failure it prints the reason, and exits with an error code.
       (error: Error & { readonly stdout?: string }) => error.stdout || error.message,
     );
     await sleep(KILL_AFTER_MS);

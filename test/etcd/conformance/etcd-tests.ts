@@ -11,11 +11,11 @@ import { run, type SuiteContext, type Suite } from './suite.ts';
 
 const PACKAGES = ['etcd-client', 'curl', 'iproute2', 'openssl', ...GO_PACKAGES];
 const COMMAND = fileURLToPath(new URL('./etcd-tests/etcd-command.js', import.meta.url));
-/** What a failed test says of itself, among traces and what other programs print. */
+/** The reason in a failed test's output, among traces and the output of other programs. */
 const REASON = /^ {4}\w+\.go:\d+: |^panic: /;
 const SHOWN_CHARACTERS = 1_000;
 
-/** So many tests run at the same time. Mostly they wait. */
+/** This many tests run concurrently. They mostly wait. */
 const PARTS = cpus().length + 1;
 
 export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
@@ -42,7 +42,7 @@ async function runSuite({ directory, guard, report, only }: SuiteContext): Promi
   report(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
 }
 
-/** What the tests call etcd and etcdctl. */
+/** Creates the programs that the tests run as etcd and etcdctl. */
 async function programsIn(directory: string): Promise<string> {
   const programs = join(directory, 'bin');
   mkdirSync(programs);

@@ -1,6 +1,6 @@
 /**
- * What a service does with `etcd3` from npm: writes under a lease and a lock, and follows the
- * changes, for so many ms, while nodes of the cluster come and go. Prints what went wrong.
+ * A service that uses `etcd3` from npm: it writes under a lease and a lock, and watches the
+ * changes, for the given ms, while nodes stop and restart. Prints what went wrong.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Etcd3 } from 'etcd3';
@@ -11,7 +11,7 @@ const faults = [];
 const RETRY_MS = 50;
 const PATIENCE_MS = 10_000;
 
-/** Calls until it works. */
+/** Retries the call until it succeeds. */
 async function insist(what, call) {
   const endAt = Date.now() + PATIENCE_MS;
   for (;;) {

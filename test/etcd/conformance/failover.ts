@@ -1,4 +1,4 @@
-/** Clients of etcd on three nodes with the file store, whose leader is killed under way. */
+/** Clients of etcd on three nodes with the file store, whose leader is killed under load. */
 import { copyFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -38,7 +38,7 @@ async function runSuite(context: SuiteContext): Promise<void> {
     await Promise.race([begun(cluster.endpoint(leader)), program]);
     await sleep(DURATION_MS / 3);
     await cluster.signal(leader, 'SIGKILL');
-    // etcdctl does not send a write again by itself.
+    // etcdctl does not retry a write by itself.
     const put = ['put', 'written', 'without the old leader'];
     await etcdctl(...put).catch(() => etcdctl(...put));
     cluster.startNode(leader);
@@ -84,7 +84,7 @@ async function runProgram(directory: string, endpoints: string): Promise<string>
   try {
     return (await run(process.execPath, started, { timeout: DURATION_MS + TIMEOUT_MS })).stdout;
   } catch (error) {
-    // It prints what went wrong, and has an exit code then.
+    // On failure it prints the reason, and exits with an error code.
     return String((error as { readonly stdout?: string }).stdout ?? error) || String(error);
   }
 }

@@ -3,18 +3,18 @@ import { run } from './suite.ts';
 
 export const GO_PACKAGES: readonly string[] = ['golang-go', 'golang-etcd-server-dev'];
 const SOURCES = '/usr/share/gocode';
-/** Of etcd's packages. */
+/** The sources of etcd's packages. */
 export const ETCD_SOURCES: string = `${SOURCES}/src/go.etcd.io/etcd`;
 
 /**
- * For a program that runs for a short time, optimising its code takes longer than it saves. Go's
- * own library is there in compiled form, if it is wanted as it is.
+ * For a short-lived program, optimising takes longer than it saves. Go's standard library is
+ * precompiled, and is reused only with its default flags.
  */
 const SOON = ['-gcflags=all=-N -l', '-gcflags=std=', '-ldflags=-s -w'];
 
 /**
  * @param what a subcommand of `go` with its options, and what to build
- * @param aim whether the program has to be there soon, or has to be fast
+ * @param aim whether to optimise for build time or for run time
  */
 export async function buildGo(
   cwd: string,

@@ -1,7 +1,6 @@
 /**
- * Locks and elections, as clients use them that leave their queues to the server: the same calls to
- * etcd and to a node have the same answers. Only ids and terms may differ, and codes of errors,
- * since etcd has none for these.
+ * Locks and elections with server-side queues: the same calls to etcd and to a node get the same
+ * responses. Only ids and terms may differ, and error codes, since etcd has none for these.
  */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -33,10 +32,10 @@ async function runSuite({ directory, guard, report }: SuiteContext): Promise<voi
   }
 }
 
-/** Keeps what a server answers. */
+/** Records the responses of a server. */
 interface Notes {
   readonly client: EtcdClient;
-  /** Resolves to the answer, which is noted without what may differ; or notes the error. */
+  /** Resolves to the response, and records it without the fields that may differ, or the error. */
   readonly note: <Result>(response: Promise<Result>) => Promise<Result | undefined>;
 }
 
@@ -114,7 +113,7 @@ async function useElections({ client, note }: Notes): Promise<void> {
   const next = await queue(client, 'Campaign', { name, lease: other, value: bytes('n') }, 2);
   await note(client.call('Leader', { name }));
   await note(client.call('Resign', { leader }));
-  // A node tells the revision at which the campaign was won, etcd that at which it began.
+  // A node reports the revision at which the campaign was won, etcd that at which it began.
   await note(next.next().then((response) => response.leader));
   await note(observed.next());
   await note(client.call('Resign', { leader }));

@@ -1,9 +1,9 @@
 /**
- * `npm run test:etcd`: clients of etcd judge a node. Installs from Debian what the judges need and
- * is absent. Exits 1 when anything went wrong.
+ * `npm run test:etcd`: tests a node with real clients of etcd. Installs the missing Debian packages
+ * that the suites need. Exits 1 when anything went wrong.
  *
- * - `--judges a,b`: only these
- * - `--calls N`, `--seed N`: how many random calls a real etcd gets, too, and which
+ * - `--judges a,b`: only these suites
+ * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
  */
 import { spawnSync } from 'node:child_process';
@@ -56,7 +56,7 @@ function install(packages: readonly string[]): void {
   if (missing.length === 0) return;
   runLoudly('apt-get', 'update', '-q');
   runLoudly('apt-get', 'install', '-qy', '--no-install-recommends', ...missing);
-  // The package starts a service where systemd runs. The judges have an etcd of their own.
+  // The package starts a service where systemd runs. The suites start their own etcd.
   spawnSync('systemctl', ['disable', '--now', 'etcd'], { stdio: 'ignore' });
 }
 

@@ -12,7 +12,7 @@ import { leaderOf, withThreeNodes } from './three-nodes.ts';
 
 const PATIENCE_MS = 60_000;
 const POLL_MS = 200;
-/** So long, PostgreSQL must keep its leader after that of the nodes was killed. */
+/** PostgreSQL must keep its leader this long after the leader of the nodes was killed. */
 const CALM_MS = 5_000;
 
 export const PATRONI: Suite = {
@@ -23,7 +23,7 @@ export const PATRONI: Suite = {
 
 async function runSuite(context: SuiteContext): Promise<void> {
   const { directory, guard, report } = context;
-  // PostgreSQL has a user of its own, who has to get to its files.
+  // PostgreSQL runs as its own user, which needs access to its files.
   for (const one of [dirname(directory), directory]) chmodSync(one, 0o711);
   await withThreeNodes(context, async (nodes) => {
     const common = { directory, endpoints: nodes.endpoints, guard };

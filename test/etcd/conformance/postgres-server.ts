@@ -1,4 +1,4 @@
-/** A server of PostgreSQL with the Patroni that cares for it. */
+/** A PostgreSQL server, and the Patroni that manages it. */
 import { execFile, spawn, spawnSync } from 'node:child_process';
 import { chownSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -10,7 +10,7 @@ import { freePorts } from '../../../jepsen-lite/real/process-cluster.ts';
 const run = promisify(execFile);
 
 const VERSIONS = '/usr/lib/postgresql';
-/** PostgreSQL refuses to run as root. */
+/** PostgreSQL does not run as root. */
 const USER = 'postgres';
 /** The shortest that Patroni allows, in seconds. */
 const TIMES = { ttl: 20, loop_wait: 1, retry_timeout: 3 };
@@ -19,9 +19,9 @@ const KEPT_LINES = 20;
 
 export interface PostgresOptions {
   readonly name: string;
-  /** Others must be able to enter it. */
+  /** Other users must be able to enter it. */
   readonly directory: string;
-  /** Where Patroni finds what it takes for etcd. */
+  /** The addresses that Patroni uses as etcd's. */
   readonly endpoints: readonly string[];
   readonly guard: Guard;
 }
@@ -63,7 +63,7 @@ export class PostgresServer {
         parameters: { unix_socket_directories: own, fsync: 'off', shared_buffers: '16MB' },
       },
     };
-    // Each text of JSON is one of YAML, too.
+    // JSON is valid YAML.
     writeFileSync(file, JSON.stringify(settings));
     const child = spawn('patroni', [file], { ...owner, cwd: own, detached: true });
     this.#patroni = new ManagedProcess(child, {
@@ -101,7 +101,7 @@ export class PostgresServer {
     return (await run('psql', [...where, '-XAtc', query], options)).stdout.trim();
   }
 
-  /** Registers the present process of PostgreSQL, which leads a session of its own. */
+  /** Registers PostgreSQL's current process with the guard, since it leads its own session. */
   watchOver(): number | undefined {
     try {
       const pid = Number(readFileSync(join(this.#data, 'postmaster.pid'), 'utf8').split('\n')[0]);
@@ -112,7 +112,7 @@ export class PostgresServer {
     }
   }
 
-  /** Ends PostgreSQL and Patroni at once, as the end of their machine would. */
+  /** Kills PostgreSQL and Patroni together, as a crash of their machine would. */
   async kill(): Promise<void> {
     const pid = this.watchOver();
     this.#patroni.kill('SIGKILL');
@@ -130,7 +130,7 @@ export class PostgresServer {
   }
 }
 
-/** Whoever is no superuser starts programs as itself. */
+/** Only root can start programs as another user. */
 function ownerOf(user: string): { readonly uid: number; readonly gid: number } | undefined {
   if (process.getuid?.() !== 0) return undefined;
   const idOf = (option: string): number =>

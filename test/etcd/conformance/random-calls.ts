@@ -1,4 +1,4 @@
-/** The same random calls to etcd and to a node: only ids and terms may differ in the answers. */
+/** The same random calls to etcd and to a node: only ids and terms may differ in the responses. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

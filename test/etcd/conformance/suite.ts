@@ -1,21 +1,21 @@
-/** What each judge of `npm run test:etcd` is, and what it may use. */
+/** The interface of a suite of `npm run test:etcd`, and the resources that it gets. */
 import { execFile, spawnSync } from 'node:child_process';
 import { promisify } from 'node:util';
 import type { Guard } from '../../../jepsen-lite/real/guard.ts';
 
 export interface Suite {
   readonly name: string;
-  /** What it needs from Debian. */
+  /** The Debian packages that the suite needs. */
   readonly packages: readonly string[];
   check(context: SuiteContext): Promise<void>;
 }
 
 export interface SuiteContext {
-  /** For this judge alone. It is removed in the end. */
+  /** For this suite alone. It is removed at the end. */
   readonly directory: string;
   /** Ends the processes that are left over. */
   readonly guard: Guard;
-  /** Receives each thing that was looked at, and whether it is as it should be. */
+  /** Receives the name of each check, and whether it passed. */
   readonly report: (what: string, isGood: boolean) => void;
   /** How many random calls are compared with those of etcd. */
   readonly calls: number;

@@ -14,7 +14,7 @@ const ALL = Object.keys(WAYS_IN) as WayName[];
 /** Failed logins are slowed down. */
 const LONG = { skip: process.env['HOLDFAST_LONG'] !== '1' };
 
-/** The ways in at which the credential is accepted. */
+/** The entry points at which the credential is accepted. */
 async function accepting(site: Site, credential: Credential, ways = ALL): Promise<WayName[]> {
   const found: WayName[] = [];
   for (const name of ways) {

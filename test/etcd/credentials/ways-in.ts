@@ -1,4 +1,4 @@
-/** A client for each way into a node, with a connection and a watch that stay open. */
+/** A client for each entry point of a node, with a connection and a watch that stay open. */
 import { once } from 'node:events';
 import type { IncomingMessage } from 'node:http';
 import { Agent, request } from 'node:https';
@@ -24,7 +24,7 @@ export interface Target {
 export interface WayIn {
   /** Whether a read succeeds, on the connection of the last one if that is still open. */
   read(): Promise<boolean>;
-  /** Resolves once a watch is open, to a function that tells whether it has ended. */
+  /** Resolves once a watch is open, to a function that returns whether it has ended. */
   watch?(): Promise<() => boolean>;
   /** Closes the connection. The next read opens another, and resumes the TLS session if it can. */
   disconnect(): Promise<void> | void;

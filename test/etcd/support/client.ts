@@ -82,7 +82,7 @@ export class EtcdClient {
     this.#session.on('error', () => undefined);
   }
 
-  /** Whether the node has ended the connection, or will after the calls under way. */
+  /** Whether the node has ended the connection, or will after the pending calls. */
   get isClosed(): boolean {
     return this.#session.closed;
   }

@@ -1,4 +1,4 @@
-/** A server of HTTP/2 for tests, which answers each request with what it was sent. */
+/** An HTTP/2 server for tests, which echoes each request. */
 import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { after } from 'node:test';
 import { ConnectionTracker, type ConnectionLimits } from '../../../src/connections/index.ts';

@@ -1,16 +1,16 @@
 /**
- * Finds the possible orders of a history the slow way: it tries every order that the times allow,
- * of all answered operations and of any subset of those with unknown outcome.
+ * Finds the possible orders of a history by brute force: it tries every order that the times allow,
+ * of all completed operations and of any subset of those with unknown outcome.
  */
 import type { Operation } from '../../../jepsen-lite/history/operation.ts';
 
 export interface SlowObject<State> {
   readonly initial: State;
-  /** The state after the operation; undefined if it cannot have had this answer. */
+  /** The state after the operation; undefined if it cannot have had this result. */
   step(state: State, operation: Operation): State | undefined;
 }
 
-/** Whether some order explains all answered operations. */
+/** Whether some order explains all completed operations. */
 export function hasOrder<State>(
   object: SlowObject<State>,
   history: readonly Operation[],
@@ -26,7 +26,7 @@ export function hasOrder<State>(
   });
 }
 
-/** Whether this order explains the history: times, answers, and no missing operation. */
+/** Whether this order explains the history: times, results, and no missing operation. */
 export function isOrder<State>(
   object: SlowObject<State>,
   history: readonly Operation[],

@@ -11,7 +11,7 @@ export interface LongHistoryOptions {
 }
 
 const LONGEST_NS = 100_000;
-/** The share of calls that are never answered. Half of these never happen. */
+/** The share of calls that never return. Half of these never take effect. */
 const UNKNOWN = 0.01;
 
 interface Planned {
@@ -58,7 +58,7 @@ export function longHistory({
   return carriedOut(planned, random).toSorted((a, b) => a.call - b.call);
 }
 
-/** Gives each operation its answer, and swaps the value that they expect, mostly the right one. */
+/** Gives each operation its result, and each swap its expected value, mostly the right one. */
 function carriedOut(planned: readonly Planned[], random: Random): Operation[] {
   const state = new Map<string, unknown>();
   return planned

@@ -226,7 +226,7 @@ function change<T>(list: Draft<T>, atMs: number, value: T): void {
   if (list.at(-1)?.[1] !== value) list.push([atMs, value]);
 }
 
-/** The messages of the leader and the answers to it, at intervals. */
+/** The messages of the leader and the responses to it, at intervals. */
 export function sampleMessages(
   chance: Chance,
   cluster: SampleCluster,

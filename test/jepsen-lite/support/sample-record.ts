@@ -180,7 +180,7 @@ function drawOperation(
   return { operation, pointNs: happens ? call + chance.next() * (end - call) : Infinity };
 }
 
-/** Changes the answer of a read so that no order explains it. */
+/** Changes the result of a read so that no order explains it. */
 function plantStaleRead(history: Operation[], fromMs: number): Violation {
   for (let i = history.findIndex(({ call }) => call >= fromMs * NS_PER_MS); ; i++) {
     const read = history[i]!;

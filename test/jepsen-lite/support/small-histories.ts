@@ -1,4 +1,4 @@
-/** Thousands of small histories of a correct object, some with the answers of a broken one. */
+/** Thousands of small histories of a correct object, some with the results of a broken one. */
 import type { Operation, OperationType } from '../../../jepsen-lite/history/operation.ts';
 
 /** A number from 0 to below 1. */
@@ -30,20 +30,20 @@ export interface SmallHistoryOptions {
   readonly plan: (random: Random) => Plan;
   /**
    * An object that executes one operation after another; each call executes one and returns its
-   * answer.
+   * result.
    */
   readonly object: () => (plan: Plan) => unknown;
-  /** A wrong answer that a broken object may return. */
+  /** A wrong result that a broken object may return. */
   readonly wrong: (random: Random, operation: Operation) => unknown;
-  /** Whether the operation creates a revision, if it has this answer. */
+  /** Whether the operation creates a revision, if it has this result. */
   readonly isWrite: (plan: Plan, response: unknown) => boolean;
-  /** The outcomes of calls, all equally likely; by default most calls are answered. */
+  /** The outcomes of calls, all equally likely; by default most calls return. */
   readonly types?: readonly OperationType[];
 }
 
 export interface SmallHistory {
   readonly history: readonly Operation[];
-  /** Whether no answer was changed, so that the order of the revisions is valid. */
+  /** Whether no result was changed, so that the order of the revisions is valid. */
   readonly isSound: boolean;
 }
 
@@ -59,7 +59,7 @@ const LONGEST = 7;
 const TYPES: readonly OperationType[] = ['ok', 'ok', 'ok', 'ok', 'info', 'info', 'fail'];
 
 /**
- * Each operation takes effect at its own moment. In half of the histories, one or two answers are
+ * Each operation takes effect at its own moment. In half of the histories, one or two results are
  * then changed. Times are small whole numbers, so that many operations touch. Every operation that
  * took effect has its revision.
  */
@@ -93,7 +93,7 @@ function planned(random: Random, options: SmallHistoryOptions): Planned {
   const call = Math.floor(random() * LATEST_CALL);
   const type = oneOf(random, options.types ?? TYPES);
   const end = call + Math.floor(random() * LONGEST);
-  // An unanswered call may take effect long after.
+  // A call of unknown outcome may take effect long after.
   const latest = type === 'info' ? LATEST_CALL + LONGEST : end;
   const effect = call + random() * (latest - call);
   const happens = type === 'ok' || (type === 'info' && random() < 0.6);

@@ -1,5 +1,6 @@
 /**
- * Two versions of each object: one that works, and one that checks answers. Neither uses a checker.
+ * Two versions of each object: one that executes, and one that checks results. Neither uses a
+ * checker.
  */
 import type { Operation } from '../../../jepsen-lite/history/operation.ts';
 import type { SlowObject } from './all-orders.ts';
@@ -23,7 +24,7 @@ function planRegister(random: Random): Plan {
   return f === 'put' || f === 'increment' ? { f, key, value } : { f, key };
 }
 
-/** The answer of a register; changes `cells`. */
+/** The result of an operation on a register; changes `cells`. */
 function resultOf(cells: Cells, { f, key = '', value }: Plan): unknown {
   const before = cells[key];
   if (f === 'get') return before;
@@ -126,8 +127,7 @@ export const texts: SmallObject = {
 };
 
 /**
- * One register that is mostly incremented by one, by calls that are mostly equal and never
- * answered.
+ * One register that is mostly incremented by one, by calls that are mostly equal and never return.
  */
 export const tallies: SmallObject = {
   ...registers,

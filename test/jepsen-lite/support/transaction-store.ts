@@ -12,7 +12,7 @@ export interface StoreOptions {
    */
   readonly isolation: 'serial' | 'snapshot' | 'committed';
   readonly hasLists: boolean;
-  /** The shares of transactions that commit without an answer, and that give up. */
+  /** The shares of transactions that commit without a response, and that abort. */
   readonly unknown?: number;
   readonly aborted?: number;
 }

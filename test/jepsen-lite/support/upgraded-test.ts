@@ -1,4 +1,4 @@
-/** A machine beside the registry, whose results name its code and the version in force. */
+/** A machine beside the registry, whose results name its code and the active version. */
 import type { ClusterClient, ClusterTest } from '../../../jepsen-lite/index.ts';
 import { defineStateMachine } from '../../../src/index.ts';
 

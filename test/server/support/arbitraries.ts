@@ -8,7 +8,7 @@ const count = fc.maxSafeNat();
 const timeoutMs = fc.nat({ max: 86_400_000 });
 const bytes = fc.uint8Array({ maxLength: 200 });
 const text = fc.string({ unit: 'grapheme', maxLength: 20 });
-/** What a node says of itself arrives as people may see it. */
+/** A node's texts about itself are made printable when they are decoded. */
 const line = text.map(printable);
 const byteString = fc.uint8Array({ maxLength: 20 }).map((chars) => String.fromCharCode(...chars));
 

@@ -88,7 +88,7 @@ type Unnumbered = Request extends infer One
     : never
   : never;
 
-/** A client that asks one thing at a time. */
+/** A client that sends one request at a time. */
 export class Asker implements ChannelEvents {
   readonly responses: Response[] = [];
   readonly #channel: Channel;

@@ -33,7 +33,7 @@ export class FakeNode implements RaftNode {
   leader: { readonly id: NodeId; readonly address: string } | undefined = undefined;
   appliedIndex = 0;
   isBehind = false;
-  /** What the log says, whether or not the registry has applied it. */
+  /** The level according to the log, whether or not the registry has applied it. */
   level: number | undefined = undefined;
   #time = 0;
   readonly #waiting: (() => void)[] = [];
@@ -50,7 +50,7 @@ export class FakeNode implements RaftNode {
     return this.registry.apply(command, { index: this.appliedIndex, term: 1, time: this.#time });
   }
 
-  /** Everything asked so far happens. */
+  /** Processes all pending proposals and barriers. */
   turn(): void {
     for (const work of this.#waiting.splice(0)) work();
     this.onApplied();

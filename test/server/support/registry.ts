@@ -27,7 +27,7 @@ export function encoded(command: RegistryCommand): Uint8Array {
   return encodeCommand(HEADER, command);
 }
 
-/** A registry in which these limits are in force, by a command before the first. */
+/** A registry in which these limits are active, set by a command before the first. */
 export function registryWith(limits: Partial<RegistryLimits>): RegistryStateMachine {
   const machine = new RegistryStateMachine({ limits });
   const command = encoded({ type: 'setLimits', limits: limitsAt(FIRST_LEVEL, limits) });
@@ -44,7 +44,7 @@ export function put(key: string, value: string | Uint8Array, ttlMs = 0): Uint8Ar
   return encoded(putCommand(key, value, ttlMs));
 }
 
-/** What `put(key, value)` was answered with. */
+/** The decoded result of `put(key, value)`. */
 export function putResult(payload: Uint8Array, key: string, value: string): RegistryResult {
   return decodeResult(payload, { command: putCommand(key, value), node: HEADER.node });
 }
@@ -62,7 +62,7 @@ export function wants({ types, causes }: WatchFilter, event: KeyEvent): boolean 
   return ofType && (causes.length === 0 || causes.includes(event.cause));
 }
 
-/** `revision:type:key=value` of each event, and what was before, if wanted. */
+/** `revision:type:key=value` of each event, and the previous value if requested. */
 export function describeEvents(
   revisions: readonly RevisionEvents[],
   withPrevious = false,

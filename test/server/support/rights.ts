@@ -31,12 +31,12 @@ export class ClosedService extends TestService {
     this.node.turn();
   }
 
-  /** Writes as a node, and without telling the service. */
+  /** Writes as a node, without notifying the service. */
   write(command: Uint8Array): Uint8Array {
     return this.node.apply(withLogin(NODE, command));
   }
 
-  /** Changes rights without telling the service, and returns the id of the record. */
+  /** Changes rights without notifying the service, and returns the id of the record. */
   change(command: RightsCommand): number {
     const result = decodeResult(this.write(encoded(command)));
     assert.equal(result.type, 'rights', JSON.stringify(result));

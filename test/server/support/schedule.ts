@@ -1,4 +1,4 @@
-/** Deferred work that runs when the test says so. */
+/** Deferred work that runs only when the test requests it. */
 export class ManualSchedule {
   readonly #waiting: (() => void)[] = [];
 
@@ -17,7 +17,7 @@ export class ManualSchedule {
     return work !== undefined;
   }
 
-  /** Runs until nothing is left; what never ends is a failure. */
+  /** Runs until no work is left; fails if the work never ends. */
   drain(): void {
     for (let steps = 0; this.step(); steps++) {
       if (steps > 100_000) throw new Error('deferred work goes on for ever');

@@ -14,7 +14,7 @@ export interface ServiceSetup {
   readonly registry?: Partial<RegistryLimits>;
   readonly logsDebug?: boolean;
   readonly audit?: AuditLog;
-  /** Requests that the node has room for. */
+  /** The number of requests that the node accepts. */
   readonly capacity?: number;
 }
 
@@ -23,7 +23,7 @@ export class TestService {
   readonly node: FakeNode;
   readonly schedule: ManualSchedule = new ManualSchedule();
   readonly log: string[] = [];
-  /** Those that were not cancelled. */
+  /** The timers that were not cancelled. */
   readonly timers: (() => void)[] = [];
   readonly maintained: string[] = [];
   /** Time that has passed since the node's clock was read. */
@@ -79,7 +79,7 @@ export class TestService {
   };
 }
 
-/** One client in process, which notes everything it is told. */
+/** One in-process client, which records everything it receives. */
 export class TestChannel implements ChannelEvents {
   readonly channel: Channel;
   readonly responses: Response[] = [];
@@ -116,7 +116,7 @@ export class TestChannel implements ChannelEvents {
   }
 }
 
-/** Lets microtasks run, in which channels in process deliver. */
+/** Lets microtasks run, in which in-process channels deliver. */
 export async function delivered(): Promise<void> {
   await new Promise<void>((resolve) => {
     setImmediate(resolve);

@@ -3,11 +3,11 @@ import { decodeEvents, type Response } from '../../../src/protocol/index.ts';
 import type { RevisionEvents } from '../../../src/registry/index.ts';
 import type { WatchTarget } from '../../../src/server/watches/watcher.ts';
 
-/** Notes what one watch is sent, and checks what must hold of any message. */
+/** Records what one watch is sent, and checks the invariants of each message. */
 export class RecordingTarget implements WatchTarget {
   writable = true;
   readonly revisions: RevisionEvents[] = [];
-  /** What was told when a mark came. */
+  /** Each progress mark, and how much had been received before it. */
   readonly marks: { readonly revision: number; readonly received: number }[] = [];
   readonly payloads: Uint8Array[] = [];
   started: number | undefined = undefined;

@@ -23,7 +23,7 @@ export const HUB_OPTIONS: Omit<WatchHubOptions, 'defer'> = {
 export interface WatchRun {
   readonly range: KeyRange;
   readonly filter: WatchFilter;
-  /** First revision the watch owes us. */
+  /** The first revision that the watch must deliver. */
   from: number;
   readonly target: RecordingTarget;
   readonly watcher: Watcher;
@@ -32,8 +32,8 @@ export interface WatchRun {
 }
 
 /**
- * A hub over a real registry, beside a second registry that forgets nothing: what that one did is
- * what watchers must have been told.
+ * A hub over a real registry, beside a second registry that never compacts. The history of the
+ * second is what watchers must have received.
  */
 export class WatchModel {
   readonly schedule: ManualSchedule = new ManualSchedule();
@@ -79,7 +79,7 @@ export class WatchModel {
     return run;
   }
 
-  /** The consumer reads everything and says so. */
+  /** The consumer reads everything and acknowledges it. */
   acknowledge(run: WatchRun): void {
     const bytes = run.target.unacknowledged;
     run.target.unacknowledged = 0;
@@ -106,7 +106,7 @@ export class WatchModel {
     } while (this.#received() !== before);
   }
 
-  /** What this watch must have been told of revisions up to `through`. */
+  /** The events that this watch must have received for revisions up to `through`. */
   expected(run: WatchRun, through: number): string[] {
     return this.everything
       .filter(({ revision }) => revision >= run.from && revision <= through)
@@ -134,7 +134,7 @@ export class WatchModel {
     const { code, resumeFrom } = target.ended;
     const asked = Math.max(run.from - 1, target.newest);
     if (code === 'compacted') {
-      // What is given up is exactly what history had given up by then.
+      // The watch skips exactly the revisions that were compacted by then.
       assert.ok(resumeFrom > asked + 1 && resumeFrom <= this.registry.compactRevision + 1);
       assert.deepEqual(received, this.expected(run, asked));
     } else {

@@ -8,7 +8,7 @@ export function concat(parts: readonly Uint8Array[]): Uint8Array {
   return bytes;
 }
 
-/** The bytes in pieces, cut at these offsets (in any order, beyond the end allowed). */
+/** The bytes in pieces, split at these offsets (in any order, beyond the end allowed). */
 export function cutAt(bytes: Uint8Array, offsets: readonly number[]): Uint8Array[] {
   const cuts = [0, ...offsets.filter((at) => at < bytes.length), bytes.length].toSorted(
     (a, b) => a - b,

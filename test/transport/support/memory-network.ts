@@ -20,7 +20,7 @@ export interface MemoryNetworkOptions {
   readonly environment: Pick<TransportEnvironment, 'setTimer' | 'defer'>;
   /** Encodes and decodes every message; otherwise the objects themselves are passed. */
   readonly throughCodec?: boolean;
-  /** Pause before the next attempt to reach a peer that is away or has refused. */
+  /** Pause before the next attempt to reach a peer that is down or has rejected this node. */
   readonly retryMs?: number;
 }
 
@@ -145,7 +145,8 @@ export interface MemoryTransportOptions {
 }
 
 /**
- * A node's connection to a `MemoryNetwork`. Handshakes and refusals are those of the TCP transport.
+ * A node's connection to a `MemoryNetwork`. Handshakes and rejections are those of the TCP
+ * transport.
  */
 export class MemoryTransport implements Transport {
   readonly network: MemoryNetwork;
@@ -241,7 +242,7 @@ export class MemoryTransport implements Transport {
     if (this.#links.get(id)?.session === undefined) this.handlers?.peerLost(id);
   }
 
-  /** Called by a link whose handshake this node refused. */
+  /** Called by a link whose handshake this node rejected. */
   rejected(peer: NodeId, line: string): void {
     let notice = this.#rejections.get(peer);
     if (notice === undefined) {
@@ -305,7 +306,7 @@ class MemoryLink {
     this.#cancelTimer = this.#network.environment.setTimer(0, () => this.#connect());
   }
 
-  /** The other side's identity has changed: it ends the connection if it would refuse it now. */
+  /** The other side's identity has changed: it closes the connection if it would now reject it. */
   reverify(target: MemoryTransport): void {
     const { session } = this;
     if (session?.target !== target) return;

@@ -1,4 +1,4 @@
-/** The two networks under one roof, so that one table of tests holds for both. */
+/** One interface for both networks, so that the same tests run on each. */
 import type { NodeId } from '../../../src/raft/index.ts';
 import { MemoryNetwork, MemoryTransport } from './memory-network.ts';
 import {

@@ -1,4 +1,4 @@
-/** A node's side of a transport that writes down everything it is told. */
+/** A node's side of a transport, which records every callback. */
 import type { LogIndex, NodeId, Term } from '../../../src/raft/index.ts';
 import type {
   PeerIdentity,
@@ -35,7 +35,7 @@ export class Recorder implements TransportHandlers {
   readonly parts: NodeId[] = [];
   readonly lost: NodeId[] = [];
   readonly rejections: Rejection[] = [];
-  /** The start of a member that may take the place of another; undefined: none may. */
+  /** The start of a member that may replace another; undefined: none may. */
   preferred: string | undefined = undefined;
   readonly notices: string[] = [];
   members: NonNullable<TransportHandlers['members']> = () => ({});

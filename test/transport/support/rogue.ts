@@ -1,4 +1,4 @@
-/** A speaker that keeps no rules: raw sockets towards a node. */
+/** A peer that follows no rules: raw sockets to a node. */
 import { connect, type Socket } from 'node:net';
 import { encodeIdentity } from '../../../src/transport/identity-codec.ts';
 import type { PeerIdentity } from '../../../src/transport/index.ts';
@@ -17,7 +17,7 @@ export const CLIENT_HELLO = {
   clusterName: 'test',
 };
 
-/** What a client says first. */
+/** The first message of a client. */
 export function clientHello(changes: Partial<typeof CLIENT_HELLO> = {}): Uint8Array {
   const payload = encodeClientHello({ ...CLIENT_HELLO, ...changes });
   return encodeHello({ streamKind: 'client', version: PROTOCOL_VERSION, payload });
@@ -25,7 +25,7 @@ export function clientHello(changes: Partial<typeof CLIENT_HELLO> = {}): Uint8Ar
 
 export class Rogue {
   readonly socket: Socket;
-  /** Everything the node said. */
+  /** Everything that the node has sent. */
   received: Buffer = Buffer.alloc(0);
   closed = false;
 
@@ -45,13 +45,13 @@ export class Rogue {
     return this;
   }
 
-  /** Says a proper hello as this peer. */
+  /** Sends a valid hello as this peer. */
   greet(identity: PeerIdentity, streamKind: StreamKind = 'peer'): this {
     const version = PROTOCOL_VERSION;
     return this.send(encodeHello({ streamKind, version, payload: encodeIdentity(identity) }));
   }
 
-  /** The head of the node's answer to the hello, once it is there. */
+  /** The head of the node's response to the hello, once it has arrived. */
   response(): Uint8Array | undefined {
     return new HelloReader('helloReply').push(this.received)?.frame.head;
   }

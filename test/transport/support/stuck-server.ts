@@ -1,4 +1,4 @@
-/** A peer that greets properly and reads only the streams it is told to. */
+/** A peer that completes the handshake, and reads only the given kinds of streams. */
 import { createServer, type AddressInfo, type Server, type Socket } from 'node:net';
 import { encodeIdentity } from '../../../src/transport/identity-codec.ts';
 import { decodePeerMessage } from '../../../src/transport/message-codec.ts';
@@ -40,7 +40,7 @@ export class StuckServer {
     });
   }
 
-  /** Reads the streams it has left alone so far. */
+  /** Reads the streams that it has ignored so far. */
   unstick(): void {
     for (const { socket, decoder } of this.#stuck) this.#read(socket, decoder);
     this.#stuck = [];

@@ -6,13 +6,13 @@ export interface Add {
 }
 
 export interface Counted {
-  /** What was added: from version 2 on ten times as much. */
+  /** The amount added: ten times as much from version 2 on. */
   readonly added: number;
   /** The sum of this worker. */
   readonly sum: number;
 }
 
-/** A state machine as a program with this version has it. */
+/** The state machine as a program of this version defines it. */
 export function counterOf(
   version: number,
 ): StateMachineDefinition<Add, Counted, number, number, never> {

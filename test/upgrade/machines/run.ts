@@ -1,4 +1,4 @@
-/** A state machine comes to a running cluster, and then its next version, while clients work. */
+/** Adds a state machine to a running cluster, and then its next version, while clients work. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import type { Finding } from '../findings.ts';
@@ -10,7 +10,7 @@ const MAIN = new URL('./node-main.js', import.meta.url);
 const INITIAL_MEMBERS = ['a', 'b', 'c'];
 /** A learner. */
 const LEARNER = 'd';
-/** It joins while the machine is in force. */
+/** This node joins while the machine is active. */
 const LATE = 'e';
 /** Longer than the nodes' `levelDelayMs`. */
 const LONG_ENOUGH_MS = 4_000;

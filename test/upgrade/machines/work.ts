@@ -1,4 +1,4 @@
-/** Clients that use a cluster all the time, and what must be true of their answers. */
+/** Clients that use a cluster all the time, and the checks of their results. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, HoldfastError, type HoldfastClient } from '../../../src/index.ts';
 import { counterOf, type Counted } from './counter.ts';
@@ -14,7 +14,7 @@ export class Work {
   readonly client: HoldfastClient;
   readonly #results: Result[][] = Array.from({ length: WORKERS }, () => []);
   #puts = 0;
-  /** Commands refused before the machine was in force. */
+  /** Commands that were rejected before the machine was active. */
   early = 0;
   #faults: string[] = [];
   #isOver = false;
@@ -55,7 +55,7 @@ export class Work {
     else this.#faults.push(String(error));
   }
 
-  /** Ends the work; throws when an answer is wrong or a command counted twice or not at all. */
+  /** Ends the work; throws when a result is wrong or a command counted twice or not at all. */
   async check(): Promise<void> {
     this.#isOver = true;
     await this.#running;

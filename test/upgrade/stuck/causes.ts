@@ -1,4 +1,4 @@
-/** The requests at which every node of release 0.3.0 ends. */
+/** The requests that crash every node of release 0.3.0. */
 import type { Branches, HoldfastClient, Operation } from '../../../src/index.ts';
 import type { Release } from '../embedded/jobs.ts';
 import type { DocumentCommand } from './documents.ts';

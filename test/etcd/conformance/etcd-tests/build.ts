@@ -32,7 +32,7 @@ export async function buildTests(directory: string, programs: string): Promise<T
   return { file, cwd: TESTS, options: ['-bin-dir', programs, '-cert-dir', CERTIFICATES] };
 }
 
-/** Tells Go which files to leave out, and which to read in their place. */
+/** Writes the overlay that makes Go omit some files and replace others. */
 function writeOverlay(directory: string): string {
   const replaced: Record<string, string> = {};
   for (const [name, text] of Object.entries(STUBS)) {

@@ -12,7 +12,7 @@ import { FileLogStore, Holdfast, type RegistryNodeOptions } from '../../../../sr
 const text = { type: 'string' } as const;
 const flag = { type: 'boolean' } as const;
 const { values: given } = parseArgs({
-  // It has many more, which change nothing here.
+  // etcd has many more flags, which have no effect here.
   strict: false,
   options: {
     name: text,
@@ -64,7 +64,7 @@ function tls(directory: string): RegistryNodeOptions['tls'] {
   };
 }
 
-/** `--auto-tls`: a certificate that nobody signed. */
+/** `--auto-tls`: a self-signed certificate. */
 function ownCertificate(directory: string): RegistryNodeOptions['tls'] {
   const [key, cert] = ['key.pem', 'cert.pem'].map((name) => join(directory, name));
   const subject = ['-subj', '/CN=localhost', '-addext', 'subjectAltName=DNS:localhost'];

@@ -1,12 +1,12 @@
 /** Which of etcd's own tests a node need not pass, and why. */
 
-/** Tests of what is no part of the v3 API. They are not run. */
+/** Tests of features outside the v3 API. They are not run. */
 export const NOT_MEANT: readonly { readonly tests: RegExp; readonly reason: string }[] = [
   { tests: /^Test(CtlV2|V2|CtlV3Migrate)/, reason: 'the API before v3, and the way from there' },
   { tests: /^Test(Etcd|ReleaseUpgrade)/, reason: 'flags, files and releases of the program etcd' },
   { tests: /^Test(Grpcproxy|Gateway)/, reason: 'proxies that are a part of the program etcd' },
   { tests: /^TestV3Curl(_MaxStreams|CipherSuites)/, reason: 'flags of the program etcd' },
-  // Where it fails, one of its goroutines goes on, and ends the next test.
+  // When it fails, one of its goroutines keeps running, and ends the next test.
   {
     tests: /^TestCtlV3Alarm$/,
     reason: 'fills a database of 52 KiB: the quota of the program etcd',
@@ -23,7 +23,7 @@ const METRICS = 'metrics have names of their own';
 const ROOT = 'the role root is always there, and adding it succeeds each time';
 const FILE = 'etcdctl reads a snapshot as a database file of etcd';
 
-/** Tests that fail. One that passes has to leave this list. */
+/** Tests that are expected to fail. A test that passes must be removed from this list. */
 export const EXCEPTIONS: Readonly<Record<string, string>> = {
   TestCtlV3GetFormat: 'compares the ids of cluster and member with those that etcd would have',
   TestCtlV3GetRevokedCRL: 'no flag names revoked certificates',

@@ -10,12 +10,12 @@ export interface TestProgram {
   readonly options: readonly string[];
 }
 
-/** Receives what came of one test, with what it printed. */
+/** Receives the outcome and the output of one test. */
 export type OnOutcome = (name: string, isGood: boolean, output: readonly string[]) => void;
 
 /**
- * The tests take fixed ports, and leave processes behind when they fail. So they get a network and
- * a table of processes of their own, which end with them.
+ * The tests use fixed ports, and leave processes behind when they fail. So they get their own
+ * network and PID namespaces, which end with them.
  */
 const APART = ['--map-root-user', '--net', '--pid', '--fork', '--kill-child', '--mount-proc'];
 const INSIDE = 'ip link set lo up && exec "$@" 2>&1';

@@ -1,4 +1,4 @@
-/** Makes the same random calls to two servers, and demands the same answers. */
+/** Makes the same random calls to two servers, and requires the same responses. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { inspect } from 'node:util';
@@ -12,7 +12,7 @@ const COMPARE_EVERY = 500;
 const ALL = new Uint8Array(1);
 const LOCAL: ReadonlySet<string> = new Set(['Watch', 'LeaseKeepAlive', 'LeaseTimeToLive']);
 
-/** @throws Error with the first call whose answers differ */
+/** @throws Error with the first call whose responses differ */
 export async function compareWithEtcd(
   addresses: { readonly etcd: string; readonly node: string },
   seed: number,
@@ -20,7 +20,7 @@ export async function compareWithEtcd(
 ): Promise<void> {
   const [etcd, node] = [new EtcdClient(addresses.etcd), new EtcdClient(addresses.node)];
   try {
-    // A server that has only begun refuses the streams of watches, too.
+    // A server that has just started also rejects watch streams.
     await Promise.all([etcd, node].map(ready));
     const comparison = new Comparison(etcd, node, seed);
     for (let i = 1; i <= count; i++) {
@@ -91,7 +91,7 @@ function demandSame(what: () => string, etcd: unknown, node: unknown): void {
   }
 }
 
-/** What one server answered, without what may differ; or its error. */
+/** One server's response, without the fields that may differ; or its error. */
 async function resultOf(client: EtcdClient, { name, request }: AnyCall): Promise<unknown> {
   try {
     const response = await client.call(name, request);

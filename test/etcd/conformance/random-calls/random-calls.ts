@@ -1,4 +1,4 @@
-/** Random calls on few keys, so that they meet each other. */
+/** Random calls on few keys, so that they conflict. */
 import type { Draft } from '../../../../src/gateways/etcd/api/index.ts';
 import type { AnyCall } from '../../support/client.ts';
 
@@ -6,9 +6,9 @@ const KEYS = ['a', 'b', 'b\0', 'ba', 'bb', 'c', 'd/1', 'd/2', 'd/3', 'é', '\xff
 const ENDS = ['', '', '\0', 'b', 'bb', 'c', 'd0', '\xff'];
 const CLOSED_ENDS = ENDS.filter((end) => end !== '\0');
 const LEASES = [0n, 0n, 0n, 5_000_000_000_000_000_001n, -2n, 9n, 30n];
-/** In seconds: none that ends meanwhile. */
+/** In seconds: too long to expire during the run. */
 const TTLS = [1_000, 1_000, 100_000, 300_000_000, 9_000_000_001];
-/** Of nested transactions. */
+/** The greatest depth of nested transactions. */
 const DEPTH = 2;
 const VALUES = ['', 'x', 'y', 'xyz'];
 
@@ -58,7 +58,7 @@ export class RandomCalls {
     return {
       key: this.#key(),
       value: keeps === 0 ? new Uint8Array(0) : bytes(this.#one(VALUES)),
-      // If value and lease are missing, either may be told first.
+      // If both value and lease are invalid, either error may be reported first.
       lease: keeps < 2 ? 0n : this.#one(LEASES),
       prev_kv: this.#chance(4),
       ignore_value: keeps === 0,
@@ -70,7 +70,7 @@ export class RandomCalls {
     const isPlain = this.#chance(2);
     const range = { key: this.#key(), range_end: bytes(this.#one(ENDS)) };
     if (isPlain) return range;
-    // Without an order, etcd cuts at the limit before it sorts. The registry sorts first.
+    // Without an order, etcd truncates at the limit before it sorts. The registry sorts first.
     const sort_target = this.#below(5);
     return {
       ...range,
@@ -120,8 +120,8 @@ export class RandomCalls {
     if (kind < 4) return { request_put: this.#put() };
     // The registry can still read one revision before the oldest that etcd has.
     if (kind < 7) return { request_range: { ...this.#range(), revision: 0 } };
-    // Where a key is put, and deleted by a nested transaction or an open-ended range, etcd may
-    // not notice it. The registry refuses it.
+    // If a key is put, and deleted by a nested transaction or an open-ended range, etcd may not
+    // notice the conflict. The registry rejects it.
     if (kind < 9 && depth === DEPTH) return { request_delete_range: this.#deletion(CLOSED_ENDS) };
     return depth === 0 ? { request_put: this.#put() } : { request_txn: this.#txn(depth - 1) };
   }

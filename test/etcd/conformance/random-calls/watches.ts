@@ -1,4 +1,4 @@
-/** The same watches of etcd and of a node, and whether they are told the same. */
+/** Opens the same watches on etcd and on a node, and checks that they get the same events. */
 import { setImmediate as nextTurn, setTimeout as sleep } from 'node:timers/promises';
 import type { Draft, Message } from '../../../../src/gateways/etcd/api/index.ts';
 import type { EtcdClient, EtcdStream } from '../../support/client.ts';
@@ -7,13 +7,13 @@ const PATIENCE_MS = 10_000;
 const POLL_MS = 2;
 /** More would only make each write slower. */
 const MAX_OPEN = 6;
-/** etcd looks so often for watches that begin in the past, and has to be given the time. */
+/** etcd syncs watches that begin in the past at this interval, so the test has to wait. */
 const CATCH_UP_MS = 150;
-/** The id in answers that refuse a watch. */
+/** The id in responses that reject a watch. */
 const NONE = -1;
 
 type Create = Draft<'WatchCreateRequest'>;
-/** What one server has told one watch, as plain values, without what may differ. */
+/** What one server has sent to one watch, as plain values, without the fields that may differ. */
 type Reported = readonly unknown[];
 export type Plain = (value: unknown) => unknown;
 
@@ -35,7 +35,7 @@ class Listener {
     });
   }
 
-  /** Answers to requests for watches until now. */
+  /** The number of responses to watch requests so far. */
   get responses(): number {
     if (this.#fault !== undefined) throw this.#fault;
     return this.#results;
@@ -45,7 +45,7 @@ class Listener {
     this.#stream.send(request);
   }
 
-  /** What the watch was told since the last call. */
+  /** Returns what the watch has received since the last call. */
   take(id: number, count: number): Reported {
     return this.#received.get(id)?.splice(0, count) ?? [];
   }
@@ -94,11 +94,11 @@ export class ComparedWatches {
     this.#plain = plain;
   }
 
-  /** Resolves when both servers have answered. The oldest watch makes room. */
+  /** Resolves when both servers have responded. At the limit, the oldest watch is cancelled. */
   async open(create: Create): Promise<void> {
     if (this.#open.length === MAX_OPEN) await this.#cancel();
     const id = this.#nextId++;
-    // Within the event of an answer, Node.js 20 keeps what is written to another stream.
+    // Within the event handler of a response, Node.js 20 buffers writes to another stream.
     await nextTurn();
     this.#send({ create_request: { ...create, watch_id: BigInt(id) } });
     this.#asked += 1;
@@ -107,7 +107,7 @@ export class ComparedWatches {
     if (create.start_revision) this.#caughtUpAt = performance.now() + CATCH_UP_MS;
   }
 
-  /** Waits until both servers have told the same number of events, and compares them. */
+  /** Waits until both servers have sent the same number of events, and compares them. */
   async compare(): Promise<void> {
     await sleep(Math.max(0, this.#caughtUpAt - performance.now()));
     for (const { id, create } of [...this.#open, { id: NONE, create: 'refused' }]) {
@@ -157,7 +157,7 @@ export class ComparedWatches {
     for (const listener of this.#listeners) listener.send(request);
   }
 
-  /** Goes on after a while, too: the comparison then shows what is missing. */
+  /** Also returns after a timeout: the comparison then shows what is missing. */
   async #until(isSo: () => boolean): Promise<void> {
     const end = performance.now() + PATIENCE_MS;
     while (!isSo() && performance.now() < end) await sleep(POLL_MS);

@@ -1,4 +1,4 @@
-/** A machine whose sum of fractions depends on the order of the addition, which a restore turns. */
+/** A machine whose sum of fractions depends on the order of addition, which a restore reverses. */
 import type { MachineTest } from '../../../../jepsen-lite/index.ts';
 import { defineStateMachine, StateMap } from '../../../../src/index.ts';
 import { testOf, type Add } from './calls.ts';

@@ -1,4 +1,4 @@
-/** A newer version whose new rule does not ask which version is in force. */
+/** A newer version whose new rule does not check which version is active. */
 import type { MachineTest } from '../../../../jepsen-lite/index.ts';
 import { defineStateMachine, StateMap } from '../../../../src/index.ts';
 import { testOf, type Add } from './calls.ts';
