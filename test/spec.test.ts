@@ -46,8 +46,8 @@ const AREAS = [
 const ID = new RegExp(`\\[((?:${AREAS.join('|')})-\\d+|[LMTBH]\\d+)\\]`, 'g');
 
 /**
- * Short rules that repeated others, and the rules that say the same exactly. Names of tests may
- * still carry the short ones.
+ * Retired short rule ids, and the exact rules that replace them. Test titles may still have the
+ * short ones.
  */
 const RETIRED: Readonly<Record<string, string>> = {
   L2: 'LOG-12',

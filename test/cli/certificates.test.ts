@@ -87,7 +87,7 @@ for (const rule of RULES) {
     cluster.trust('next');
     await cluster.haveRenewed(3);
     await cluster.votes(...INITIAL_MEMBERS);
-    // It needs new connections to all others.
+    // The restarted node needs new connections to all its peers.
     await cluster.kill('b');
     cluster.loseDisk('b');
     cluster.serve('b', INITIAL_MEMBERS);

@@ -29,7 +29,7 @@ import { runCli, startCli, type RunningCli } from './run-cli.ts';
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-kinds-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 
-/** As if better-sqlite3 was not installed, in processes that are started meanwhile. */
+/** Hides better-sqlite3 from the processes that are started during `run`. */
 async function withoutDriver<T>(run: () => Promise<T>): Promise<T> {
   const file = join(directory, 'no-driver.cjs');
   writeFileSync(
@@ -192,7 +192,7 @@ test('[CLI-505] nothing else uses a data directory until its change is complete'
     assert.equal(code, 1, stderr);
     assert.match(stderr, /data-in-use/, other[0]);
   }
-  // An earlier release looks at nothing but the store itself.
+  // An earlier release checks only the lock of the store itself.
   const old = await createStore('sqlite', data);
   await assert.rejects(old.open({ newStoreId: 'x' }), { code: 'data-in-use' });
   writeFileSync(go, '');

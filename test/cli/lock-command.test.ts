@@ -20,7 +20,7 @@ for (const verb of [['lock'], ['elect', 'value']] as const) {
     const running = node.start(command, `killed/${command}`, ...value, '--', ...work);
     await running.printed(/begun/);
     running.kill('SIGKILL');
-    // It waits for every process that holds stdout open, and so for the sleepers too.
+    // `result` waits for every process that holds stdout open, and so for the sleepers too.
     await running.result;
   });
 }

@@ -1,4 +1,4 @@
-/** The commands that look into a state machine and call it, without its definition. */
+/** The commands that inspect a state machine and call it, without its definition. */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

@@ -132,7 +132,7 @@ test('[LOCK-90] the signal of a disconnected leader aborts before another leads'
   leadership.signal.addEventListener('abort', () => (reportedAtMs = time.now()));
   const next = another().election('n').campaign('new');
   await time.advance(200);
-  // Its renewals no longer arrive; those of other sessions do.
+  // Drop the renewals of the leader's session, but not those of other sessions.
   cluster.fateOf = (request) => {
     const renewal = request.type === 'leaderQuery' ? decodeLeaseQuery(request.query) : undefined;
     const renewed = renewal?.type === 'keepAlive' ? renewal.sessions : [];

@@ -64,7 +64,7 @@ test('[SRV-77] a client goes on without a login where there are no users yet', a
   assert.deepEqual(connection.events, ['opened a', 'leader 0']);
   connection.channel.send({ type: 'status', id: 1 });
   assert.deepEqual(connection.types, ['login', 'status']);
-  // It logs in once the level has risen.
+  // The client logs in once the level has risen.
   connection.post({ type: 'leader', id: 0, address: 'a', level: 3 });
   connection.channel.send({ type: 'status', id: 2 });
   assert.deepEqual(connection.types, ['login', 'status', 'login']);

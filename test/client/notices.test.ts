@@ -122,7 +122,7 @@ test('[TABLE-63] a session has one consumer; the next begins where it ended', as
   const rejected = await time.until(failure(take(registry, 1)));
   assert.equal(rejected.code, 'invalid-argument');
   assert.match(rejected.message, /already has a consumer of its notices here/);
-  // Its last acknowledgement is in progress when the next consumer comes, and takes two attempts.
+  // The consumer's last acknowledgement is pending when the next one opens, and needs a retry.
   let attempts = 0;
   cluster.fateOf = (request): Fate => {
     if (request.type !== 'propose') return { type: 'served' };

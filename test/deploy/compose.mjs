@@ -16,7 +16,7 @@ export function checkCompose(directory) {
   run('npm', ['install', '--no-audit', '--no-fund', ...PACKAGES], { cwd: folder });
   const path = join(folder, 'node_modules/dclint/schemas/compose.schema.json');
   const schema = JSON.parse(readFileSync(path, 'utf8'));
-  // Its name for draft 7 of JSON Schema is not the one that the validator knows.
+  // The schema names draft 7 of JSON Schema by a URI that the validator does not know.
   delete schema.$schema;
   const { Ajv } = createRequire(join(folder, 'package.json'))('ajv');
   const validator = new Ajv({ allErrors: true, strict: false });

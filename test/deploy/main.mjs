@@ -15,7 +15,7 @@ import { checkWorkflow } from './workflow.mjs';
 
 const [, program, directory] = process.argv;
 
-/** Runs in a mount namespace of its own, which takes all mounts with it when it ends. */
+/** Runs in its own mount namespace, whose mounts are removed when it ends. */
 function tryImage() {
   const context = join(directory, 'context');
   for (const path of filesOfCheckout()) {

@@ -21,7 +21,7 @@ export function checkUnits(directory) {
     writeFileSync(join(folder, name.replace('@.', '@a.')), text.replaceAll(PROGRAM, '/bin/true'));
   }
   const paths = readdirSync(folder).map((name) => join(folder, name));
-  // It exits with 0 after some complaints, too.
+  // `systemd-analyze` also exits with 0 after some warnings.
   const { status, stderr } = spawnSync('systemd-analyze', ['verify', ...paths], {
     encoding: 'utf8',
   });

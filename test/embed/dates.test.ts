@@ -52,7 +52,7 @@ test('[PAST-7] a cluster that begins with the backup of a store keeps the dates'
     const stored = (): FileLogStore => new FileLogStore({ path: join(directory, 'data') });
     const options = { id: 'a', listen, settings: SETTINGS };
     let change;
-    // The leader of a new cluster notes its date a second later, and that of an old one at once.
+    // The leader of a new cluster logs its date a second later, and that of an old one at once.
     for (const value of ['1', '2']) {
       await using node = await Holdfast.start({ ...options, store: stored() });
       await node.registry.put('key', value);

@@ -147,7 +147,7 @@ const onChannel =
     assert.notEqual(seen.length, 0, 'the next subscriber is called');
   };
 
-/** Runs a node with a `StateMachine` that has these members, which has to go on applying. */
+/** Runs a node with a `StateMachine` that has these members, and checks that it keeps applying. */
 async function useOwnMachine(members: object, called: () => Promise<void>): Promise<void> {
   const stateMachine: hf.StateMachine = {
     apply: (command) => command.slice(),

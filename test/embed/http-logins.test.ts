@@ -10,7 +10,7 @@ import { startCluster, until, type TestCluster } from './support/cluster.ts';
 const FIXTURES = new URL('../../../test/transport/fixtures/members/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
 const CA = pem('ca');
-/** As a request from another machine that comes through a proxy. */
+/** The header of a request from another machine that comes through a proxy. */
 const ELSEWHERE = { 'x-forwarded-for': '192.0.2.1' };
 const PASSWORD = 'päss';
 
@@ -66,7 +66,7 @@ type Json = any;
 interface Reply {
   readonly status: number;
   readonly text: string;
-  /** As the browser would send it back. */
+  /** The cookie as a browser would send it back. */
   readonly cookie: string;
   readonly setCookie: string;
   readonly json: Json;

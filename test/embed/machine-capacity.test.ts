@@ -67,7 +67,7 @@ test('[REG-121] a burst of deletes empties a full state, whatever its results ta
       keys.push(`k${keys.length}`);
     }
   }, isFull);
-  // These results take as much as the state, so the client has to repeat some of the writes.
+  // These results are as large as the state, so the client has to retry some of the writes.
   await Promise.all(keys.map((key) => node.registry.persist(key)));
   const deleted = await Promise.all(keys.map((key) => node.registry.delete(key)));
   assert.equal(deleted.filter((record) => record !== undefined).length, keys.length);

@@ -324,7 +324,7 @@ cases.set(
       const nodes = await service.startMany(3, own);
       await until('a spare', () => service.withRole('spare').length === 1);
       await isTaken(nodes.indexOf(service.withRole('spare')[0]!));
-      // The standby gives way to the newest replicas, and empties its store.
+      // The newest replicas replace the standby, which empties its store.
       const [standby] = service.withRole('standby');
       await service.startMany(2);
       await until('a second spare', () => standby!.status().role === 'spare');

@@ -242,7 +242,7 @@ test('[NODE-92] an id that was given to two processes ends the start of one', as
   };
   await assert.rejects(start(b), /peers gives .* to b: start this node with the id b/);
   const right = start(a);
-  // It listens for the whole machine, as in a container, so only a connection shows the mistake.
+  // The node listens on all interfaces, as in a container, so only a connection shows the mistake.
   const wrong = start(b.replace('127.0.0.1', '0.0.0.0'));
   await assert.rejects(wrong, { code: 'configuration-mismatch', message: /is called a, but runs/ });
   ending.abort();

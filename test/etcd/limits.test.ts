@@ -23,7 +23,7 @@ test('[ETCD-7] a transaction has as many operations as maxTxnOps allows', async 
     await send(10);
     await assert.rejects(send(11), TOO_MANY);
   }
-  // These have 36,000 values, more than a request may have by default.
+  // These puts have 36,000 values, more than a request may have by default.
   await node.registry.limits.set({ maxTxnOps: 9000 });
   await puts(9000);
   await assert.rejects(puts(9001), TOO_MANY);

@@ -198,7 +198,7 @@ test('[ETCD-41] a lock is given back if the connection ends while it is taken', 
   await using node = await Holdfast.start({ ...options, store });
   const [etcd, leaving] = [new EtcdClient(node.address), new EtcdClient(node.address)];
   const { ID: lease } = await etcd.call('LeaseGrant', { TTL: 60 });
-  // It has a session to write with after this.
+  // After this put, the client has a session to write with.
   const { revision } = (await leaving.call('Put', OWN)).header!;
   store.onWrite = () => leaving.close();
   leaving.open('Lock').send({ name: bytes('lock'), lease });

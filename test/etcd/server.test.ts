@@ -12,7 +12,7 @@ import { END_HEADERS, END_STREAM, frame, RawClient, Type } from '../http2/suppor
 import { EtcdClient, statusOf } from './support/client.ts';
 import { bytes, served } from './support/node.ts';
 
-/** As etcd's early clients name the host: by the whole URL of the endpoint. */
+/** Early etcd clients send the whole URL of the endpoint as the host. */
 const STATUS_CALL = encodeHeaders({
   ':method': 'POST',
   ':scheme': 'http',
@@ -125,7 +125,7 @@ test('[HTTP2-3] a client may send much at once, and any name of the host', async
     frame(Type.headers, END_HEADERS, 2 * i + 1, STATUS_CALL),
     frame(Type.data, END_STREAM, 2 * i + 1, frameMessage(new Uint8Array(0))),
   ]);
-  // Together they are more than a socket's buffer takes.
+  // Together these frames exceed a socket's buffer.
   const padding = Array.from({ length: 200 }, () => frame(99, 0, 0, new Uint8Array(100)));
   client.send(RawClient.opening(), ...padding, ...calls.flat());
   for (let i = 0; i < 200; i++) await client.next(Type.data, 2 * i + 1);

@@ -10,7 +10,7 @@ const FILES = fileURLToPath(new URL('projects', import.meta.url));
 const PRINTS = 'v 200';
 
 const strict = { strict: true, outDir: 'out' };
-/** As projects of NestJS and Express have them, and as `tsc --init` writes them. */
+/** The settings of NestJS and Express projects, and those that `tsc --init` writes. */
 const SETTINGS = {
   commonjs: { module: 'commonjs', target: 'ES2021', skipLibCheck: true, ...strict },
   nodenext: { module: 'nodenext', target: 'ES2022', exactOptionalPropertyTypes: true, ...strict },

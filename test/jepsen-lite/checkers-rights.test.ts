@@ -59,7 +59,7 @@ test('[CHECK-440] what crosses a change of rights may be accepted or rejected', 
     taken,
     done(1, 'put', [9, 12], { key: 'a', value: WRITE, revision: 19 }),
     done(2, 'put', [9, 12], { key: 'a', value: WRITE, ...denied }),
-    // It was sent before the right was gone.
+    // This event was sent before the right was revoked.
     seen(3, 'event', 15, { key: 'a', value: READ, revision: 19 }),
     again,
     // A watch of past revisions is authorized by the current rights.

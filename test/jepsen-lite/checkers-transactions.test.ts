@@ -10,7 +10,7 @@ import { runTransactions, type StoreOptions } from './support/transaction-store.
 
 type Step = readonly [string, string, unknown];
 
-/** All at once, unless the times say otherwise. */
+/** All transactions are concurrent, unless times are given. */
 function txn(steps: readonly Step[], times: readonly [number, number] = [0, 9]): Operation {
   return done(0, 'txn', times, { value: steps, output: steps });
 }

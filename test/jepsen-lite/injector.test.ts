@@ -61,7 +61,7 @@ const FAULTS: Readonly<Record<Fault['type'], readonly Fault[]>> = {
   clientCut: [{ type: 'clientCut', ...when, client: 0, how: 'reset' }],
   clockRate: [{ type: 'clockRate', ...when, node, rate: 0.5 }],
   clockJump: [{ type: 'clockJump', ...when, node, byMs: 3_000 }],
-  // It must have no effect, which has a test of its own.
+  // This fault must have no effect, which a separate test checks.
   clockLeap: [],
   disk: [
     disk({ type: 'slow', latencyMs: 90 }),

@@ -101,7 +101,7 @@ test(
   },
 );
 
-/** Connects to a port, and says a name again and again. */
+/** Connects to a port, and sends a name repeatedly. */
 const CALLER = `
   const socket = require('node:net').connect(Number(process.argv[1]), '127.0.0.1');
   setInterval(() => socket.write(process.argv[2]), 5);`;

@@ -11,7 +11,7 @@ import { until } from './waits.ts';
 const APISERVER_OPTIONS = [
   '--bind-address=127.0.0.1',
   '--advertise-address=127.0.0.1',
-  // Only without it may the advertised address be on loopback.
+  // The advertised address may be on loopback only without the endpoint reconciler.
   '--endpoint-reconciler-type=none',
   '--tls-cert-file=apiserver.pem',
   '--tls-private-key-file=apiserver.key',
@@ -83,7 +83,7 @@ export class ControlPlane {
   async startApiserver(store: Store, ...more: readonly string[]): Promise<void> {
     const options = [...APISERVER_OPTIONS, `--secure-port=${this.#port}`, ...more];
     await until('the apiserver', () => {
-      // One that starts too slowly gives up. A kubelet would start it again, too.
+      // An apiserver that starts too slowly exits. A kubelet would restart it, too.
       if (this.#apiserver?.isUp !== true) {
         const all = [...options, ...store.apiserverOptions];
         this.#apiserver = this.#programs.start('kube-apiserver', all);

@@ -65,7 +65,7 @@ async function underLoad(
   return { failures, note: `${counts}, the slowest took ${load.longestMs} ms` };
 }
 
-/** Requests that the leader has under way fail, as they do with etcd. */
+/** Requests that are pending at the leader fail, as they do with etcd. */
 export async function kill(lab: Lab): Promise<string> {
   const nodes = await lab.running();
   const { note } = await underLoad(lab, 'kill', async (progress) => {

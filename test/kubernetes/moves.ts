@@ -114,7 +114,7 @@ export async function move(lab: Lab): Promise<string> {
   await deploy(api, 50);
   await plane.stopControllers();
   const shelf = await api.get(`${SHELVES}/top`);
-  // Requests of the controllers may still be under way.
+  // Requests of the controllers may still be in flight.
   const objects = await until('the last write', async () => {
     const [first, second] = [await objectsOf(api), await objectsOf(api)];
     return JSON.stringify(first) === JSON.stringify(second) && second;

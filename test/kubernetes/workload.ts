@@ -60,7 +60,7 @@ export function statusOf(request: Promise<unknown>): Promise<number> {
   );
 }
 
-/** Creates the objects that are missing, and waits until so many Pods are scheduled. */
+/** Creates the objects that are missing, and waits until this many Pods are scheduled. */
 export async function deploy(api: Api, replicas: number): Promise<void> {
   for (const [path, object] of OBJECTS) {
     // A custom resource is served a moment after it was defined.

@@ -65,7 +65,7 @@ for (const kind of ['createFile', 'createSqlite', 'createLevel']) {
     assert.equal(await second.does('open'), 'refused: data-in-use');
     first.child.kill('SIGCONT');
     assert.equal(await first.does('write 2 1'), 'wrote 2');
-    // Its children must not keep the lock.
+    // The owner's children must not keep the lock.
     assert.equal(await first.does('spawn'), 'spawned');
     first.child.kill('SIGKILL');
     await once(first.child, 'exit');
@@ -82,7 +82,7 @@ test(
     const first = new Owner('createFile', directory, { locks: false });
     await first.does('open');
     assert.equal(await first.does('write 1 1'), 'wrote 1');
-    // It wakes up between its check and its write.
+    // The owner is frozen between its check and its write, and wakes up there.
     await first.does('hesitate 300');
     assert.equal(await first.does('write 2 1'), 'writing');
     first.child.kill('SIGSTOP');

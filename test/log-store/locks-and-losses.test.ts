@@ -82,7 +82,7 @@ for (const { name, create, exportName, owner } of KINDS) {
       await store.close();
       const file = join(directory, owner);
       let count = 0;
-      // As on a network disk that shows the attributes of some seconds ago.
+      // Simulates a network disk whose cached attributes are some seconds old.
       const touch = (): void => {
         writeFileSync(file, `process 7 has the store\nanother network\n${100 + count++}\n`);
         utimesSync(file, 1, 1);

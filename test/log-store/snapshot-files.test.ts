@@ -60,7 +60,7 @@ test('[LOG-10] a snapshot that cannot be read is a failed disk, not damage', asy
   });
 });
 
-/** The disk takes its time, and reads the bytes at the end of it. */
+/** A slow disk, which reads the caller's bytes only after its delay. */
 class SlowMedium extends FileMedium {
   override async putChunk(id: number, position: number, bytes: Uint8Array): Promise<void> {
     await sleep(5);

@@ -1,4 +1,4 @@
-/** The process that explores for so many milliseconds, or simulates the given seeds. */
+/** The process that explores for the given milliseconds, or simulates the given seeds. */
 const KIT = '../../dist/jepsen-lite';
 /** Together these have every kind of event. */
 const PLANS = [

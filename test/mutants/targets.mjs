@@ -1,7 +1,7 @@
 /** The code that is mutated, in three groups, and the tests that may kill its mutants. */
 import { readdirSync, readFileSync } from 'node:fs';
 
-/** A path that ends with a slash is a folder. A sample takes as many mutants from each group. */
+/** A path that ends with a slash is a folder. A sample has equally many mutants of each group. */
 export const GROUPS = {
   raft: ['src/raft/'],
   commands: ['src/registry/commands/'],

@@ -59,7 +59,7 @@ function copyCheckout() {
   const compiled = join('better-sqlite3', 'build');
   const isCopied = (path) => !['.git', 'node_modules'].includes(relative(checkout, path));
   cpSync(checkout, copy, { recursive: true, verbatimSymlinks: true, filter: isCopied });
-  // It may be a link to the modules of another checkout, which have to stay as they are.
+  // `node_modules` may be a link to the modules of another checkout, which must stay unchanged.
   const from = realpathSync(modules);
   cpSync(from, join(copy, 'node_modules'), {
     recursive: true,

@@ -9,7 +9,7 @@ import { SmallCluster, type Setup } from './small-cluster.ts';
 const IS_LONG = process.env['HOLDFAST_LONG'] === '1';
 /** The deadlines of the other phases are 2 s, too. */
 const DEADLINE_MS = 2_000;
-/** For a busy machine. The default of `clientStallMs` is still far beyond it. */
+/** A generous bound for a busy machine, but still far below the default of `clientStallMs`. */
 const LATEST_MS = 15_000;
 const TRICKLE_MS = 100;
 const CUTS = 'holdfast_connections_cut_total ';

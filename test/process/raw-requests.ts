@@ -46,7 +46,7 @@ export function grpcHeaders(call: number, method: string, more = {}): Buffer {
   return frame(Type.headers, END_HEADERS, 2 * call - 1, block);
 }
 
-/** A request in HTTP/2 that is no gRPC. The body of a `POST` is still to come. */
+/** An HTTP/2 request that is not gRPC. The body of a `POST` is still to come. */
 export function http2Request(call: number, line: string): Buffer {
   const [method = '', path = ''] = line.split(' ');
   const request = {

@@ -99,7 +99,7 @@ export class SmallCluster implements AsyncDisposable {
     await client.registry.put(key, value);
   }
 
-  /** Writes so many short keys that begin with `many/`. */
+  /** Writes `count` short keys that begin with `many/`. */
   async fill(count: number): Promise<void> {
     await using client = await connect({
       endpoints: [this.leader.address],

@@ -1,4 +1,4 @@
-/** A member that leaves while its leader takes no offers. */
+/** A member that leaves while its leader rejects offers. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Environment, RaftNode } from '../../src/node/index.ts';

@@ -6,7 +6,7 @@ const HEADER_BYTES = 12;
 const TYPE_A = 1;
 /** The name of the question by its offset, type A, class IN, a TTL of 0, and 4 bytes of data. */
 const RECORD = [0xc0, HEADER_BYTES, 0, TYPE_A, 0, 1, 0, 0, 0, 0, 0, 4];
-/** As many as fit into 512 bytes. */
+/** The number of records that fit into 512 bytes. */
 const MAX_RECORDS = 28;
 
 export async function startDns(hosts) {

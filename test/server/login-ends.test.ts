@@ -56,7 +56,7 @@ class Cluster {
     this.date += ms;
   }
 
-  /** Cluster time stands still, and the next leader notes its date. */
+  /** Cluster time pauses, and the next leader logs its date. */
   outage(ms: number): void {
     this.date += ms;
     this.machine.dates.note({ from: ++this.time, origin: ++this.date - this.time });

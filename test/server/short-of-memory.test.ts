@@ -9,7 +9,7 @@ import { put } from './support/registry.ts';
 
 const PATIENCE = { timeoutMs: 10_000 };
 const COUNT = 80;
-/** Several of them fill a slab, and a new one takes memory. */
+/** Several of these values fill a slab, and a new slab needs an allocation. */
 const VALUE = 'B'.repeat(1_000);
 
 /** Makes this replica's next allocation for values fail. */

@@ -20,7 +20,7 @@ class Replica {
     this.registry.levelRaised(NEWEST_LEVEL, { index: 1, term: 1, time: 0 });
   }
 
-  /** A leader whose clock shows this date notes it, `after` ms past noon. */
+  /** A leader whose clock shows `after` ms past noon logs that date. */
   note(time: number, after: number): void {
     const leader = new WallClock(() => NOON + after, this.registry);
     this.clock.read(leader.write(time), time);

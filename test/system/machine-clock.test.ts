@@ -19,7 +19,7 @@ class Machine {
     },
   });
 
-  /** Processes are stopped a little before the clocks, and go on a little after them. */
+  /** Processes are stopped a little before the clocks, and resume a little after them. */
   sleep(ms: number): void {
     this.awakeMs += 2;
     this.asleepMs += ms;

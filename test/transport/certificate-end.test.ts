@@ -26,7 +26,7 @@ test('[CONF-18] the end of a certificate is that of the first authority above it
     // Without an authority of its own, the node knows only what it sends.
     [node, undefined, middle],
     [root, undefined, root],
-    // Its own certificate is of another authority than those of its clients.
+    // The node's own certificate is from another CA than those of its clients.
     [node, pem('members/ca'), middle],
     [renewed, root, root],
     [pem('members/a'), pem('members/ca'), pem('members/a')],

@@ -13,7 +13,7 @@ export type Origin = 'history' | 'packed';
 
 /** One build of the package, to be run and imported like an installed one. */
 export interface Build {
-  /** As in "node a runs 0.1.0". */
+  /** The name for messages, as in "node a runs 0.1.0". */
   readonly name: string;
   readonly directory: string;
 }

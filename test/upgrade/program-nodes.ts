@@ -1,4 +1,4 @@
-/** Nodes of one cluster, each in a process of its own, whose programs are replaced under way. */
+/** Nodes of one cluster, each in its own process, whose programs are replaced during the run. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';

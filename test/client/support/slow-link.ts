@@ -27,7 +27,7 @@ class Line {
   }
 }
 
-/** Puts a link of this speed between a client and each node, with the signs of life of both. */
+/** Puts a link of this speed between a client and each node, with the liveness signals of both. */
 export function slowLink(
   time: () => VirtualTime,
   bytesPerMs: number,

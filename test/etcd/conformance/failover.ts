@@ -49,7 +49,7 @@ async function runSuite(context: SuiteContext): Promise<void> {
     );
     const locked = await etcdctl('lock', 'judge', 'echo', 'locked');
     report('etcdctl holds a lock', locked.includes('locked'));
-    // It takes one address. Of several versions of Python, only Debian's own has its packages.
+    // The Python client takes one address. Only Debian's own Python has its packages.
     const survivor = cluster.ids.find((id) => id !== leader)!;
     const python = ['test/etcd/conformance/python_program.py', cluster.endpoint(survivor)];
     const checked = run('/usr/bin/python3', python, { timeout: TIMEOUT_MS });
@@ -67,7 +67,7 @@ async function runEtcdctl(endpoints: string, options: readonly string[]): Promis
   return stdout + stderr;
 }
 
-/** The program takes a while to start. */
+/** Waits until the program has written its first key. */
 async function begun(endpoint: string): Promise<void> {
   const client = new EtcdClient(endpoint);
   while ((await client.call('Range', { key: Buffer.from(FIRST_KEY) })).count === 0) {

@@ -68,7 +68,7 @@ async function failOver(
   const killedMs = performance.now();
   await until('the other server leads', () => second.isLeader());
   const seconds = Math.round((performance.now() - killedMs) / 1_000);
-  // Patroni holds the lock a moment before PostgreSQL takes writes.
+  // Patroni holds the lock a moment before PostgreSQL accepts writes.
   const isPromoted = async () => (await second.sql('select pg_is_in_recovery()')) === 'f';
   await until('the other server is promoted', isPromoted);
   await second.sql('insert into rows values (2)');

@@ -3,7 +3,7 @@ import { Agent, request, type IncomingMessage } from 'node:http';
 
 interface Reply {
   readonly status: number;
-  /** A string if it is no JSON. */
+  /** A string if the body is not JSON. */
   readonly body: object | string;
 }
 

@@ -1,3 +1,3 @@
-/** A module whose default export is no test of a state machine. */
+/** A module whose default export is not a test of a state machine. */
 const nothing: object = {};
 export default nothing;

@@ -5,7 +5,7 @@ import type { SuiteContext } from '../suite.ts';
 
 export interface TestProgram {
   readonly file: string;
-  /** Where its test data are. */
+  /** The directory with the program's test data. */
   readonly cwd: string;
   readonly options: readonly string[];
 }

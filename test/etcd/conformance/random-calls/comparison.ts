@@ -7,7 +7,7 @@ import { RandomCalls } from './random-calls.ts';
 import { ComparedWatches } from './watches.ts';
 
 const POLL_MS = 50;
-/** The events of watches are compared after so many calls. */
+/** The events of watches are compared after this many calls. */
 const COMPARE_EVERY = 500;
 const ALL = new Uint8Array(1);
 const LOCAL: ReadonlySet<string> = new Set(['Watch', 'LeaseKeepAlive', 'LeaseTimeToLive']);
@@ -65,7 +65,7 @@ export class Comparison {
     if (this.mayLag && LOCAL.has(call.name)) await this.#clients[1].call('Range', { key: ALL });
     if (call.name === 'Watch') return this.watches.open(call.request.create_request!);
     const [etcd, node] = await Promise.all(this.#clients.map((client) => resultOf(client, call)));
-    // Of several faults in one transaction, etcd may find another one first.
+    // If a transaction has several errors, etcd may report another one first.
     if (call.name === 'Txn' && typeof etcd === 'string' && typeof node === 'string') return;
     const what = (): string =>
       `call ${number} of seed ${this.#seed}: ${inspect(call, { depth: 9 })}`;
