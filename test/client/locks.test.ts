@@ -16,7 +16,7 @@ async function queueOf({ time, another }: Harness, name: string): Promise<readon
   return queue.map(refOf);
 }
 
-test('[M4] [LOCK-50] `try` acquires a free lock, and is rejected a held one at once', async () => {
+test('[M4] [LOCK-50] `try` acquires a free lock, and fails on a held one at once', async () => {
   const { time, registry, another } = harness();
   const lock = await time.until(registry.lock('n', { try: true }));
   const again = await time.until(registry.lock('n', { try: true }));

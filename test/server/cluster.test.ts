@@ -190,7 +190,7 @@ test('[SRV-45] a store that cannot be opened is reported by what is wrong with i
   }
 });
 
-test('[SRV-46] waiting for bootstrap peers can be aborted', async () => {
+test('[SRV-46] waiting for the initial members can be aborted', async () => {
   const controller = new AbortController();
   const lines: string[] = [];
   const starting = startServer({
