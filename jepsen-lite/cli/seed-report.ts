@@ -1,5 +1,5 @@
 /** Runs one seed and reports its result. */
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { again } from '../simulation/rerun.ts';
 import { runSimulation, type SimulationResult } from '../simulation/run.ts';
 import { outcomeLine, runJson } from '../simulation/run-text.ts';
@@ -7,7 +7,7 @@ import { countsOf, type RunCounts } from '../simulation/tally.ts';
 
 /** How to run each seed. Plain data, since it is sent to other threads. */
 export interface SeedOrder {
-  readonly wishes: Wishes;
+  readonly wishes: RunOverrides;
   /** The share of seeds that are run twice and compared, from 0 to 1. */
   readonly twice: number;
   /** Whether every report includes the whole run, even if it passed. */

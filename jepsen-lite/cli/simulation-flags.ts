@@ -3,7 +3,7 @@ import type { Command } from 'commander';
 import { messageOf } from '../../src/base/index.ts';
 import { durationOption, numberOption } from '../../src/cli/context.ts';
 import { usageError } from '../../src/cli/exit.ts';
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { EXTRAS, type Extra } from '../faults/extras.ts';
 import { parseSeeds, type SeedRange } from '../simulation/seeds.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
@@ -40,7 +40,7 @@ export function withSimulationOptions(command: Command): Command {
     );
 }
 
-export function wishesOf(flags: SimulationFlags): Wishes {
+export function wishesOf(flags: SimulationFlags): RunOverrides {
   const { workload } = flags;
   if (workload !== ALL) oneOf('--workload', workload, { ...simulatedWorkloads, [ALL]: undefined });
   return {

@@ -44,7 +44,7 @@ export interface ClusterState {
  * Receives a step, the state after it or the rule that it breaks, and whether it is a surprise: a
  * deviation from the expected order.
  */
-export type Visit = (step: Step, next: ClusterState | Finding, isSurprise: boolean) => void;
+export type StepCallback = (step: Step, next: ClusterState | Finding, isSurprise: boolean) => void;
 
 const MIDDLE = 0.5;
 /** A lease has to be shorter than the election timeout, and longer than a tick. */
@@ -101,7 +101,7 @@ export class Cluster {
   }
 
   /** Visits the possible steps, in an order that depends only on the state's key. */
-  eachStep(state: ClusterState, visit: Visit): void {
+  eachStep(state: ClusterState, visit: StepCallback): void {
     const views = this.views(state);
     const isBusy = state.flight.length > 0 || views.some(({ writes }) => writes > 0);
     this.#eachMessage(state, visit);
@@ -118,7 +118,7 @@ export class Cluster {
     }
   }
 
-  #eachMessage(state: ClusterState, visit: Visit): void {
+  #eachMessage(state: ClusterState, visit: StepCallback): void {
     for (const at of this.#heads(state.flight)) {
       const message = state.flight[at]!;
       const node = receiverOf(this.nodes.link(message));
@@ -149,7 +149,7 @@ export class Cluster {
     node: number,
     { role, writes }: NodeView,
     isBusy: boolean,
-    visit: Visit,
+    visit: StepCallback,
   ): void {
     if (writes > 0) {
       const next = attempt(() => this.#given(state, node, 'written', 1));
@@ -192,7 +192,7 @@ export class Cluster {
   }
 
   /** Visits the requests that an operator can make to a leader. */
-  #eachRequest(state: ClusterState, node: number, isBusy: boolean, visit: Visit): void {
+  #eachRequest(state: ClusterState, node: number, isBusy: boolean, visit: StepCallback): void {
     for (const to of state.nodes.keys()) {
       if (has(state, 'transfers')) {
         this.#act(spend(state, 'transfers'), { type: 'transfer', node, to }, to, isBusy, visit);
@@ -228,7 +228,7 @@ export class Cluster {
     step: Step & { readonly type: InputType },
     value: number,
     isSurprise: boolean,
-    visit: Visit,
+    visit: StepCallback,
   ): void {
     const { node, type } = step;
     const wasWriting = this.#writesOf(state, node) > 0;

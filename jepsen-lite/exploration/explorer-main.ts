@@ -26,10 +26,10 @@ async function explore({ sources, setting, task }: Exploration): Promise<FromExp
   const { Cluster } = await import('./cluster.ts');
   const { beginningOf } = await import('./initial-state.ts');
   const { Search } = await import('./search.ts');
-  const { storyOf } = await import('./trace-text.ts');
+  const { describeTrace } = await import('./trace-text.ts');
   const cluster = new Cluster(setting);
   const start = beginningOf(cluster, setting);
-  if ('length' in task) return { type: 'repeated', story: storyOf(cluster, start, task) };
+  if ('length' in task) return { type: 'repeated', story: describeTrace(cluster, start, task) };
   const before = process.cpuUsage();
   let reportedAt = performance.now();
   const result = await new Search(cluster, task).run(start, async (progress) => {
@@ -40,7 +40,7 @@ async function explore({ sources, setting, task }: Exploration): Promise<FromExp
     return !isStopped;
   });
   const { user, system } = process.cpuUsage(before);
-  const story = storyOf(cluster, start, result.path ?? []);
+  const story = describeTrace(cluster, start, result.path ?? []);
   const explored: Explored = { ...result, cpuMs: (user + system) / 1_000, story };
   return { type: 'explored', ...explored };
 }

@@ -81,7 +81,7 @@ export class Search {
         const { state, number } = waiting[at]!;
         waiting[at] = undefined as never;
         if (this.#surprises[number]! < surprises) continue;
-        const broken = this.#stuck(state, number) ?? this.#goOn(state, number, surprises);
+        const broken = this.#stuck(state, number) ?? this.#expand(state, number, surprises);
         if (broken !== undefined) return { ...this.#result('violation', surprises - 1), ...broken };
         if (at % LOOK_EVERY !== 0) continue;
         const goesOn = await mayGoOn({ states: this.#numbers.size, surprises });
@@ -111,7 +111,7 @@ export class Search {
   }
 
   /** Takes each possible step. Returns the violation if one breaks a rule. */
-  #goOn(state: ClusterState, number: number, surprises: number): Broken | undefined {
+  #expand(state: ClusterState, number: number, surprises: number): Broken | undefined {
     let step = 0;
     let broken: Broken | undefined;
     this.#cluster.eachStep(state, (_, next, isSurprise) => {

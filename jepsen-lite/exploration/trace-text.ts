@@ -17,7 +17,7 @@ export interface StoryLine {
 const MOST_SHOWN = 40;
 
 /** @param path the number of each step among those that are possible there */
-export function storyOf(
+export function describeTrace(
   cluster: Cluster,
   start: ClusterState,
   path: readonly number[],

@@ -1,12 +1,12 @@
 /** Nodes that restart at other addresses, or with other peer lists than before. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { AddressFault, Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
 const MOVING = 0.6;
 
 /** All nodes move at once, each with a list of the other nodes' current addresses. */
-export function drawMoveOfAll(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawMoveOfAll(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const atMs = Math.round(faultsMs * dice.between(0.1, 0.6));
   const forMs = Math.round(electionTimeoutMs * dice.magnitude(0.5, 4));
@@ -15,7 +15,7 @@ export function drawMoveOfAll(dice: Dice, targets: FaultTargets): Fault[] {
   });
 }
 
-export function drawAddressChanges(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawAddressChanges(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));

@@ -1,9 +1,9 @@
 /** Valid commands that fail on one replica. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-export function drawApplyFaults(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawApplyFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const gapMs = electionTimeoutMs * dice.magnitude(3, 40);
   const faults: Fault[] = [];

@@ -1,11 +1,11 @@
 /** Backups that are taken while a cluster works, and restored after the run. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
 const MOST = 4;
 
-export function drawBackups(dice: Dice, { nodes, faultsMs }: FaultTargets): Fault[] {
+export function drawBackups(dice: RandomSource, { nodes, faultsMs }: FaultTargets): Fault[] {
   return Array.from({ length: 1 + dice.below(MOST) }, (): Fault => {
     const atMs = Math.round(faultsMs * dice.random());
     return { type: 'backup', atMs, forMs: 0, node: dice.pick(nodes) };

@@ -3,7 +3,7 @@
  * members have contacted each other; these faults hit before that, and while some nodes have not
  * learned of it yet.
  */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothWays } from './partition-links.ts';
@@ -18,7 +18,7 @@ const HALF_BOOTSTRAPPED = 0.6;
 const LOST_DISKS = 0.4;
 
 /** `atMs` counts from the first start. */
-export function drawBootstrapFaults(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawBootstrapFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));
@@ -47,7 +47,7 @@ export function drawBootstrapFaults(dice: Dice, targets: FaultTargets): Fault[] 
  * two remaining nodes are then in the state they had before the bootstrap.
  */
 function drawParted(
-  dice: Dice,
+  dice: RandomSource,
   nodes: readonly string[],
   someMs: (from: number, to: number) => number,
 ): Fault[] {

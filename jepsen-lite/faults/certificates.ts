@@ -1,9 +1,9 @@
 /** Certificates that are renewed one after the other, and disks that are lost meanwhile. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-export function drawCertificateFaults(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawCertificateFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));

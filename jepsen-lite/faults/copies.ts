@@ -1,5 +1,5 @@
 /** Stores that two processes run on at once. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothWays } from './partition-links.ts';
@@ -11,7 +11,7 @@ import { bothWays } from './partition-links.ts';
 const RESTARTS = 0.6;
 
 /** Several copies, one after the other, since a copy cannot begin at every moment. */
-export function drawCopies(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
   const someMs = (from: number, to: number): number =>

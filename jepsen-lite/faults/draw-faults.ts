@@ -1,14 +1,14 @@
 /** Draws all faults of a run, with their targets and times, from a seed, before the run begins. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { linksOf } from './partition-links.ts';
-import { drawStories } from './fault-sequences.ts';
+import { drawFaultSequences } from './fault-sequences.ts';
 import type { ClientCutFault, DiskFault, Fault, PartitionShape } from './fault.ts';
 
 /** The inputs for drawing a single fault. */
 export interface Draw {
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   readonly targets: FaultTargets;
   readonly atMs: number;
   readonly forMs: number;
@@ -50,7 +50,7 @@ const PENDING_CRASHES = 10 / 11;
  * Faults, sorted by the time they begin. Each seed has its own mix of kinds (swarm testing: a kind
  * that is left out cannot hide the effects of the others).
  */
-export function drawFaults(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs, nodes } = targets;
   const kinds = Object.keys(DRAWS).filter(
     (kind) => (nodes.length > 1 || !NEEDS_PEERS.has(kind)) && targets.kinds?.has(kind) !== false,
@@ -71,7 +71,7 @@ export function drawFaults(dice: Dice, targets: FaultTargets): Fault[] {
     faults.push(drawFault(weighted(dice, kinds, weights), draw));
     atMs += -Math.log(1 - dice.random()) * meanGapMs;
   }
-  if (nodes.length >= 3) faults.push(...drawStories(dice, targets));
+  if (nodes.length >= 3) faults.push(...drawFaultSequences(dice, targets));
   return faults
     .filter(({ type, atMs: at }) => at < faultsMs && targets.kinds?.has(type) !== false)
     .toSorted((a, b) => a.atMs - b.atMs);
@@ -84,7 +84,11 @@ export function drawFault(kind: string, draw: Draw): Fault {
   return drawn(draw);
 }
 
-function weighted(dice: Dice, kinds: readonly string[], weights: readonly number[]): string {
+function weighted(
+  dice: RandomSource,
+  kinds: readonly string[],
+  weights: readonly number[],
+): string {
   let left = dice.random() * weights.reduce((sum, weight) => sum + weight, 0);
   const at = weights.findIndex((weight) => {
     left -= weight;

@@ -2,7 +2,7 @@
  * Extras: optional fault types that involve more than one moment in a running cluster. Some seeds
  * have one or more of these kinds, in addition to the faults that every run may have.
  */
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 
 /** For each name, the share of the seeds that have it. */
 const SHARES = {
@@ -62,15 +62,15 @@ export const EXTRAS = Object.keys(SHARES) as readonly Extra[];
  * Kinds that nodes do not survive yet. Only runs that ask for them by name have them (`simulate
  * --extras`). Remove a name once the nodes are fixed.
  */
-const AWAITING_MENDS: ReadonlySet<Extra> = new Set<Extra>();
+const KNOWN_FAILING: ReadonlySet<Extra> = new Set<Extra>();
 
 /** The extras of a seed. One number is drawn for each name, so that a new name changes no other. */
 export function drawExtras(seed: number): readonly Extra[] {
-  const dice = new Dice(randomFor(seed, 'extras'));
+  const dice = new RandomSource(randomFor(seed, 'extras'));
   // This generator draws no repeats for the seeds up to 7, which the manual and the tests describe.
-  const ofRepeats = new Dice(randomFor(seed, 'kinds of calls'));
+  const ofRepeats = new RandomSource(randomFor(seed, 'kinds of calls'));
   const drawn = EXTRAS.filter((extra) =>
     (REPEATS.includes(extra) ? ofRepeats : dice).chance(SHARES[extra]),
   );
-  return drawn.filter((extra) => !AWAITING_MENDS.has(extra));
+  return drawn.filter((extra) => !KNOWN_FAILING.has(extra));
 }

@@ -2,7 +2,7 @@
  * Sequences of faults that belong together. Many failures need several faults in a certain order,
  * which independent random draws hardly ever produce.
  */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { DirectedLink, Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
@@ -32,7 +32,7 @@ const OUTAGES = 0.25;
 const OUTAGE_MS = [1_800, 2_400] as const;
 
 /** Draws some of the sequences, or none; they need at least three nodes. */
-export function drawStories(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawFaultSequences(dice: RandomSource, targets: FaultTargets): Fault[] {
   const faults: Fault[] = [];
   if (dice.chance(SUCCESSIONS)) faults.push(...drawSuccession(dice, targets));
   // Leases are used where clocks are trusted.
@@ -51,7 +51,7 @@ export function drawStories(dice: Dice, targets: FaultTargets): Fault[] {
  * Leaders are lost one after the other, each with entries that the next does not know, and return
  * while others are being lost. (Figure 8 of the Raft paper is such a sequence.)
  */
-function drawSuccession(dice: Dice, targets: FaultTargets): Fault[] {
+function drawSuccession(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs } = targets;
   const faults: Fault[] = [];
   // Some leaders are lost before much is committed, so that entries of earlier terms remain
@@ -81,7 +81,7 @@ function drawSuccession(dice: Dice, targets: FaultTargets): Fault[] {
  * believes that it leads while another node leads already, earlier than any timeout would allow.
  */
 function drawCoup(
-  dice: Dice,
+  dice: RandomSource,
   { nodes, electionTimeoutMs }: FaultTargets,
   { atMs, forMs }: { readonly atMs: number; readonly forMs: number },
 ): Fault[] {
@@ -98,7 +98,7 @@ function drawCoup(
  * for as long as the delay.
  */
 function drawLateResponses(
-  dice: Dice,
+  dice: RandomSource,
   { nodes, electionTimeoutMs, faultsMs }: FaultTargets,
 ): Fault[] {
   const faults: Fault[] = [];
@@ -125,7 +125,7 @@ function drawLateResponses(
  * All disks but one are slow when the leader is lost. Votes then take longer to become durable than
  * a candidate waits for them, and arrive late in its next election.
  */
-function drawSlowVoters(dice: Dice, targets: FaultTargets): Fault[] {
+function drawSlowVoters(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const faults: Fault[] = [];
   let atMs = Math.round(electionTimeoutMs * dice.between(1, 8));
@@ -156,7 +156,10 @@ function drawSlowVoters(dice: Dice, targets: FaultTargets): Fault[] {
  * its disk, restarts at once, and is cut off from the rest of that majority while it catches up. If
  * its vote counted, it would now elect a node that lacks those entries.
  */
-function drawLostVotes(dice: Dice, { nodes, electionTimeoutMs, faultsMs }: FaultTargets): Fault[] {
+function drawLostVotes(
+  dice: RandomSource,
+  { nodes, electionTimeoutMs, faultsMs }: FaultTargets,
+): Fault[] {
   const faults: Fault[] = [];
   let atMs = Math.round(electionTimeoutMs * dice.between(1, 4));
   while (atMs < faultsMs) {
@@ -206,7 +209,7 @@ function drawLostVotes(dice: Dice, { nodes, electionTimeoutMs, faultsMs }: Fault
  * that trusts a clock that stopped would continue as if nothing had happened.
  */
 function drawLongSleeps(
-  dice: Dice,
+  dice: RandomSource,
   { clients, electionTimeoutMs, faultsMs }: FaultTargets,
 ): Fault[] {
   const faults: Fault[] = [];
@@ -230,7 +233,7 @@ function drawLongSleeps(
  * Clients lose their sessions because no node leads, and then reach a leader that still has them.
  * It gives each session a full TTL when it is elected.
  */
-function drawOutages(dice: Dice, { nodes, faultsMs }: FaultTargets): Fault[] {
+function drawOutages(dice: RandomSource, { nodes, faultsMs }: FaultTargets): Fault[] {
   const links = nodes.flatMap((from) =>
     nodes.filter((to) => to !== from).map((to) => [from, to] as const),
   );
@@ -245,7 +248,7 @@ function drawOutages(dice: Dice, { nodes, faultsMs }: FaultTargets): Fault[] {
 }
 
 /** Clocks of clients and leaders show a wrong time for a while. */
-function drawClockLeaps(dice: Dice, { clients, faultsMs }: FaultTargets): Fault[] {
+function drawClockLeaps(dice: RandomSource, { clients, faultsMs }: FaultTargets): Fault[] {
   const faults: Fault[] = [];
   let atMs = Math.round(dice.between(...AWAKE_MS));
   while (atMs < faultsMs) {

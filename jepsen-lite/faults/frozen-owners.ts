@@ -1,9 +1,9 @@
 /** Processes that freeze until another one has taken over their store, and then resume. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-export function drawFrozenOwners(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawFrozenOwners(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));

@@ -1,5 +1,5 @@
 /** Periods in which the memory budget for the state is exhausted. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -7,7 +7,7 @@ import type { FaultTargets } from './fault-targets.ts';
 const FULL_MS = [2_000, 6_000] as const;
 const BETWEEN_MS = [500, 5_000] as const;
 
-export function drawFullMemory(dice: Dice, { faultsMs }: FaultTargets): Fault[] {
+export function drawFullMemory(dice: RandomSource, { faultsMs }: FaultTargets): Fault[] {
   const faults: Fault[] = [];
   let atMs = Math.round(dice.between(0, BETWEEN_MS[0]));
   while (atMs < faultsMs) {

@@ -1,15 +1,15 @@
 /** Leaders that respond late: they are frozen, or have a slow link to a follower. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
 /** The leader freezes, with its connections open, until another one is elected. */
-export function drawFrozenLeaders(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawFrozenLeaders(dice: RandomSource, targets: FaultTargets): Fault[] {
   return drawPeriods(dice, targets).map((period) => ({ type: 'pause', node: LEADER, ...period }));
 }
 
 /** All links of one node take longer than an election timeout for a round trip. */
-export function drawSlowLinks(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawSlowLinks(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs } = targets;
   return drawPeriods(dice, targets).flatMap((period) => {
     const [far, ...others] = dice.shuffled(nodes);
@@ -24,7 +24,7 @@ export function drawSlowLinks(dice: Dice, targets: FaultTargets): Fault[] {
 
 /** Periods of several election timeouts that do not overlap. */
 function drawPeriods(
-  dice: Dice,
+  dice: RandomSource,
   { electionTimeoutMs, faultsMs }: FaultTargets,
 ): Pick<Fault, 'atMs' | 'forMs'>[] {
   const someMs = (from: number, to: number): number =>

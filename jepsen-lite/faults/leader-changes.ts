@@ -1,11 +1,11 @@
 /** Short faults that change the state in which an old message or call arrives again. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { drawFault } from './draw-faults.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import type { Fault } from './fault.ts';
 
 /** Transfers and crashes, which begin new terms and leave followers in need of a snapshot. */
-export function drawLeaderChanges(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawLeaderChanges(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs, nodes } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));
@@ -22,7 +22,7 @@ export function drawLeaderChanges(dice: Dice, targets: FaultTargets): Fault[] {
  * was meant for. A leader transfers leadership and regains it, while one follower's requests to it
  * are still in transit. Then a follower restarts twice within one term.
  */
-export function drawReturns(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawReturns(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs, nodes } = targets;
   if (nodes.length < 3) return [];
   const faults: Fault[] = [];

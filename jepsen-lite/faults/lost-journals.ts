@@ -1,10 +1,10 @@
 /** Stores that lose their journal, and with it their newest writes. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
 /** Draws several, since damaging a disk is not allowed at every moment. */
-export function drawLostJournals(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawLostJournals(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));

@@ -1,5 +1,5 @@
 /** Hosts that move from one cluster to another in the same network. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -9,7 +9,7 @@ const MOST_ELECTIONS = 8;
 
 /** @param neighbours the nodes of the other cluster */
 export function drawNeighbourFaults(
-  dice: Dice,
+  dice: RandomSource,
   targets: FaultTargets,
   neighbours: readonly string[],
 ): Fault[] {

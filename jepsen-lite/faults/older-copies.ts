@@ -1,11 +1,11 @@
 /** Disks that are replaced by an older copy, while one node lacks what was written since. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothWays } from './partition-links.ts';
 
 /** Draws several copies in sequence, since a rollback is not allowed at every moment. */
-export function drawOlderCopies(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
   const someMs = (from: number, to: number): number =>

@@ -1,5 +1,5 @@
 /** Members that are reinstalled, and faults in between. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -8,7 +8,7 @@ import type { FaultTargets } from './fault-targets.ts';
  */
 const BROKEN_OFF = 0.4;
 
-export function drawReinstalls(dice: Dice, targets: FaultTargets): Fault[] {
+export function drawReinstalls(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));

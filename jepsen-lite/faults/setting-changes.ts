@@ -1,5 +1,5 @@
 /** Settings that are changed by restarts, of one node after the other or of many at once. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault, SettingsFault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
@@ -11,7 +11,7 @@ const FACTORS = [1, 1, 3, 6, 10] as const;
 
 /** Changes from one value to the next, for as long as there is time. */
 export function drawSettingChanges(
-  dice: Dice,
+  dice: RandomSource,
   targets: FaultTargets,
   initial: SettingsFault['settings'],
 ): Fault[] {
@@ -45,7 +45,7 @@ export function drawSettingChanges(
 
 /** No node with the former settings is left to report them to the other nodes. */
 function drawChangeAtOnce(
-  dice: Dice,
+  dice: RandomSource,
   { nodes, electionTimeoutMs }: FaultTargets,
   settings: SettingsFault['settings'],
   atMs: number,
@@ -70,7 +70,7 @@ function drawChangeAtOnce(
  * the shortest timeout.
  */
 function drawSettings(
-  dice: Dice,
+  dice: RandomSource,
   { electionTimeoutMs, heartbeatMs, tickMs }: SettingsFault['settings'],
 ): SettingsFault['settings'] {
   const factor = dice.pick(FACTORS);

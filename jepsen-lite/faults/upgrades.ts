@@ -1,6 +1,6 @@
 /** An upgrade of the cluster from one release to the next, by restarting its nodes one by one. */
 import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 
 export interface UpgradeTargets {
@@ -26,7 +26,7 @@ const IMPATIENT = 0.3;
 const RAISES = 4;
 
 /** Upgrades all nodes, spread over a part of the run. */
-export function drawUpgrades(dice: Dice, targets: UpgradeTargets): Fault[] {
+export function drawUpgrades(dice: RandomSource, targets: UpgradeTargets): Fault[] {
   const { nodes, faultsMs, electionTimeoutMs } = targets;
   const holdsLevel = dice.chance(HELD);
   const order = dice.shuffled(nodes);

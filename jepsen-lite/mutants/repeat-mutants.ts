@@ -50,7 +50,7 @@ export const repeatMutants: readonly Mutant[] = [
     id: 'again-read-context',
     breaks: 'a read index from before a restart serves a new read',
     file: 'src/node/calls/reads.js',
-    text: 'firstIdOfLife(runtime.environment.random())',
+    text: 'firstIdOfIncarnation(runtime.environment.random())',
     replacement: '0',
   },
   {
@@ -92,7 +92,7 @@ export const repeatMutants: readonly Mutant[] = [
     id: 'again-forward-id',
     breaks: 'a restarted follower uses the ids of its forwarded requests again',
     file: FORWARD_SENDER,
-    text: 'firstIdOfLife(runtime.environment.random())',
+    text: 'firstIdOfIncarnation(runtime.environment.random())',
     replacement: '0',
   },
   {

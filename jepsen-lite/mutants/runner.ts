@@ -1,5 +1,5 @@
 /** Runs simulations with each planted bug until one shows it, or its budget is used up. */
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { optionsText, settingOf } from '../exploration/budget.ts';
 import { explore } from '../exploration/explorer.ts';
 import { REPLICAS, type Mutant } from './mutant.ts';
@@ -79,7 +79,7 @@ export class MutantRunner {
 class Search {
   readonly #mutant: Mutant;
   readonly #sources: PlantedSources;
-  readonly #wishes: Wishes;
+  readonly #wishes: RunOverrides;
   readonly #options: RunnerOptions;
   readonly #begunAt = performance.now();
   #trial: Trial | undefined;
@@ -89,7 +89,12 @@ class Search {
   #met = 0;
   #metBySound = 0;
 
-  constructor(mutant: Mutant, sources: PlantedSources, wishes: Wishes, options: RunnerOptions) {
+  constructor(
+    mutant: Mutant,
+    sources: PlantedSources,
+    wishes: RunOverrides,
+    options: RunnerOptions,
+  ) {
     this.#mutant = mutant;
     this.#sources = sources;
     this.#wishes = wishes;

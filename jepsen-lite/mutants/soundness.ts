@@ -2,7 +2,7 @@
  * Runs the build without a planted bug. A violation that occurs here too says nothing about a bug.
  * Each seed is run once, even if several bugs need it.
  */
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { Trial, TrialOver } from './trial.ts';
 
 interface Sound {
@@ -15,19 +15,19 @@ const BROKEN_OFF: Sound = { passes: false, met: {} };
 export class Soundness {
   readonly #longestMs: number;
   readonly #known = new Map<string, Sound>();
-  /** Trials, by the `Wishes` of their runs. */
+  /** Trials, by the `RunOverrides` of their runs. */
   readonly #trials = new Map<string, Trial>();
 
   constructor(longestMs: number) {
     this.#longestMs = longestMs;
   }
 
-  async passes(seed: number, wishes: Wishes): Promise<boolean> {
+  async passes(seed: number, wishes: RunOverrides): Promise<boolean> {
     return (await this.#of(seed, wishes)).passes;
   }
 
   /** How often each situation occurs. */
-  async met(seed: number, wishes: Wishes): Promise<Readonly<Record<string, number>>> {
+  async met(seed: number, wishes: RunOverrides): Promise<Readonly<Record<string, number>>> {
     return (await this.#of(seed, wishes)).met;
   }
 
@@ -36,7 +36,7 @@ export class Soundness {
     this.#trials.clear();
   }
 
-  async #of(seed: number, wishes: Wishes): Promise<Sound> {
+  async #of(seed: number, wishes: RunOverrides): Promise<Sound> {
     const kind = JSON.stringify(wishes);
     const key = `${seed} ${kind}`;
     const known = this.#known.get(key) ?? (await this.#run(seed, wishes, kind));
@@ -44,7 +44,7 @@ export class Soundness {
     return known;
   }
 
-  async #run(seed: number, wishes: Wishes, kind: string): Promise<Sound> {
+  async #run(seed: number, wishes: RunOverrides, kind: string): Promise<Sound> {
     try {
       const trial = this.#trials.get(kind) ?? (await Trial.begin({}, wishes, this.#longestMs));
       this.#trials.set(kind, trial);

@@ -3,12 +3,12 @@
  * module that may contain the bug is loaded without it.
  */
 import type { SimulationResult } from '../simulation/run.ts';
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
-let wishes: Wishes = {};
+let wishes: RunOverrides = {};
 let last: SimulationResult | undefined;
 
 process.on('message', (message: ToTrial) => {

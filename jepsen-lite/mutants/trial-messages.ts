@@ -1,11 +1,11 @@
 /** The messages between the runner and the process of a trial. */
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import type { PlantedSources } from './planting.ts';
 
 export interface SimulationTrial {
   readonly type: 'simulate';
   readonly sources: PlantedSources;
-  readonly wishes: Wishes;
+  readonly wishes: RunOverrides;
 }
 
 /** To the process: first the trial, then the next tasks. */

@@ -2,7 +2,7 @@
 import { fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import type { PlantedSources } from './planting.ts';
 import type { FromTrial, RunReport, ShrinkReport, ToTrial } from './trial-messages.ts';
 
@@ -35,7 +35,11 @@ export class Trial {
     this.#lastWords = lastWords;
   }
 
-  static async begin(sources: PlantedSources, wishes: Wishes, limitMs: number): Promise<Trial> {
+  static async begin(
+    sources: PlantedSources,
+    wishes: RunOverrides,
+    limitMs: number,
+  ): Promise<Trial> {
     const { child, lastWords } = start();
     const trial = new Trial(child, lastWords);
     await trial.#ask({ type: 'simulate', sources, wishes }, limitMs);

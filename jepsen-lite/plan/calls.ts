@@ -1,12 +1,12 @@
 /** The built-in workloads: the calls that clients generate for each model that has one. */
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Call } from './clients/connection.ts';
 import type { Plan, PlanStep } from './plan.ts';
 
 /** The calls for one model; all clients of a run share them, so that no value is written twice. */
 export interface Calls {
   /** A random call. */
-  next(dice: Dice): Call;
+  next(dice: RandomSource): Call;
   /** A write and the read that has to show it, for a new key. */
   probe(): readonly [read: Call, write: Call];
   /** Reads of everything that was written. */
@@ -25,7 +25,7 @@ class Keys {
   #used = 0;
   #probes = 0;
 
-  next(dice: Dice): string {
+  next(dice: RandomSource): string {
     if (this.#used++ % CALLS_PER_KEY === 0) this.#made += 1;
     return `key-${Math.max(1, this.#made - dice.below(KEYS))}`;
   }

@@ -3,7 +3,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../real/guard.ts';
 import { ClientProxies } from '../real/proxies.ts';
 import type { Recorder } from '../real/recorder.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { Caller } from './caller.ts';
 import type { Calls } from './calls.ts';
@@ -105,7 +105,7 @@ export class Clients {
   async #work(caller: Caller, number: number): Promise<void> {
     const { plan, calls, violations } = this.#parts;
     const client = this.#clientOf(caller, number);
-    const dice = new Dice(client.random);
+    const dice = new RandomSource(client.random);
     try {
       if (calls === undefined) {
         await plan.workload?.(client);

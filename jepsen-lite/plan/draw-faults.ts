@@ -5,7 +5,7 @@ import { LEADER, type Fault } from '../faults/fault.ts';
 import { overTcp } from '../faults/over-tcp.ts';
 import { bothWays } from '../faults/partition-links.ts';
 import type { FaultGroup } from '../real/fault-groups.ts';
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 
 /** The groups of faults that any program can have. */
 export type PlanGroup = Extract<FaultGroup, 'kill' | 'pause' | 'partition' | 'disk'>;
@@ -55,7 +55,7 @@ export interface PlanFaults {
 }
 
 /** Every chosen group comes equally often, also in short runs. */
-export function drawPlanFaults(dice: Dice, options: PlanFaults): Fault[] {
+export function drawPlanFaults(dice: RandomSource, options: PlanFaults): Fault[] {
   const { nodes, clients, faultsMs, everyMs, groups } = options;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs: everyMs / 2, clocksMayPart: true };
   const rotation = roundRobin(dice, () => ROTATION.filter((group) => groups.includes(group)));
@@ -75,7 +75,7 @@ export function drawPlanFaults(dice: Dice, options: PlanFaults): Fault[] {
 }
 
 /** Returns one item after another, and reshuffles after each full round. */
-function roundRobin<T>(dice: Dice, all: () => readonly T[]): () => T {
+function roundRobin<T>(dice: RandomSource, all: () => readonly T[]): () => T {
   let left: T[] = [];
   return () => {
     if (left.length === 0) left = dice.shuffled(all());
@@ -92,7 +92,7 @@ export function kindsOf(nodes: readonly string[], groups: readonly PlanGroup[]):
  * The leader is unknown, so any node is hit instead. Bytes are not corrupted: TCP guarantees that,
  * and few programs check it again.
  */
-function forAnyProgram(dice: Dice, nodes: readonly string[], fault: PlanFault): PlanFault {
+function forAnyProgram(dice: RandomSource, nodes: readonly string[], fault: PlanFault): PlanFault {
   const one = dice.pick(nodes);
   const node = 'node' in fault && fault.node !== LEADER ? fault.node : one;
   switch (fault.type) {

@@ -9,7 +9,7 @@ import { DiskFaults } from '../real/disk-faults.ts';
 import { FaultSchedule } from '../real/fault-schedule.ts';
 import { Guard } from '../real/guard.ts';
 import { Recorder } from '../real/recorder.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { Explanation, Phase, RunRecord } from '../simulation/run-record.ts';
 import { Violations } from '../simulation/violations.ts';
 import { counted, secondsText } from '../report/numbers.ts';
@@ -231,7 +231,7 @@ class PlanRun {
 
   async #cause(): Promise<void> {
     const { seed, faultsMs, everyMs, faults: groups, clients, onProgress } = this.#options;
-    const dice = new Dice(randomFor(seed, 'faults'));
+    const dice = new RandomSource(randomFor(seed, 'faults'));
     const nodes = this.#programs.ids;
     this.#schedule.begin(drawPlanFaults(dice, { nodes, clients, faultsMs, everyMs, groups }));
     const endMs = this.#recorder.now() + faultsMs;

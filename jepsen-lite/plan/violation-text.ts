@@ -14,7 +14,7 @@ interface Moment {
 }
 
 /** Empty if the violation is not about calls. */
-export function storyOf({ violation, history, faults }: RunRecord): readonly string[] {
+export function describeViolation({ violation, history, faults }: RunRecord): readonly string[] {
   const calls = (violation?.operations ?? []).flatMap((position) => history[position] ?? []);
   if (calls.length === 0) return [];
   const fromMs = Math.min(...calls.map(({ call }) => call)) / NS_PER_MS;

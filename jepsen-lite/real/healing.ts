@@ -4,7 +4,7 @@
  */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { DirectedLink } from '../faults/fault.ts';
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import type { FullMemory } from './full-memory.ts';
 import type { ProcessSupervisor } from './process-supervisor.ts';
@@ -29,7 +29,7 @@ export interface HealingParts {
   readonly operator: Operator;
   readonly memory: FullMemory;
   readonly violations: Violations;
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   /** Whether the run should end early. */
   readonly isOver: () => boolean;
 }

@@ -5,7 +5,7 @@ import type { FaultTargets } from '../faults/fault-targets.ts';
 import type { Fault } from '../faults/fault.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
 import { overTcp } from '../faults/over-tcp.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { FaultGroup } from './fault-groups.ts';
 
 /** A reinstall needs a whole cluster, so the other faults of its round begin a little later. */
@@ -18,7 +18,8 @@ export function drawRound(
   groups: readonly FaultGroup[],
   can: { readonly fillMemory: boolean; readonly reinstall: boolean },
 ): Fault[] {
-  const diceFor = (purpose: string): Dice => new Dice(randomFor(seed, `${purpose} round ${round}`));
+  const diceFor = (purpose: string): RandomSource =>
+    new RandomSource(randomFor(seed, `${purpose} round ${round}`));
   // Real time is expensive, so two mixes of faults run at once.
   const mixed = ['one mix of', 'another mix of']
     .flatMap((mix) => drawFaults(diceFor(mix), targets))

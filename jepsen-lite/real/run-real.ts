@@ -9,7 +9,7 @@ import type { Fault } from '../faults/fault.ts';
 import { withFaultCounts } from '../report/coverage.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
 import { counted } from '../report/numbers.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
 import type { CheckResult, Phase, RunRecord } from '../simulation/run-record.ts';
 import { checkNoStuckCalls } from '../simulation/stuck-calls.ts';
@@ -163,7 +163,7 @@ class RealRun {
     };
     const injector = new FaultInjector({ ...shared, now });
     this.#schedule = new FaultSchedule({ injector, now, failed });
-    const dice = new Dice(randomFor(options.seed, 'healing'));
+    const dice = new RandomSource(randomFor(options.seed, 'healing'));
     this.#healing = new Healing({ ...shared, violations, dice, isOver: this.#isOver });
     const trailingEntries = TRAILING_ENTRIES;
     const trials = { lives, observer, dice, trailingEntries, isOver: this.#isOver };

@@ -5,7 +5,7 @@
  * snapshot.
  */
 import { setTimeout as sleep } from 'node:timers/promises';
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
@@ -20,7 +20,7 @@ export interface SnapshotTrialsParts {
     readonly initialMembers: readonly string[];
   };
   readonly observer: Pick<Observer, 'status' | 'leader'>;
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   /** Entries that a node keeps in its log behind its snapshot. */
   readonly trailingEntries: number;
   /** The polling interval. */

@@ -1,5 +1,5 @@
 /** The stages of a long run: a separate cluster for each workload. */
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import { workloads } from '../workloads/index.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
 
@@ -23,7 +23,7 @@ export interface LegsOptions {
  */
 export function legsOfAll({ seed, faultsMs, roundMs }: LegsOptions): readonly Leg[] {
   const all = Object.values(workloads).filter((create) => create().mustFail === undefined);
-  const dice = new Dice(randomFor(seed, 'workloads'));
+  const dice = new RandomSource(randomFor(seed, 'workloads'));
   const count = Math.max(1, Math.min(all.length, Math.floor(faultsMs / roundMs)));
   const chosen = dice.shuffled(all).slice(0, count);
   // Each stage gets its own seed, so that they do not repeat the same faults.

@@ -4,7 +4,7 @@ import type { RegistryClient } from '../../src/client/registry-client.ts';
 import type { Operation } from '../history/operation.ts';
 import { ClientConnection, type ConnectionHost } from '../simulation/client-connection.ts';
 import { simulatedRegistry } from '../simulation/client.ts';
-import { Life } from '../simulation/process-clock.ts';
+import { SimulatedProcess } from '../simulation/process-clock.ts';
 import { Recorder } from '../simulation/recorder.ts';
 import { ignore } from '../simulation/unobserved.ts';
 import { ClientRecord } from '../workloads/client-record.ts';
@@ -21,7 +21,7 @@ const PACE = 150;
 
 export class Clients {
   readonly #fleet: Fleet;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #recorder: Recorder;
   readonly #workload: Workload;
   readonly #connections = new Set<ClientConnection>();
@@ -30,7 +30,7 @@ export class Clients {
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
-    this.#life = new Life(fleet.world, 'clients', { wakes: true });
+    this.#life = new SimulatedProcess(fleet.world, 'clients', { wakes: true });
     this.#recorder = new Recorder(fleet.world, undefined);
     this.#workload = fleet.scenario.workload === 'set' ? setWorkload() : registerWorkload();
     this.#prober = this.#context();

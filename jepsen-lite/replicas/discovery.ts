@@ -1,5 +1,5 @@
 /** A name service whose results are stale, partial, empty or missing. */
-import type { Life } from '../simulation/process-clock.ts';
+import type { SimulatedProcess } from '../simulation/process-clock.ts';
 import type { FleetView } from './fleet-view.ts';
 
 export type DiscoveryTrouble = 'empty' | 'fails' | 'hangs';
@@ -18,7 +18,7 @@ export class Discovery {
     this.#lists.push({ atMs: this.#fleet.world.now, addresses });
   }
 
-  lookUp(asker: Life): Promise<readonly string[]> {
+  lookUp(asker: SimulatedProcess): Promise<readonly string[]> {
     const { world, network } = this.#fleet;
     const { trouble } = this;
     return new Promise((resolve, reject) => {

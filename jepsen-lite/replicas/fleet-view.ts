@@ -1,10 +1,10 @@
 /** The fleet and its processes, as the name service, the checks and the faults see them. */
 import type { Offer, OfferResponse } from '../../src/transport/index.ts';
 import type { SimulatedDisk } from '../simulation/disk.ts';
-import type { Life } from '../simulation/process-clock.ts';
+import type { SimulatedProcess } from '../simulation/process-clock.ts';
 import type { SimulatedNetwork } from '../simulation/network.ts';
 import type { SimulatedNode } from '../simulation/node.ts';
-import type { Dice } from '../simulation/random.ts';
+import type { RandomSource } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import type { World } from '../simulation/world.ts';
 import type { Scenario } from './scenario.ts';
@@ -23,7 +23,7 @@ export interface SimulatedReplica {
   readonly setup: ProcessSetup;
   readonly id: string;
   readonly address: string;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly view: StoreView;
   readonly startedAtMs: number;
   readonly node: SimulatedNode | undefined;
@@ -44,7 +44,7 @@ export interface SimulatedReplica {
 export interface FleetView {
   readonly scenario: Scenario;
   readonly world: World;
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   readonly violations: Violations;
   readonly network: SimulatedNetwork;
   /** The processes that listen, by address, the oldest first. */

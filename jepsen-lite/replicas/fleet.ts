@@ -1,7 +1,7 @@
 /** The processes of a service, and what they share: time, network, discovery and checks. */
 import type { Offer, OfferResult } from '../../src/transport/index.ts';
 import { SimulatedNetwork, type NetworkObserver } from '../simulation/network.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 import { TraceHash } from '../simulation/trace-hash.ts';
 import { ignore } from '../simulation/unobserved.ts';
 import { Violations } from '../simulation/violations.ts';
@@ -27,7 +27,7 @@ class SplitNetwork extends SimulatedNetwork {
 export class Fleet implements FleetView {
   readonly scenario: Scenario;
   readonly world: World;
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   readonly violations: Violations;
   readonly trace: TraceHash = new TraceHash();
   readonly network: SplitNetwork;
@@ -50,7 +50,7 @@ export class Fleet implements FleetView {
     this.#print = print;
     this.world = new World(seed, { wakesOnly: true });
     if (print !== undefined) this.world.logged = print;
-    this.dice = new Dice(randomFor(seed, 'fleet'));
+    this.dice = new RandomSource(randomFor(seed, 'fleet'));
     this.violations = new Violations(() => this.world.now);
     this.network = new SplitNetwork(this.world, {
       minLatencyMs: scenario.maxLatencyMs / 4,

@@ -4,11 +4,11 @@
 import { HoldfastError, RELEASE } from '../../src/base/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
-import { plantEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
+import { writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
 import type { HostedNode, NodeStart } from '../../src/replica/index.ts';
 import type { Offer, OfferResponse } from '../../src/transport/index.ts';
 import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
-import { Clock, Life } from '../simulation/process-clock.ts';
+import { Clock, SimulatedProcess } from '../simulation/process-clock.ts';
 import { SimulatedNode } from '../simulation/node.ts';
 import { ObservedStore } from '../simulation/observed-store.ts';
 import { simulatedStore } from '../simulation/stores.ts';
@@ -24,7 +24,7 @@ export const HAND_OVER_MS = 20_000;
 export class ReplicaProcess implements SimulatedReplica {
   readonly setup: ProcessSetup;
   readonly address: string;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly view: StoreView = new StoreView();
   readonly startedAtMs: number;
   id: string;
@@ -48,7 +48,9 @@ export class ReplicaProcess implements SimulatedReplica {
     this.id = setup.name;
     this.address = setup.address;
     this.startedAtMs = world.now;
-    const life = new Life(world, setup.name, { clock: new Clock(world, 1e6 * dice.random()) });
+    const life = new SimulatedProcess(world, setup.name, {
+      clock: new Clock(world, 1e6 * dice.random()),
+    });
     this.life = life;
     const store = simulatedStore(setup.disk, life, world);
     this.#store = new ObservedStore(store, { world, life, real: undefined, observer: this.view });
@@ -156,7 +158,7 @@ export class ReplicaProcess implements SimulatedReplica {
     let isStopped = false;
     const failed = (error: unknown): void => void (isStopped || replica.fail(error));
     const create = async (): Promise<void> => {
-      if (start.type === 'bootstrap') await this.#plantSeed();
+      if (start.type === 'bootstrap') await this.#writeSeed();
       if (isStopped || this.life.over) return;
       this.node = node = this.#createNode(start, failed);
     };
@@ -178,10 +180,10 @@ export class ReplicaProcess implements SimulatedReplica {
     };
   }
 
-  async #plantSeed(): Promise<void> {
+  async #writeSeed(): Promise<void> {
     this.#fleet.safety.bootstraps(this);
     const state = registryApplication({}).stateMachine.snapshot();
-    await plantEmptySeed(this.#store, { id: this.id, clusterName: CLUSTER_NAME }, state, this.life);
+    await writeEmptySeed(this.#store, { id: this.id, clusterName: CLUSTER_NAME }, state, this.life);
   }
 
   #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {

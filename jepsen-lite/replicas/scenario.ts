@@ -1,6 +1,6 @@
 /** What a seed draws for a run of identical replicas: the service, and the steps that it takes. */
 import type { NodeSettings } from '../../src/node/index.ts';
-import { Dice, randomFor } from '../simulation/random.ts';
+import { RandomSource, randomFor } from '../simulation/random.ts';
 
 /** Data that makes a new member's initial sync slow. */
 export const BALLAST = { keys: 20, bytes: 4_000 } as const;
@@ -61,7 +61,7 @@ export interface Scenario {
 }
 
 export function drawScenario(seed: number): Scenario {
-  const dice = new Dice(randomFor(seed, 'replicas'));
+  const dice = new RandomSource(randomFor(seed, 'replicas'));
   const hasFaults = dice.chance(0.65);
   const step = (change: Change, share: number): Step => {
     const isFaulty = hasFaults && change.type !== 'idle' && dice.chance(share);
@@ -96,7 +96,7 @@ export function drawScenario(seed: number): Scenario {
   };
 }
 
-function drawChange(dice: Dice): Change {
+function drawChange(dice: RandomSource): Change {
   const kind = dice.random();
   if (kind < 0.45) {
     const surge = dice.pick([0, 0.25, 0.25, 1, 1]);

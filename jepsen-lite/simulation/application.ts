@@ -22,7 +22,7 @@ import {
 import { Maintenance } from '../../src/server/lifecycle/maintenance.ts';
 import { runTreeWork } from '../../src/server/lifecycle/hash-tree-scheduler.ts';
 import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 
 export const CLUSTER_NAME = 'simulated';
 
@@ -30,14 +30,14 @@ export const CLUSTER_NAME = 'simulated';
 export interface Application {
   readonly stateMachine: StateMachine;
   /** Absent if the application's log has no leader notes. */
-  notes?(life: Life): LogNoteKeeper;
+  notes?(life: SimulatedProcess): LogNoteKeeper;
   /** Hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
    * Starts to serve clients; absent if clients call the node itself.
    * @param beginAnew ends the node, and starts it with an empty store
    */
-  serve?(node: RaftNode, life: Life, beginAnew: () => void): Service;
+  serve?(node: RaftNode, life: SimulatedProcess, beginAnew: () => void): Service;
   /**
    * The contents that a backup taken now would have; undefined while a command is unfinished.
    * Absent without support for backups.

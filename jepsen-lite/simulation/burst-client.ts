@@ -7,7 +7,7 @@ import { HoldfastError } from '../../src/base/index.ts';
 import type { Extra } from '../faults/extras.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import type { Dice } from './random.ts';
+import type { RandomSource } from './random.ts';
 
 const PREFIX = 'bursts/';
 const KEYS = 8;
@@ -17,10 +17,10 @@ const MOST_CALLS = 4;
 export class BurstClient {
   readonly #cluster: SimulatedCluster;
   readonly #client: ReturnType<ClientNetwork['addBeside']>;
-  readonly #dice: Dice;
+  readonly #dice: RandomSource;
   readonly #stop = new AbortController();
 
-  constructor(cluster: SimulatedCluster, clients: ClientNetwork, dice: Dice) {
+  constructor(cluster: SimulatedCluster, clients: ClientNetwork, dice: RandomSource) {
     this.#cluster = cluster;
     this.#dice = dice;
     // A client pinned to one node often calls a follower, which has to forward its calls.

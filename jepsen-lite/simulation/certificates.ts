@@ -10,8 +10,8 @@ import type {
 } from '../../src/transport/index.ts';
 import { PeerVerifier } from '../../src/transport/tcp/peer-verifier.ts';
 import { hostOf, type NodeCertificate } from '../../src/wire/index.ts';
-import type { Life } from './process-clock.ts';
-import { Dice, randomFor } from './random.ts';
+import type { SimulatedProcess } from './process-clock.ts';
+import { RandomSource, randomFor } from './random.ts';
 
 /** Before its nodes get certificates of their own, a cluster may have one for all of them. */
 const SHARED = 'nodes';
@@ -47,7 +47,7 @@ export interface CertificatePlan {
 }
 
 export function certificatePlan(seed: number): CertificatePlan {
-  const dice = new Dice(randomFor(seed, 'rule for certificates'));
+  const dice = new RandomSource(randomFor(seed, 'rule for certificates'));
   return { rule: dice.pick(['id', 'address']), beginsShared: dice.chance(0.5) };
 }
 
@@ -121,7 +121,11 @@ export class CertificateCheck {
   constructor(
     file: CertificateFile,
     handlers: TransportHandlers,
-    asking: { readonly life: Life; readonly retryMs: number; readonly connectAnew: () => void },
+    asking: {
+      readonly life: SimulatedProcess;
+      readonly retryMs: number;
+      readonly connectAnew: () => void;
+    },
   ) {
     this.#file = file;
     this.#handlers = handlers;

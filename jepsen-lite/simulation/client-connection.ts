@@ -14,7 +14,7 @@ import { OutgoingBatch } from '../../src/wire/index.ts';
 import { ClientStream, type StreamOptions } from './client-stream.ts';
 import { takeBytes } from './frame-bytes.ts';
 import type { LateCommands } from './late-commands.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { SimulatedNode } from './node.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { partsOf, type RetrySafety, type SentPart } from './retry-safety.ts';
@@ -59,7 +59,7 @@ function forged(request: Request): Request {
 
 export class ClientConnection implements Channel {
   readonly #host: ConnectionHost;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #events: EndpointEvents;
   readonly #address: string;
   readonly #lateCommands: LateCommands | undefined;
@@ -73,7 +73,12 @@ export class ClientConnection implements Channel {
   #closed = false;
   #silentUntilMs = 0;
 
-  constructor(host: ConnectionHost, life: Life, address: string, events: EndpointEvents) {
+  constructor(
+    host: ConnectionHost,
+    life: SimulatedProcess,
+    address: string,
+    events: EndpointEvents,
+  ) {
     this.#host = host;
     this.#life = life;
     this.#address = address;

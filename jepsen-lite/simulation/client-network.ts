@@ -8,13 +8,13 @@ import { ClientConnection, type ConnectionHost } from './client-connection.ts';
 import { simulatedRegistry } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { LateCommands } from './late-commands.ts';
-import { AFTER_WAKING_MS, Clock, Life } from './process-clock.ts';
+import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
 import { randomByMoment } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety } from './retry-safety.ts';
 
 interface SimulatedClient {
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
   silentUntilMs: number;
@@ -59,7 +59,7 @@ export class ClientNetwork {
     const { seed, world } = cluster;
     const random = randomByMoment(seed, name, () => world.now);
     const clock = new Clock(world, 1_000_000 * random());
-    const life = new Life(world, name, { clock, random, wakes: true });
+    const life = new SimulatedProcess(world, name, { clock, random, wakes: true });
     const connections = new Set<ClientConnection>();
     const host = this.#host(
       connections,
@@ -156,7 +156,7 @@ export class ClientNetwork {
     return (this.#clients[client]?.connections.size ?? 0) > 0;
   }
 
-  lifeOf(client: number): Life | undefined {
+  lifeOf(client: number): SimulatedProcess | undefined {
     return this.#clients[client]?.life;
   }
 

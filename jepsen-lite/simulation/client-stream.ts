@@ -4,7 +4,7 @@
 import { FrameDecoder, WireError, type Frame } from '../../src/wire/index.ts';
 import { MalformedBytesError } from '../../src/base/index.ts';
 import { withFlippedBit } from './frame-bytes.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /** The fault that hits the next frame. */
@@ -14,7 +14,7 @@ export interface StreamOptions {
   readonly world: World;
   readonly random: () => number;
   readonly latencyMs: () => number;
-  readonly receiver: Life;
+  readonly receiver: SimulatedProcess;
   readonly frame: (frame: Frame) => void;
   /** Called when the stream has ended, with the reason. */
   readonly broken: (reason: string) => void;

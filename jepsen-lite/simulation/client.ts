@@ -6,10 +6,10 @@ import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 
 export interface ClientParts {
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   /** The addresses of the nodes. If there is only one, the client expects it to forward calls. */
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;

@@ -7,7 +7,7 @@ import { MACHINES_LEVEL } from '../../src/registry/schema/codec/machine.ts';
 import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
 import { TRUSTED_CLOCKS_APART } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
-import { Dice, randomFor } from './random.ts';
+import { RandomSource, randomFor } from './random.ts';
 
 /** Plain JSON, as in records and replay files. */
 export interface Configuration {
@@ -48,7 +48,7 @@ export interface DiskConfiguration {
 }
 
 /** Values that the caller chooses instead of the seed. */
-export interface Wishes {
+export interface RunOverrides {
   readonly workload?: string | undefined;
   readonly nodes?: number | undefined;
   readonly clients?: number | undefined;
@@ -130,14 +130,14 @@ function drawLater(
   seed: number,
   { names, share, dice: purpose }: typeof LATER,
 ): string | undefined {
-  const dice = new Dice(randomFor(seed, purpose));
+  const dice = new RandomSource(randomFor(seed, purpose));
   return dice.chance(share) ? dice.pick(names) : undefined;
 }
 
-export function drawConfiguration(seed: number, wishes: Wishes = {}): Configuration {
-  const dice = new Dice(randomFor(seed, 'configuration'));
+export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Configuration {
+  const dice = new RandomSource(randomFor(seed, 'configuration'));
   const nodes = wishes.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
-  const ofLevels = new Dice(randomFor(seed, 'levels'));
+  const ofLevels = new RandomSource(randomFor(seed, 'levels'));
   const isMixed = ofLevels.chance(MIXED);
   const isOfLevels = ofLevels.chance(isMixed ? OF_LEVELS.mixed : OF_LEVELS.other);
   const anyWorkload = dice.pick(drawable());
@@ -183,7 +183,7 @@ export function drawConfiguration(seed: number, wishes: Wishes = {}): Configurat
   const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases lack machines and permissions, so half of these clusters have no older node.
-  const releases = new Dice(randomFor(seed, 'releases with machines'));
+  const releases = new RandomSource(randomFor(seed, 'releases with machines'));
   const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   drawn.settings = withExtras(settings, extras);
@@ -216,7 +216,7 @@ function withExtras(drawn: Partial<NodeSettings>, extras: readonly Extra[]): Par
 
 /** The releases of a mixed cluster, whose level should rise within the run. */
 function drawLevels(
-  dice: Dice,
+  dice: RandomSource,
   { nodes, settings, workload }: Pick<Configuration, 'nodes' | 'settings' | 'workload'>,
 ): Partial<Configuration> {
   const olderLevel = workload === JOBS ? MACHINES_LEVEL : FIRST_LEVEL;
@@ -230,7 +230,7 @@ function drawLevels(
   };
 }
 
-function drawSettings(dice: Dice, slowness: number): Partial<NodeSettings> {
+function drawSettings(dice: RandomSource, slowness: number): Partial<NodeSettings> {
   const electionTimeoutMs = slowness * BASE_TIMEOUT_MS;
   const isSmall = dice.chance(0.5);
   return {
@@ -251,14 +251,14 @@ function drawSettings(dice: Dice, slowness: number): Partial<NodeSettings> {
   };
 }
 
-function drawLimits(dice: Dice): Partial<RegistryLimits> {
+function drawLimits(dice: RandomSource): Partial<RegistryLimits> {
   return {
     minSessionTtlMs: 10,
     historyRevisions: Math.round(dice.magnitude(30, 500)),
   };
 }
 
-function drawDisk(dice: Dice, slowness: number): DiskConfiguration {
+function drawDisk(dice: RandomSource, slowness: number): DiskConfiguration {
   const maxLatencyMs = slowness * dice.magnitude(0.1, 10);
   const minLatencyMs = maxLatencyMs * dice.between(0.1, 1);
   return { minLatencyMs, maxLatencyMs, isSynchronous: dice.chance(0.25) };

@@ -10,11 +10,11 @@ import type { NodeId } from '../../src/raft/index.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost, HostObservers } from './host.ts';
 import { SimulatedDisk } from './disk.ts';
-import { Clock, Life } from './process-clock.ts';
+import { Clock, SimulatedProcess } from './process-clock.ts';
 import { SimulatedNode } from './node.ts';
 import { ObservedStore } from './observed-store.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
-import { Dice, randomByMoment } from './random.ts';
+import { RandomSource, randomByMoment } from './random.ts';
 import { simulatedStore } from './stores.ts';
 import { ignore, unobserved } from './unobserved.ts';
 
@@ -49,7 +49,7 @@ export class CopiedNodes {
     const why = this.#whyNot(host);
     if (why !== undefined) return nothing(why);
     const { id } = host;
-    const disk = new SimulatedDisk(host.disk.options, new Dice(this.#randomOf(host)));
+    const disk = new SimulatedDisk(host.disk.options, new RandomSource(this.#randomOf(host)));
     disk.replace(host.disk.keepImage());
     const address = `${id}-copy:7400`;
     const copy: Copy = { of: host, disk, address, node: undefined, isRejected: false };
@@ -120,7 +120,7 @@ export class CopiedNodes {
     const { world, network, configuration } = this.#cluster;
     const random = this.#randomOf(host);
     const clock = new Clock(world, 1_000_000 * random());
-    const life = new Life(world, `copy of ${id}`, { clock, random });
+    const life = new SimulatedProcess(world, `copy of ${id}`, { clock, random });
     const observers = this.#unobserved();
     const peers = host.isInitialMember ? this.#cluster.initialMembers : new Map<NodeId, string>();
     const node: SimulatedNode = new SimulatedNode({

@@ -5,20 +5,20 @@
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 const NO_CHANGE = { records: [], removed: [], added: [] };
 
 export class DiskDelay {
   readonly #disk: SimulatedDisk;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #world: World;
   #last: Promise<unknown> = Promise.resolve();
   /** The error after a failed write; the store then rejects all calls until it is opened again. */
   #poison: HoldfastError | undefined;
 
-  constructor(disk: SimulatedDisk, life: Life, world: World) {
+  constructor(disk: SimulatedDisk, life: SimulatedProcess, world: World) {
     this.#disk = disk;
     this.#life = life;
     this.#world = world;

@@ -5,8 +5,8 @@
  */
 import { decodeHead } from '../../src/log-store/index.ts';
 import type { BlockChange, RecordName } from '../../src/log-store/index.ts';
-import type { Life } from './process-clock.ts';
-import type { Dice } from './random.ts';
+import type { SimulatedProcess } from './process-clock.ts';
+import type { RandomSource } from './random.ts';
 import { withFlippedBit } from './frame-bytes.ts';
 
 /** The bytes on the disk. They are immutable, so a copy of the maps is a full disk image. */
@@ -73,14 +73,14 @@ export interface DiskOptions {
 
 export class SimulatedDisk {
   readonly options: DiskOptions;
-  readonly dice: Dice;
+  readonly dice: RandomSource;
   image: DiskImage = emptyImage();
   trouble: DiskTrouble | undefined = undefined;
   /** The number of calls that a disk fault has delayed or failed. */
   hits = 0;
   pending: PendingCommit | undefined = undefined;
   /** The process that last took ownership of the disk. */
-  owner: Pick<Life, 'over' | 'isFrozen'> | undefined = undefined;
+  owner: Pick<SimulatedProcess, 'over' | 'isFrozen'> | undefined = undefined;
   /** Whether a torn write left data that is dropped when the disk is next opened. */
   tornTail = false;
   /** The next commit that adds a block overwrites another one with it. */
@@ -96,7 +96,7 @@ export class SimulatedDisk {
   #unsynced: (() => void)[] = [];
   #waiting: (() => void)[] = [];
 
-  constructor(options: DiskOptions, dice: Dice) {
+  constructor(options: DiskOptions, dice: RandomSource) {
     this.options = options;
     this.dice = dice;
   }

@@ -23,7 +23,7 @@ import type { Workload } from '../workloads/workload.ts';
 import { nodeName } from './cluster.ts';
 import type { Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
-import { Dice, randomFor } from './random.ts';
+import { RandomSource, randomFor } from './random.ts';
 
 /**
  * The share of runs with extras that have no other faults, which could hide the effects of the
@@ -38,66 +38,70 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   const clocksMayPart = workload.trustsClocks !== true;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs, clocksMayPart };
   const mayBeAlone = extras.some((extra) => !REPEATS.includes(extra));
-  const areAlone = mayBeAlone && new Dice(randomFor(seed, 'alone')).chance(EXTRAS_ALONE);
-  const faults = areAlone ? [] : drawFaults(new Dice(randomFor(seed, 'faults')), targets);
+  const areAlone = mayBeAlone && new RandomSource(randomFor(seed, 'alone')).chance(EXTRAS_ALONE);
+  const faults = areAlone ? [] : drawFaults(new RandomSource(randomFor(seed, 'faults')), targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
-    const dice = new Dice(randomFor(seed, 'upgrades'));
+    const dice = new RandomSource(randomFor(seed, 'upgrades'));
     faults.push(...drawUpgrades(dice, { nodes: older, faultsMs, electionTimeoutMs }));
   }
   if (extras.includes('founding')) {
-    faults.push(...drawBootstrapFaults(new Dice(randomFor(seed, 'founding')), targets));
+    faults.push(...drawBootstrapFaults(new RandomSource(randomFor(seed, 'founding')), targets));
   }
   if (extras.includes('neighbour')) {
-    const dice = new Dice(randomFor(seed, 'neighbour'));
+    const dice = new RandomSource(randomFor(seed, 'neighbour'));
     faults.push(...drawNeighbourFaults(dice, targets, neighbourNames));
   }
   if (extras.includes('copies')) {
-    faults.push(...drawCopies(new Dice(randomFor(seed, 'copies')), targets));
+    faults.push(...drawCopies(new RandomSource(randomFor(seed, 'copies')), targets));
   }
   if (extras.includes('apply')) {
-    faults.push(...drawApplyFaults(new Dice(randomFor(seed, 'apply')), targets));
+    faults.push(...drawApplyFaults(new RandomSource(randomFor(seed, 'apply')), targets));
   }
   if (extras.includes('restores')) {
-    faults.push(...drawBackups(new Dice(randomFor(seed, 'restores')), targets));
+    faults.push(...drawBackups(new RandomSource(randomFor(seed, 'restores')), targets));
   }
   if (extras.includes('reinstall')) {
-    faults.push(...drawReinstalls(new Dice(randomFor(seed, 'reinstall')), targets));
+    faults.push(...drawReinstalls(new RandomSource(randomFor(seed, 'reinstall')), targets));
   }
   if (extras.includes('addresses')) {
-    faults.push(...drawAddressChanges(new Dice(randomFor(seed, 'addresses')), targets));
+    faults.push(...drawAddressChanges(new RandomSource(randomFor(seed, 'addresses')), targets));
   }
   if (extras.includes('olderCopies')) {
-    faults.push(...drawOlderCopies(new Dice(randomFor(seed, 'olderCopies')), targets));
+    faults.push(...drawOlderCopies(new RandomSource(randomFor(seed, 'olderCopies')), targets));
   }
   if (extras.includes('journals')) {
-    faults.push(...drawLostJournals(new Dice(randomFor(seed, 'journals')), targets));
+    faults.push(...drawLostJournals(new RandomSource(randomFor(seed, 'journals')), targets));
   }
   if (extras.includes('memory')) {
-    faults.push(...drawFullMemory(new Dice(randomFor(seed, 'memory')), targets));
+    faults.push(...drawFullMemory(new RandomSource(randomFor(seed, 'memory')), targets));
   }
   if (extras.includes('certificates')) {
-    faults.push(...drawCertificateFaults(new Dice(randomFor(seed, 'certificates')), targets));
+    faults.push(
+      ...drawCertificateFaults(new RandomSource(randomFor(seed, 'certificates')), targets),
+    );
   }
   if (extras.includes('frozenOwners')) {
-    faults.push(...drawFrozenOwners(new Dice(randomFor(seed, 'frozenOwners')), targets));
+    faults.push(...drawFrozenOwners(new RandomSource(randomFor(seed, 'frozenOwners')), targets));
   }
   if (extras.includes('frozenLeaders')) {
-    faults.push(...drawFrozenLeaders(new Dice(randomFor(seed, 'frozenLeaders')), targets));
+    faults.push(...drawFrozenLeaders(new RandomSource(randomFor(seed, 'frozenLeaders')), targets));
   }
   if (extras.includes('slowLinks')) {
-    faults.push(...drawSlowLinks(new Dice(randomFor(seed, 'slowLinks')), targets));
+    faults.push(...drawSlowLinks(new RandomSource(randomFor(seed, 'slowLinks')), targets));
   }
   if (extras.some((extra) => REPEATS.includes(extra))) {
-    faults.push(...drawLeaderChanges(new Dice(randomFor(seed, 'leader changes')), targets));
+    faults.push(...drawLeaderChanges(new RandomSource(randomFor(seed, 'leader changes')), targets));
   }
   if (extras.includes('lateMessages')) {
-    faults.push(...drawReturns(new Dice(randomFor(seed, 'returns')), targets));
+    faults.push(...drawReturns(new RandomSource(randomFor(seed, 'returns')), targets));
   }
   if (extras.includes('settings')) {
     const { heartbeatMs = electionTimeoutMs / 5, tickMs = electionTimeoutMs / 10 } = settings;
     const initial = { electionTimeoutMs, heartbeatMs, tickMs };
-    faults.push(...drawSettingChanges(new Dice(randomFor(seed, 'settings')), targets, initial));
+    faults.push(
+      ...drawSettingChanges(new RandomSource(randomFor(seed, 'settings')), targets, initial),
+    );
   }
   return faults.toSorted((a, b) => a.atMs - b.atMs);
 }

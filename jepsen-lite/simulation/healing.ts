@@ -8,7 +8,7 @@ import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost } from './host.ts';
 import { NodeCalls } from './node-calls.ts';
 import type { Operator } from './operator.ts';
-import { Dice, randomFor } from './random.ts';
+import { RandomSource, randomFor } from './random.ts';
 import { levelDifference } from './release-operator.ts';
 
 /** A healed core must accept a write and serve a read within this many election timeouts. */
@@ -27,13 +27,13 @@ export class Healing {
   readonly #cluster: SimulatedCluster;
   readonly #clients: ClientNetwork;
   readonly #operator: Operator;
-  readonly #dice: Dice;
+  readonly #dice: RandomSource;
 
   constructor(cluster: SimulatedCluster, clients: ClientNetwork, operator: Operator) {
     this.#cluster = cluster;
     this.#clients = clients;
     this.#operator = operator;
-    this.#dice = new Dice(randomFor(cluster.seed, 'healing'));
+    this.#dice = new RandomSource(randomFor(cluster.seed, 'healing'));
   }
 
   get #timeoutMs(): number {

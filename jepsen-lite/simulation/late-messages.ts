@@ -4,7 +4,7 @@
  */
 import type { PeerIdentity, PeerMessage } from '../../src/transport/index.ts';
 import type { SentMessage } from './message-log.ts';
-import type { Dice } from './random.ts';
+import type { RandomSource } from './random.ts';
 import type { World } from './world.ts';
 
 /** These types make up most of the traffic, so a smaller share of them is repeated. */
@@ -37,30 +37,30 @@ interface Routed {
   readonly sent: SentMessage;
 }
 
-interface Copy<Parcel> {
-  readonly parcel: Parcel;
+interface Copy<Packet> {
+  readonly parcel: Packet;
   readonly route: string;
 }
 
-export class LateMessages<Parcel extends Routed> {
+export class LateMessages<Packet extends Routed> {
   readonly #world: World;
-  readonly #dice: Dice;
+  readonly #dice: RandomSource;
   readonly #electionTimeoutMs: number;
-  readonly #deliver: (parcel: Parcel) => void;
-  readonly #kept = new Map<string, Copy<Parcel>[]>();
+  readonly #deliver: (parcel: Packet) => void;
+  readonly #kept = new Map<string, Copy<Packet>[]>();
   readonly #routes = new WeakMap<Session, string>();
   /** By route, the last message. A copy uses the connection of that message. */
-  readonly #latest = new Map<string, Parcel>();
+  readonly #latest = new Map<string, Packet>();
   /** By receiver and type, the first message to the receiver's latest process. */
-  readonly #first = new Map<string, Copy<Parcel>>();
+  readonly #first = new Map<string, Copy<Packet>>();
   /** By receiving process, the chunks since the start of the last snapshot transfer. */
-  readonly #chunks = new WeakMap<Session['target'], Copy<Parcel>[]>();
+  readonly #chunks = new WeakMap<Session['target'], Copy<Packet>[]>();
 
   constructor(
     world: World,
-    dice: Dice,
+    dice: RandomSource,
     electionTimeoutMs: number,
-    deliver: (parcel: Parcel) => void,
+    deliver: (parcel: Packet) => void,
   ) {
     this.#world = world;
     this.#dice = dice;
@@ -69,7 +69,7 @@ export class LateMessages<Parcel extends Routed> {
   }
 
   /** Called for every message. Returns whether it is held back, so that only copies may arrive. */
-  holdsBack(parcel: Parcel): boolean {
+  holdsBack(parcel: Packet): boolean {
     const dice = this.#dice;
     const { to, type } = parcel.sent.message;
     const copy = { parcel, route: this.#routeOf(parcel.session) };
@@ -91,7 +91,7 @@ export class LateMessages<Parcel extends Routed> {
    * The first message to a restarted node is overtaken by the first one to its previous process.
    * A node that numbers its requests from the same start again would confuse the two.
    */
-  #repeatFirst(key: string, copy: Copy<Parcel>): void {
+  #repeatFirst(key: string, copy: Copy<Packet>): void {
     const first = this.#first.get(key);
     if (first?.parcel.session.target === copy.parcel.session.target) return;
     this.#first.set(key, copy);
@@ -99,7 +99,7 @@ export class LateMessages<Parcel extends Routed> {
   }
 
   /** A whole snapshot arrives again, in order. Copies of single chunks would never complete one. */
-  #repeatSnapshot(copy: Copy<Parcel>): void {
+  #repeatSnapshot(copy: Copy<Packet>): void {
     const { sent, session } = copy.parcel;
     const { message } = sent;
     if (message.type !== 'snapshotChunkRequest') return;
@@ -126,7 +126,7 @@ export class LateMessages<Parcel extends Routed> {
     return route;
   }
 
-  #send({ parcel, route }: Copy<Parcel>, delayMs: number): void {
+  #send({ parcel, route }: Copy<Packet>, delayMs: number): void {
     this.#world.after(delayMs, () => {
       const { link, session } = this.#latest.get(route)!;
       this.#deliver({ ...parcel, link, session });

@@ -6,7 +6,7 @@ import { HoldfastError } from '../../src/base/index.ts';
 import { corruptData } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, RecordName } from '../../src/log-store/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /**
@@ -20,12 +20,12 @@ export class SimulatedMedium implements BlockMedium {
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
   readonly #disk: SimulatedDisk;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #world: World;
   #commits = 0;
   #lent = Buffer.alloc(0);
 
-  constructor(disk: SimulatedDisk, life: Life, world: World) {
+  constructor(disk: SimulatedDisk, life: SimulatedProcess, world: World) {
     this.#disk = disk;
     this.#life = life;
     this.#world = world;

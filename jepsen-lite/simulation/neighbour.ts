@@ -7,7 +7,7 @@ import type { Registry } from '../../src/client/index.ts';
 import { ClientNetwork } from './client-network.ts';
 import { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost } from './host.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import { observersOfMovedHost } from './moved-host.ts';
 import { Operator } from './operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
@@ -29,7 +29,7 @@ export class Neighbour {
   readonly operator: Operator;
   readonly #main: SimulatedCluster;
   readonly #admit: (host: SimulatedHost) => OperatorEffect;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #registry: Registry;
   readonly #acknowledged: string[] = [];
   #isStopped = false;

@@ -8,8 +8,8 @@ import type { CertificateCheck } from './certificates.ts';
 import { decodeMessage, encodeMessage, withFlippedBit } from './frame-bytes.ts';
 import { LateMessages } from './late-messages.ts';
 import type { SentMessage } from './message-log.ts';
-import type { Life } from './process-clock.ts';
-import type { Dice } from './random.ts';
+import type { SimulatedProcess } from './process-clock.ts';
+import type { RandomSource } from './random.ts';
 import type { World } from './world.ts';
 
 export type Weather = Pick<WeatherFault, 'loss' | 'duplicate' | 'delayMs' | 'corrupt'>;
@@ -26,10 +26,10 @@ const CALM: Weather = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
 export type Loss = 'cut' | 'lost' | 'gone';
 
 /** One process of a node, as the network and its peers reach it. */
-export interface Station {
+export interface NetworkNode {
   readonly network: SimulatedNetwork;
   readonly id: NodeId;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly closed: boolean;
   /** Undefined before the start and after the end. */
   readonly handlers: TransportHandlers | undefined;
@@ -37,22 +37,22 @@ export interface Station {
   /** Undefined if the cluster needs no certificates. */
   readonly check: CertificateCheck | undefined;
   /** Every station it has connected to: each must notice when this one ends. */
-  readonly reached: Set<Station>;
+  readonly reached: Set<NetworkNode>;
   /** The identity that it sends to `listener`; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined;
-  linkTo(target: Station): Link | undefined;
+  linkTo(target: NetworkNode): Link | undefined;
   /** The node with this id has closed its connection to this one. */
   dialerGone(id: NodeId): void;
   /** Called when another station's identity has changed. */
-  targetChanged(target: Station): void;
+  targetChanged(target: NetworkNode): void;
   /** Another station has closed; it may have dialed this one. */
-  targetGone(target: Station, wasConnected: boolean): void;
+  targetGone(target: NetworkNode, wasConnected: boolean): void;
 }
 
 /** A node's connection to one peer. */
 export interface Link {
   readonly address: string;
-  readonly owner: Station;
+  readonly owner: NetworkNode;
   readonly observer: NetworkObserver;
   readonly random: () => number;
   readonly session: LinkSession | undefined;
@@ -69,14 +69,14 @@ export interface Link {
 
 /** One connection, from a completed handshake until it breaks. */
 export interface LinkSession {
-  readonly target: Station;
+  readonly target: NetworkNode;
   readonly targetHandlers: TransportHandlers;
   /** The identity that the sender sent in the handshake. */
   readonly sender: PeerIdentity;
 }
 
 /** A frame in transit. */
-export interface Parcel {
+export interface Packet {
   readonly link: Link;
   readonly session: LinkSession;
   readonly sent: SentMessage;
@@ -101,7 +101,7 @@ export interface NetworkObserver {
 export interface Departure {
   readonly silently: boolean;
   /** The nodes that it had connected to. */
-  readonly reached: ReadonlySet<Station | undefined>;
+  readonly reached: ReadonlySet<NetworkNode | undefined>;
 }
 
 export interface NetworkOptions {
@@ -122,7 +122,7 @@ export interface NetworkOptions {
 export class SimulatedNetwork {
   readonly world: World;
   readonly options: NetworkOptions;
-  readonly #stations = new Map<string, Station>();
+  readonly #stations = new Map<string, NetworkNode>();
   /** By link, the number of faults that cut it now. */
   readonly #cuts = new Map<string, number>();
   readonly #slow = new Map<string, number>();
@@ -133,7 +133,7 @@ export class SimulatedNetwork {
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
   /** The number of messages that the `weather` fault has lost, delayed, damaged or repeated. */
   weatherHits = 0;
-  #late: LateMessages<Parcel> | undefined = undefined;
+  #late: LateMessages<Packet> | undefined = undefined;
 
   constructor(world: World, options: NetworkOptions) {
     this.world = world;
@@ -192,7 +192,7 @@ export class SimulatedNetwork {
   }
 
   /** From now on, copies of messages arrive late; see `LateMessages`. */
-  repeatLate(dice: Dice, electionTimeoutMs: number, onCopy: () => void): void {
+  repeatLate(dice: RandomSource, electionTimeoutMs: number, onCopy: () => void): void {
     this.#late = new LateMessages(this.world, dice, electionTimeoutMs, (parcel) => {
       if (this.#late === undefined) return;
       onCopy();
@@ -209,16 +209,16 @@ export class SimulatedNetwork {
     this.#weather = CALM;
   }
 
-  at(address: string): Station | undefined {
+  at(address: string): NetworkNode | undefined {
     return this.#stations.get(address);
   }
 
-  join(address: string, station: Station): void {
+  join(address: string, station: NetworkNode): void {
     this.#stations.set(address, station);
   }
 
   /** With `silently`, peers are not notified, and each notices it after some time. */
-  leave(address: string, station: Station, { silently, reached }: Departure): void {
+  leave(address: string, station: NetworkNode, { silently, reached }: Departure): void {
     if (this.#stations.get(address) === station) this.#stations.delete(address);
     const gone = (): void => {
       for (const other of this.#stations.values()) other.targetGone(station, reached.has(other));
@@ -228,12 +228,12 @@ export class SimulatedNetwork {
   }
 
   /** Whether a node with this id has a connection to `target`. */
-  isConnected(id: NodeId, target: Station): boolean {
+  isConnected(id: NodeId, target: NetworkNode): boolean {
     return [...this.#stations.values()].some((one) => one.id === id && one.linkTo(target));
   }
 
   /** The link of another running process that uses the newcomer's store. */
-  rivalOf(newcomer: PeerIdentity, target: Station): Link | undefined {
+  rivalOf(newcomer: PeerIdentity, target: NetworkNode): Link | undefined {
     for (const station of this.#stations.values()) {
       const link = station.linkTo(target);
       const sender = link?.session?.sender;
@@ -244,7 +244,7 @@ export class SimulatedNetwork {
     return undefined;
   }
 
-  identityChanged(station: Station): void {
+  identityChanged(station: NetworkNode): void {
     for (const other of this.#stations.values()) other.targetChanged(station);
   }
 
@@ -304,7 +304,7 @@ export class SimulatedNetwork {
    * When the last byte has arrived, if the first one does at `firstMs`. On a link of low bandwidth,
    * messages of one connection wait for each other, and the receiver notices their parts.
    */
-  #passed(parcel: Parcel, firstMs: number): number {
+  #passed(parcel: Packet, firstMs: number): number {
     const { link, session, sent, bytes } = parcel;
     const { target, sender } = session;
     const bytesPerMs = this.#narrow.get(linkName(sender.id, target.id));
@@ -323,7 +323,7 @@ export class SimulatedNetwork {
     return untilMs;
   }
 
-  #arrive(parcel: Parcel): void {
+  #arrive(parcel: Packet): void {
     const { link, session } = parcel;
     const { target, sender } = session;
     const { observer } = link;
@@ -341,7 +341,7 @@ export class SimulatedNetwork {
     target.life.run(() => this.#receive(parcel));
   }
 
-  #receive({ link, session, sent, bytes, isDamaged }: Parcel): void {
+  #receive({ link, session, sent, bytes, isDamaged }: Packet): void {
     const { target, sender } = session;
     const { observer } = link;
     if (link.session !== session || target.closed) return;

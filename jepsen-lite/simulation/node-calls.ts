@@ -7,7 +7,7 @@ import { codec } from '../../src/gateways/etcd/api/index.ts';
 import type { CallResult, Consistency } from '../../src/node/index.ts';
 import { METHODS, type EtcdMethod } from '../etcd/calls.ts';
 import { EtcdAtNode } from './etcd-api.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { SimulatedNetwork } from './network.ts';
 import type { SimulatedNode } from './node.ts';
 import type { SimulatedHost } from './host.ts';
@@ -61,10 +61,10 @@ interface EtcdRequest {
 
 export class NodeCalls {
   readonly #cluster: CalledCluster;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #etcdApis = new WeakMap<SimulatedNode, EtcdAtNode>();
 
-  constructor(cluster: CalledCluster, life: Life) {
+  constructor(cluster: CalledCluster, life: SimulatedProcess) {
     this.#cluster = cluster;
     this.#life = life;
   }

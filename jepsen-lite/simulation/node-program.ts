@@ -6,7 +6,7 @@ import type { Leaderships } from '../../src/embed/leaderships.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { TimerSource } from '../../src/system/index.ts';
 import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /** The part of an embedded node that a program may use. */
@@ -20,7 +20,7 @@ export type NodeProgram = (node: ProgramNode) => void;
 
 interface Host {
   readonly id: string;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly application: Application;
   readonly openChannel: OpenClientChannel | undefined;
 }
@@ -60,7 +60,7 @@ export function runProgram(
 }
 
 /** Unlike the node itself, a program has promises that wait for timers. */
-function timersOf(life: Life, world: World): TimerSource {
+function timersOf(life: SimulatedProcess, world: World): TimerSource {
   const waking = (callback: () => void) => (): void => {
     world.wake();
     callback();

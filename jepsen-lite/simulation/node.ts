@@ -10,7 +10,7 @@ import type { StateBudget } from '../../src/transport/index.ts';
 import { CLUSTER_NAME } from './application.ts';
 import type { Application, OpenClientChannel, Service } from './application.ts';
 import type { CertificateFile } from './certificates.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { NetworkObserver, SimulatedNetwork } from './network.ts';
 import { runProgram, type NodeProgram } from './node-program.ts';
 import { ObservedMachine, observedNotes } from './observed-machine.ts';
@@ -31,7 +31,7 @@ export interface NodeParts {
   /** Undefined if the cluster needs no certificates. */
   readonly certificate: CertificateFile | undefined;
   readonly world: World;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly network: SimulatedNetwork;
   readonly store: LogStore;
   readonly settings: Partial<NodeSettings>;
@@ -55,7 +55,7 @@ export interface NodeParts {
 export class SimulatedNode {
   readonly id: NodeId;
   readonly address: string;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly raft: RaftNode;
   readonly application: Application;
   isStarted = false;

@@ -9,7 +9,7 @@ import type {
 } from '../../src/log-store/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta } from '../../src/raft/index.ts';
 import type { DiskDelay } from './disk-delay.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 export interface StoreObserver {
@@ -25,7 +25,7 @@ export interface StoreObserver {
 
 export interface ObservedStoreParts {
   readonly world: World;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   /**
    * Set for a real store: virtual time stands still while that works, and passes before and after.
    */

@@ -53,7 +53,7 @@ export class Operator implements DiskKnowledge {
     this.copies = new CopiedNodes(cluster);
     this.frozenOwners = new FrozenOwners(cluster);
     this.releases = new ReleaseOperator(cluster, this);
-    cluster.onBeginAnew = (id) => cluster.world.defer(() => this.#beginAnew(cluster.at(id)));
+    cluster.onBeginAnew = (id) => cluster.world.defer(() => this.#restartEmpty(cluster.at(id)));
     cluster.onFailure = (id, error) => this.#failed(cluster.at(id), error);
   }
 
@@ -201,7 +201,7 @@ export class Operator implements DiskKnowledge {
   }
 
   /** Restarts the node with an empty disk. It must never bootstrap a cluster again. */
-  #beginAnew(host: SimulatedHost): void {
+  #restartEmpty(host: SimulatedHost): void {
     this.end(host.id, false);
     this.#cluster.empty(host.id);
     host.isInitialMember = false;

@@ -3,7 +3,13 @@ import { checkPeer, recheckPeer } from '../../src/transport/admission.ts';
 import { duplicateNodeRejection } from '../../src/transport/duplicate-node.ts';
 import type { PeerIdentity, TransportHandlers } from '../../src/transport/index.ts';
 import { ConnectionEnd } from './certificates.ts';
-import type { Link, LinkSession, NetworkObserver, SimulatedNetwork, Station } from './network.ts';
+import type {
+  Link,
+  LinkSession,
+  NetworkObserver,
+  SimulatedNetwork,
+  NetworkNode,
+} from './network.ts';
 
 /** A node's connection to one peer. */
 export class PeerLink implements Link {
@@ -17,7 +23,7 @@ export class PeerLink implements Link {
   readonly address: string;
   readonly random: () => number;
   readonly #network: SimulatedNetwork;
-  readonly #owner: Station;
+  readonly #owner: NetworkNode;
   readonly #handlers: TransportHandlers;
   #closed = false;
   #attempt = 0;
@@ -26,7 +32,7 @@ export class PeerLink implements Link {
   /** The last reason that was logged. */
   #said: string | undefined = undefined;
 
-  constructor(owner: Station, handlers: TransportHandlers, id: NodeId, address: string) {
+  constructor(owner: NetworkNode, handlers: TransportHandlers, id: NodeId, address: string) {
     this.id = id;
     this.address = address;
     this.#owner = owner;
@@ -46,7 +52,7 @@ export class PeerLink implements Link {
     this.#ends = [];
   }
 
-  get owner(): Station {
+  get owner(): NetworkNode {
     return this.#owner;
   }
 
@@ -79,7 +85,7 @@ export class PeerLink implements Link {
   }
 
   /** The peer's identity changed. It closes the connection if it would no longer accept it. */
-  reverify(target: Station): void {
+  reverify(target: NetworkNode): void {
     const { session } = this;
     if (session?.target !== target) return;
     const own = target.identity(session.sender.id);
@@ -96,7 +102,11 @@ export class PeerLink implements Link {
   }
 
   /** Rejects one of two processes that run on one store; see `src/transport/duplicate-node.ts`. */
-  #settleRival(target: Station, theirs: TransportHandlers, own: PeerIdentity): string | undefined {
+  #settleRival(
+    target: NetworkNode,
+    theirs: TransportHandlers,
+    own: PeerIdentity,
+  ): string | undefined {
     const rival = this.#network.rivalOf(own, target);
     const present = rival?.owner.identity(target.id);
     if (rival === undefined || present === undefined) return undefined;
@@ -138,7 +148,11 @@ export class PeerLink implements Link {
   }
 
   /** As over TCP, the side that was dialed verifies its peer first. */
-  #checkCertificates(target: Station, peer: PeerIdentity, own: PeerIdentity): string | undefined {
+  #checkCertificates(
+    target: NetworkNode,
+    peer: PeerIdentity,
+    own: PeerIdentity,
+  ): string | undefined {
     const [here, there] = [this.#owner.check, target.check];
     if (here === undefined || there === undefined) return undefined;
     const destroy = (): void => this.lost();

@@ -66,7 +66,7 @@ export const AFTER_WAKING_MS = 500;
 const FIRST_DATE = 1_767_225_600_000;
 
 /** The environment of a process. After its end, no timer and no callback of it runs. */
-export class Life implements Environment {
+export class SimulatedProcess implements Environment {
   readonly #world: World;
   readonly name: string;
   readonly clock: Clock;

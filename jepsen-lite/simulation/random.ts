@@ -67,7 +67,7 @@ function mixed(bits: number): number {
 }
 
 /** Draws from one generator. */
-export class Dice {
+export class RandomSource {
   readonly random: () => number;
 
   constructor(random: () => number) {

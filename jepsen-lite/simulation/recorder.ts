@@ -10,7 +10,7 @@ import type {
   LoginContext,
   TokenLogin,
 } from '../workloads/workload.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
 
@@ -70,7 +70,7 @@ export interface ContextParts {
   readonly recorder: Recorder;
   readonly registry: RegistryClient;
   readonly calls: NodeCalls;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly client: number;
   readonly node: string;
   /** Random numbers for the workload. They depend on the number of the client's calls so far. */

@@ -4,7 +4,7 @@ import { BurstClient } from './burst-client.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
-import { Dice, randomByMoment } from './random.ts';
+import { RandomSource, randomByMoment } from './random.ts';
 import { responseFaults } from './response-faults.ts';
 
 /** The polling interval for new processes, in election timeouts. */
@@ -15,8 +15,8 @@ export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork):
   const { world, network, sometimes, seed } = cluster;
   const { extras = [], settings } = cluster.configuration;
   const { electionTimeoutMs = 1_000 } = settings;
-  const diceOf = (purpose: string): Dice =>
-    new Dice(randomByMoment(seed, purpose, () => world.now));
+  const diceOf = (purpose: string): RandomSource =>
+    new RandomSource(randomByMoment(seed, purpose, () => world.now));
   const stop = new AbortController();
   if (extras.includes('lateMessages')) {
     readAfterStarts(cluster, electionTimeoutMs * POLL_SHARE, stop.signal);

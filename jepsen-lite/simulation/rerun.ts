@@ -1,7 +1,7 @@
 /**
  * Compares a run with its repetition. If any step differs, something besides the seed decided it.
  */
-import type { Wishes } from './configuration.ts';
+import type { RunOverrides } from './configuration.ts';
 import type { RunRecord } from './run-record.ts';
 import { runSimulation, type SimulationResult } from './run.ts';
 
@@ -9,7 +9,10 @@ import { runSimulation, type SimulationResult } from './run.ts';
  * Repeats the run from its seed, including everything that is drawn from it. If the runs differ,
  * the result has a violation.
  */
-export async function again(first: SimulationResult, wishes: Wishes): Promise<SimulationResult> {
+export async function again(
+  first: SimulationResult,
+  wishes: RunOverrides,
+): Promise<SimulationResult> {
   if (first.record.violation !== undefined) return first;
   const { record } = await runSimulation({ seed: first.schedule.seed, wishes });
   const difference = differenceOf(first.record, record);

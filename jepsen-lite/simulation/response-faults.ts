@@ -3,7 +3,7 @@
  * retry every kind of call: writes, batches, unlocks, renewals and watches.
  */
 import { finishes, type Response } from '../../src/protocol/index.ts';
-import type { Dice } from './random.ts';
+import type { RandomSource } from './random.ts';
 
 export interface ResponseFault {
   /** `lost`: all later responses are lost too, and the connection breaks after the delay. */
@@ -18,7 +18,7 @@ const DELAY = { least: 0.002, most: 3 };
 
 /** Returns the function that draws the fault of each response of a run. */
 export function responseFaults(
-  dice: Dice,
+  dice: RandomSource,
   electionTimeoutMs: number,
 ): (response: Response) => ResponseFault | undefined {
   const share = dice.magnitude(SHARE.least, SHARE.most);

@@ -5,7 +5,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
-import { Dice, randomFor } from './random.ts';
+import { RandomSource, randomFor } from './random.ts';
 
 /** The restarted node needs this many election timeouts to apply its log. */
 const APPLYING_TIMEOUTS = 80;
@@ -24,12 +24,12 @@ const ALONE = { timeout: '3s' };
 export class RestartTrial {
   readonly #cluster: SimulatedCluster;
   readonly #clients: ClientNetwork;
-  readonly #dice: Dice;
+  readonly #dice: RandomSource;
 
   constructor(cluster: SimulatedCluster, clients: ClientNetwork) {
     this.#cluster = cluster;
     this.#clients = clients;
-    this.#dice = new Dice(randomFor(cluster.seed, 'restart trial'));
+    this.#dice = new RandomSource(randomFor(cluster.seed, 'restart trial'));
   }
 
   get #timeoutMs(): number {

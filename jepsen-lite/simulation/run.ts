@@ -8,7 +8,7 @@ import { evaluate } from '../workloads/evaluate.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/workload.ts';
 import { ClientNetwork } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
-import { drawConfiguration, type Configuration, type Wishes } from './configuration.ts';
+import { drawConfiguration, type Configuration, type RunOverrides } from './configuration.ts';
 import { tryEditedCode } from './edited-code-trial.ts';
 import { faultsOf } from './fault-plan.ts';
 import { FaultInjector } from './injector.ts';
@@ -38,7 +38,7 @@ export type WholeSchedule = Required<Schedule>;
 
 export interface SimulationOptions extends Schedule {
   /** Values of the configuration that are not drawn. */
-  readonly wishes?: Wishes;
+  readonly wishes?: RunOverrides;
   /** The run ends, without a verdict, at this simulated time. */
   readonly endsAtMs?: number;
   /** Replaces the workload that the configuration names. */

@@ -2,7 +2,7 @@
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { SimulatedDisk } from './disk.ts';
-import type { Life } from './process-clock.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 import { SimulatedMedium } from './medium.ts';
 import type { World } from './world.ts';
 
@@ -20,6 +20,10 @@ export interface RealStores {
 }
 
 /** A store over a simulated disk. */
-export function simulatedStore(disk: SimulatedDisk, life: Life, world: World): LogStore {
+export function simulatedStore(
+  disk: SimulatedDisk,
+  life: SimulatedProcess,
+  world: World,
+): LogStore {
   return new BackedLogStore(new BlockBackend(new SimulatedMedium(disk, life, world)));
 }

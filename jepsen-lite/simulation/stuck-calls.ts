@@ -1,11 +1,11 @@
 /** Finds calls that are still without a result at the end of a run, after everything was healed. */
-import { PASSING } from '../../src/client/link/errors.ts';
+import { TRANSIENT_CODES } from '../../src/client/link/errors.ts';
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Violations } from './violations.ts';
 
 function isStuck({ type, error = '' }: Operation): boolean {
-  return type === 'info' || (type === 'fail' && PASSING.has(error));
+  return type === 'info' || (type === 'fail' && TRANSIENT_CODES.has(error));
 }
 
 /**

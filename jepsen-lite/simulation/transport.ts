@@ -8,13 +8,13 @@ import type {
   TransportHandlers,
 } from '../../src/transport/index.ts';
 import { CertificateCheck, type CertificateFile } from './certificates.ts';
-import type { Life } from './process-clock.ts';
-import type { NetworkObserver, SimulatedNetwork, Station } from './network.ts';
+import type { SimulatedProcess } from './process-clock.ts';
+import type { NetworkObserver, SimulatedNetwork, NetworkNode } from './network.ts';
 import { PeerLink } from './peer-link.ts';
 
-export class SimulatedTransport implements Transport, Station {
+export class SimulatedTransport implements Transport, NetworkNode {
   readonly network: SimulatedNetwork;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly id: NodeId;
   readonly #address: string;
   readonly #links = new Map<NodeId, PeerLink>();
@@ -27,14 +27,14 @@ export class SimulatedTransport implements Transport, Station {
    * All nodes that it has connected to, even if the connection was replaced: each must notice when
    * this one ends.
    */
-  readonly reached: Set<Station> = new Set();
+  readonly reached: Set<NetworkNode> = new Set();
   /** Set before the start; undefined if the cluster needs no certificates. */
   certificate: CertificateFile | undefined = undefined;
   check: CertificateCheck | undefined = undefined;
   /** Observes the messages that it sends. */
   observer: NetworkObserver;
 
-  constructor(network: SimulatedNetwork, life: Life, id: NodeId, address: string) {
+  constructor(network: SimulatedNetwork, life: SimulatedProcess, id: NodeId, address: string) {
     this.network = network;
     this.life = life;
     this.id = id;
@@ -87,7 +87,7 @@ export class SimulatedTransport implements Transport, Station {
     }
   }
 
-  linkTo(target: Station): PeerLink | undefined {
+  linkTo(target: NetworkNode): PeerLink | undefined {
     return [...this.#links.values()].find(({ session }) => session?.target === target);
   }
 
@@ -106,7 +106,7 @@ export class SimulatedTransport implements Transport, Station {
   }
 
   /** Called by the network when the identity of another node has changed. */
-  targetChanged(target: Station): void {
+  targetChanged(target: NetworkNode): void {
     for (const link of this.#links.values()) link.reverify(target);
   }
 
@@ -149,7 +149,7 @@ export class SimulatedTransport implements Transport, Station {
   }
 
   /** Called by the network when another node has closed; it may have dialed this one. */
-  targetGone(target: Station, wasConnected: boolean): void {
+  targetGone(target: NetworkNode, wasConnected: boolean): void {
     const link = this.linkTo(target);
     if (link !== undefined) link.lost();
     else if (wasConnected) this.life.run(() => this.dialerGone(target.id));

@@ -35,41 +35,41 @@ export class CopiedStores implements RealStores, AsyncDisposable {
   }
 
   create(node: string): LogStore {
-    const path = this.#locationOf(node);
-    this.#abandon(path);
-    const store = this.#create(path.directory);
+    const entry = this.#entryOf(node);
+    this.#abandon(entry);
+    const store = this.#create(entry.directory);
     mustHave('create', store, STORE_METHODS);
     const created = abandonable(store);
-    path.store = created;
+    entry.store = created;
     return created.store;
   }
 
   crashed(node: string): void {
-    const path = this.#locationOf(node);
+    const entry = this.#entryOf(node);
     const copy = this.#newDirectory();
-    copyAsItIs(path.directory, copy);
-    path.directory = copy;
-    this.#abandon(path);
+    copyAsItIs(entry.directory, copy);
+    entry.directory = copy;
+    this.#abandon(entry);
   }
 
   wiped(node: string): void {
-    const path = this.#locationOf(node);
-    this.#abandon(path);
-    path.directory = this.#newDirectory();
+    const entry = this.#entryOf(node);
+    this.#abandon(entry);
+    entry.directory = this.#newDirectory();
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
-    for (const path of this.#nodes.values()) this.#abandon(path);
+    for (const entry of this.#nodes.values()) this.#abandon(entry);
     await Promise.allSettled(this.#closing);
     rmSync(this.#root, { recursive: true, force: true });
   }
 
-  #locationOf(node: string): Node {
+  #entryOf(node: string): Node {
     const known = this.#nodes.get(node);
     if (known !== undefined) return known;
-    const path: Node = { directory: this.#newDirectory(), store: undefined };
-    this.#nodes.set(node, path);
-    return path;
+    const entry: Node = { directory: this.#newDirectory(), store: undefined };
+    this.#nodes.set(node, entry);
+    return entry;
   }
 
   #newDirectory(): string {
@@ -77,9 +77,9 @@ export class CopiedStores implements RealStores, AsyncDisposable {
   }
 
   /** The old store may continue to write, but to a directory that is no longer used. */
-  #abandon(path: Node): void {
-    const { store } = path;
-    path.store = undefined;
+  #abandon(entry: Node): void {
+    const { store } = entry;
+    entry.store = undefined;
     if (store !== undefined) this.#closing.push(store.abandon());
   }
 }

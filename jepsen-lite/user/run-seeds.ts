@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
 import { wasCarriedOut } from '../report/fault-text.ts';
-import type { Wishes } from '../simulation/configuration.ts';
+import type { RunOverrides } from '../simulation/configuration.ts';
 import { formatReplay, type ReplayFile, type ReplayFound } from '../simulation/replay-file.ts';
 import { outcomeOf } from '../simulation/outcome.ts';
 import type { Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
@@ -121,7 +121,7 @@ function* optionsOf(choice: RunChoice, caller: RunCaller): Iterable<ChosenRun> {
     return;
   }
   const { from, to } = parseSeeds(String(choice.seeds ?? DEFAULT_SEEDS));
-  const wishes: Wishes = {
+  const wishes: RunOverrides = {
     workload: caller.workload,
     hasMachines: caller.hasMachines,
     faultsMs: parseDuration(choice.time ?? DEFAULT_TIME),

@@ -128,13 +128,13 @@ async function take(
   return context.invoke(
     'lock',
     { key, value: { session: session.id, ...terms, ...(mode !== undefined && { mode }) } },
-    () => context.registry.lock(key, { session, ...terms, ...waiting }).catch(checkRejection),
+    () => context.registry.lock(key, { session, ...terms, ...waiting }).catch(throwLockError),
     ({ token }) => ({ output: token }),
   );
 }
 
 /** No client breaks locks here, so a waiter can lose its queue entry only with its session. */
-function checkRejection(error: unknown): never {
+function throwLockError(error: unknown): never {
   if (!(error instanceof HoldfastError) || error.code !== 'not-held') throw error;
   throw new Error('a session lost its place in a queue, though no client broke the lock', {
     cause: error,

@@ -4,7 +4,7 @@ import { prefixEnd } from '../../src/base/index.ts';
 import {
   ROOT,
   type Grant,
-  type LoginWay,
+  type LoginMethod,
   type RightsCommand,
   type RightsRecords,
   type Role,
@@ -43,7 +43,7 @@ function secretOf(name: string): Uint8Array {
   return createHash('sha256').update(name).digest();
 }
 
-export function tokenWayOf(name: string): LoginWay {
+export function tokenWayOf(name: string): LoginMethod {
   return { type: 'token', ...verifierOf(keysOf(secretOf(name))) };
 }
 

@@ -20,20 +20,20 @@ export class IdTable<T> {
   #values: (T | undefined)[] = filled(FIRST_CAPACITY, undefined);
   /** The number of slots in use. */
   #taken = 0;
-  readonly #aside = new Map<number, T>();
+  readonly #overflow = new Map<number, T>();
 
   get size(): number {
-    return this.#taken + this.#aside.size;
+    return this.#taken + this.#overflow.size;
   }
 
   get(id: number): T | undefined {
     const slot = id & (this.#ids.length - 1);
     if (this.#ids[slot] === id) return this.#values[slot];
-    return this.#aside.size === 0 ? undefined : this.#aside.get(id);
+    return this.#overflow.size === 0 ? undefined : this.#overflow.get(id);
   }
 
   has(id: number): boolean {
-    return this.#ids[id & (this.#ids.length - 1)] === id || this.#aside.has(id);
+    return this.#ids[id & (this.#ids.length - 1)] === id || this.#overflow.has(id);
   }
 
   /** Adds a value, or replaces the one with this id. */
@@ -42,14 +42,14 @@ export class IdTable<T> {
     const there = this.#ids[slot];
     if (there === id) {
       this.#values[slot] = value;
-    } else if (this.#aside.has(id)) {
-      this.#aside.set(id, value);
+    } else if (this.#overflow.has(id)) {
+      this.#overflow.set(id, value);
     } else if (there === FREE) {
       this.#ids[slot] = id;
       this.#values[slot] = value;
       this.#taken++;
     } else if (this.#taken * 2 < this.#ids.length) {
-      this.#aside.set(id, value);
+      this.#overflow.set(id, value);
     } else {
       this.#grow();
       this.set(id, value);
@@ -59,7 +59,7 @@ export class IdTable<T> {
   /** Returns whether the id had a value. */
   delete(id: number): boolean {
     const slot = id & (this.#ids.length - 1);
-    if (this.#ids[slot] !== id) return this.#aside.size > 0 && this.#aside.delete(id);
+    if (this.#ids[slot] !== id) return this.#overflow.size > 0 && this.#overflow.delete(id);
     this.#ids[slot] = FREE;
     this.#values[slot] = undefined;
     this.#taken--;
@@ -69,7 +69,7 @@ export class IdTable<T> {
 
   /** Returns a copy of the entries, in the order of their ids. */
   entries(): [id: number, value: T][] {
-    const entries: [number, T][] = [...this.#aside];
+    const entries: [number, T][] = [...this.#overflow];
     for (let slot = 0; slot < this.#ids.length; slot++) {
       const id = this.#ids[slot]!;
       if (id !== FREE) entries.push([id, this.#values[slot] as T]);
@@ -79,7 +79,7 @@ export class IdTable<T> {
 
   clear(): void {
     this.#renew();
-    this.#aside.clear();
+    this.#overflow.clear();
   }
 
   #renew(): void {

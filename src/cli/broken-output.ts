@@ -9,7 +9,7 @@ const logs = new WeakSet<Writable>();
 const wholes = new WeakSet<NodeJS.WriteStream>();
 
 /** Makes a closed pipe a failure, for output that is useless if incomplete. */
-export function checkReader(stream: NodeJS.WriteStream): void {
+export function failOnClosedPipe(stream: NodeJS.WriteStream): void {
   wholes.add(stream);
 }
 

@@ -1,7 +1,7 @@
 /** The log of a node on stdout: a line of text or a JSON object for each event. */
 import { LOG_LEVELS, oneLine, printableJson, type LogLevel } from '../base/index.ts';
 import { LogOutput } from './broken-output.ts';
-import { patientTerminal } from './nonblocking-terminal.ts';
+import { nonblockingTerminal } from './nonblocking-terminal.ts';
 
 export interface NodeLogOptions {
   readonly node: string;
@@ -22,7 +22,7 @@ export class NodeLog {
     this.#options = options;
     this.#least = LOG_LEVELS.indexOf(options.level);
     const note = (missing: string): string => this.#json('warn', missing);
-    const output = patientTerminal(stream);
+    const output = nonblockingTerminal(stream);
     this.#output = options.format === 'json' ? new LogOutput(output, note) : new LogOutput(output);
   }
 

@@ -8,7 +8,9 @@ import { Writable } from 'node:stream';
 const TRY_AGAIN_MS = 100;
 
 /** The terminal behind `stream`; `stream` itself if that is no terminal, or cannot be opened. */
-export function patientTerminal(stream: NodeJS.WriteStream & { readonly fd?: number }): Writable {
+export function nonblockingTerminal(
+  stream: NodeJS.WriteStream & { readonly fd?: number },
+): Writable {
   if (!stream.isTTY || process.platform === 'win32') return stream;
   const terminal = opened(`/proc/self/fd/${stream.fd}`) ?? opened('/dev/tty');
   return terminal === undefined ? stream : writerTo(terminal);

@@ -6,7 +6,7 @@ import type { Row } from './output.ts';
 type NameKind = GrantDetails['kind'];
 
 /** The name of the anonymous user in lists. Every client has its roles. */
-export const EVERYBODY = '(everybody)';
+export const ANONYMOUS_LABEL = '(everybody)';
 /** What the powers of a role allow. */
 const POWERS: Readonly<Record<Power, string>> = {
   sessions: 'sessions and clients (to see them)',

@@ -15,7 +15,7 @@ export interface Secret {
 }
 
 /** The bit of a file's mode that makes it world-readable. */
-const EVERYBODY = 0o004;
+const WORLD_READABLE = 0o004;
 
 /** The only line of a file, or of standard input for `-`. `what` names it, such as `password`. */
 export async function secretIn(file: string, what: string): Promise<Secret> {
@@ -49,7 +49,7 @@ function withoutMarks(text: string): string {
 function isPublic(file: string): boolean {
   if (process.platform === 'win32') return false;
   const found = statSync(file, { throwIfNoEntry: false });
-  return found?.isFile() === true && (found.mode & EVERYBODY) !== 0;
+  return found?.isFile() === true && (found.mode & WORLD_READABLE) !== 0;
 }
 
 /** Explains why the bytes of a password are not the text that was meant; undefined if they are. */

@@ -1,6 +1,6 @@
 /** `-` for a file, and names such as /dev/stdout that lead to the same stream. */
 import { fstatSync, statSync } from 'node:fs';
-import { checkReader } from './broken-output.ts';
+import { failOnClosedPipe } from './broken-output.ts';
 import { usageError } from './exit.ts';
 
 /** For binary output that is useless if incomplete. `what` names it, such as `a backup`. */
@@ -8,7 +8,7 @@ export function expectBytesOnStdout(what: string): void {
   if (process.stdout.isTTY) {
     throw usageError(`${what} is no text for a terminal: send it to a file or a program`);
   }
-  checkReader(process.stdout);
+  failOnClosedPipe(process.stdout);
 }
 
 const NUMBERS = { stdin: 0, stdout: 1 } as const;

@@ -11,7 +11,7 @@ import { withLogin } from './auth/login-channel.ts';
 import { RetryingLink } from './link/retrying-link.ts';
 import { Endpoints } from './link/endpoints.ts';
 import { settledWithin } from './time/waiting.ts';
-import { MOST_PATIENCE } from './link/connector.ts';
+import { MAX_TIMEOUT_FACTOR } from './link/connector.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { programNamed, systemClientEnvironment } from './time/environment.ts';
 import { type Link, type LinkRequest, type OpenEndpoint, statusIn } from './link/link.ts';
@@ -261,7 +261,7 @@ class ClusterClient implements HoldfastClient {
   constructor(settings: ConnectSettings) {
     this.#settings = settings;
     const pin = new ClusterPin(settings.clusterId);
-    const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MOST_PATIENCE);
+    const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MAX_TIMEOUT_FACTOR);
     this.#open = open;
     this.#endpoints = new Endpoints(
       settings.endpoints,

@@ -3,7 +3,7 @@
 /** Test frameworks replace the global timers. */
 const { setImmediate } = globalThis;
 /** Reading this much takes a few ms. */
-const BETWEEN_RESTS_BYTES = 8 * 1024 * 1024;
+const PAUSE_INTERVAL_BYTES = 8 * 1024 * 1024;
 
 export class ScanPauses {
   #readBytes = 0;
@@ -11,7 +11,7 @@ export class ScanPauses {
   /** Counts bytes that were read. Returns a promise to await when it is time to yield. */
   after(bytes: number): Promise<void> | undefined {
     this.#readBytes += bytes;
-    if (this.#readBytes < BETWEEN_RESTS_BYTES) return undefined;
+    if (this.#readBytes < PAUSE_INTERVAL_BYTES) return undefined;
     this.#readBytes = 0;
     return new Promise((resolve) => {
       setImmediate(resolve);

@@ -158,7 +158,7 @@ export class Engine {
     this.ownMembership = new OwnMembership(raft, options.id, context.storeId);
     this.memberUpdater = this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
     this.missingMembers = this.#part(new MissingMembers(runtime, raft, peers, options.address));
-    this.suspectHandover = this.#part(this.#createRelief());
+    this.suspectHandover = this.#part(this.#createSuspectHandover());
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
     this.saver = this.#part(this.#createSaver());
@@ -240,7 +240,7 @@ export class Engine {
     }));
   }
 
-  #createRelief(): SuspectHandover {
+  #createSuspectHandover(): SuspectHandover {
     const { runtime, raft, options } = this.context;
     return new SuspectHandover(runtime, raft, {
       isSuspect: () => options.stateMachine.isSuspect === true,

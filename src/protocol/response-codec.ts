@@ -75,7 +75,7 @@ function writeFields(writer: ByteWriter, response: Response, version: number): v
         writer.text(response.status.open ?? '');
         writeState(writer, response.status.state);
         writer.text(response.status.slowDisk ?? '').text(response.status.certificate ?? '');
-        writeNews(writer, response.status);
+        writeStatusExtensions(writer, response.status);
       }
       return;
     case 'watchStarted':
@@ -232,7 +232,7 @@ function writeLevels(writer: ByteWriter, { level, members }: StatusReport): void
 /**
  * Writes `ready` and the fields that were added after it, which can only follow if it is present.
  */
-function writeNews(writer: ByteWriter, status: StatusReport): void {
+function writeStatusExtensions(writer: ByteWriter, status: StatusReport): void {
   const { ready, missing, removed, machines = [], electionTimeoutMs = 0 } = status;
   if (ready === undefined) return;
   writer

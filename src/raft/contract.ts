@@ -2,7 +2,7 @@
 import type { LogIndex, Membership, NodeId, Role, Term } from './types.ts';
 
 /** The timeouts and intervals of a node, in ticks. */
-export interface Paces {
+export interface TickSettings {
   /**
    * A follower campaigns after `electionTicks` to `2 * electionTicks - 1` ticks without a leader.
    * It withholds its vote for `electionTicks` after it last heard from a leader.
@@ -23,7 +23,7 @@ export interface AnnouncedPromises {
   readonly longestTicks: number;
 }
 
-export interface RaftOptions extends Paces {
+export interface RaftOptions extends TickSettings {
   readonly id: NodeId;
   /** The id of this node's store, compared with the one in the membership. */
   readonly storeId: string;
@@ -40,7 +40,7 @@ export interface RaftOptions extends Paces {
    */
   readonly maxCachedBytes: number;
   /** Derives the timeouts from `Membership.electionTimeoutMs`. They override this object's own. */
-  readonly pacesOf?: (electionTimeoutMs: number) => Paces;
+  readonly pacesOf?: (electionTimeoutMs: number) => TickSettings;
   /**
    * Whether the store has been used before. A restarted node withholds its vote for an election
    * timeout, except from the target of a transfer. Default: false. It must be correct if lease

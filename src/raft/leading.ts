@@ -15,7 +15,7 @@ import { becomeFollower } from './transitions.ts';
 import type { NodeId } from './types.ts';
 
 /** The cap on the backoff for resending a snapshot chunk, in election timeouts. */
-const MOST_PATIENCE = 8;
+const MAX_RESEND_BACKOFF = 8;
 
 /** Becomes leader, and appends the no-op that lets entries of earlier terms commit (section 8). */
 export function startLeading(core: Core): void {
@@ -107,7 +107,7 @@ function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   const elapsed = core.tickCount - state.stepTick;
   const isLate = state.step === 'waiting' && elapsed >= state.patience * electionTicks;
   if (!isLate && (state.step !== 'resting' || elapsed < heartbeatTicks)) return;
-  if (isLate) state.patience = Math.min(2 * state.patience, MOST_PATIENCE);
+  if (isLate) state.patience = Math.min(2 * state.patience, MAX_RESEND_BACKOFF);
   state.step = 'idle';
   role.replicationDue = true;
 }

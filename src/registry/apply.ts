@@ -11,11 +11,11 @@ import { checkLogin } from './login-checks.ts';
 import { type DecodedCommand, isReservedForLeader } from './schema/codec/command.ts';
 import { atLevel } from './schema/codec/error-fields.ts';
 import { expireDue } from './commands/expiry.ts';
-import { checkGrowth } from './commands/growth-estimate.ts';
+import { checkMemoryGrowth } from './commands/growth-estimate.ts';
 import { persist, put, remove } from './commands/keys.ts';
 import { breakLock, lock, unlock } from './commands/locks.ts';
 import { changeLimits } from './commands/change-limits.ts';
-import { checkLabel, checkLimits } from './limit-checks.ts';
+import { checkLabel, registryError } from './limit-checks.ts';
 import {
   claimSessions,
   closeSession,
@@ -119,11 +119,12 @@ function admit(
   memory.results(window.heapBytes - before);
   const verdict = session.window.classify(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
-  if (verdict.type === 'refused') return checkLimits(verdict.code, verdict.message, verdict.fields);
+  if (verdict.type === 'refused')
+    return registryError(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
     // Clients of release 0.3 repeat a write if the message names this limit.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
-    return checkLimits(
+    return registryError(
       'overloaded',
       `the nodes are short of memory for results, so ${rule}`,
       limitFields('maxStateBytes', state.budget.limit!.heapBytes),
@@ -146,7 +147,7 @@ function permitted(
   if (decoded.command === undefined) return decoded.rejection;
   const { command } = decoded;
   const denial = isChecked ? authorizeCommand(context, command) : undefined;
-  return denial ?? checkGrowth(context.state, command) ?? execute(context, command);
+  return denial ?? checkMemoryGrowth(context.state, command) ?? execute(context, command);
 }
 
 /** Depends only on the request and the permissions, so a denial reveals no stored data. */
@@ -185,10 +186,10 @@ function checkHeader(
   const { session, sequence, acknowledged } = header;
   if (session !== 0 && acting === undefined) return unknownSession(session);
   if (sequence !== 0 && session === 0) {
-    return checkLimits('invalid-argument', 'a sequence number needs a session');
+    return registryError('invalid-argument', 'a sequence number needs a session');
   }
   if (sequence !== 0 && acknowledged >= sequence) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       `acknowledged ${acknowledged} must be below the command's own sequence ${sequence}`,
     );
@@ -230,7 +231,7 @@ function execute(context: ExecutionContext, command: RegistryCommand): Progress 
     case 'compact':
       return compact(context, command);
     case 'joined':
-      return checkLimits('invalid-command', 'joined commands cannot be joined again');
+      return registryError('invalid-command', 'joined commands cannot be joined again');
     case 'txn':
       return transact(context, command);
     case 'machine':

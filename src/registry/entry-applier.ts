@@ -63,7 +63,7 @@ export class EntryApplier {
         'command' in decoded && decoded.command?.type === 'joined'
           ? begun(this.#applyEach(decoded.command, decoded.header, context, isNeeded))
           : this.#applyOne(decoded, context, isNeeded);
-      if (!(applied instanceof Uint8Array)) return this.#goOn(applied);
+      if (!(applied instanceof Uint8Array)) return this.#resume(applied);
       this.#before = undefined;
       return applied;
     } catch (error) {
@@ -71,7 +71,7 @@ export class EntryApplier {
     }
   }
 
-  *#goOn(steps: Steps<Uint8Array>): Steps<Uint8Array> {
+  *#resume(steps: Steps<Uint8Array>): Steps<Uint8Array> {
     try {
       const result = yield* steps;
       this.#before = undefined;

@@ -1,6 +1,6 @@
 import type { Caller } from './hosted-machines.ts';
 import type { LockQueue } from './store/lock-queue.ts';
-import { checkLimits, show } from './limit-checks.ts';
+import { registryError, show } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 import type { KeyView, RegistryCommand, RegistryError } from './schema/types.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
@@ -46,7 +46,7 @@ export function lockedBy(queue: LockQueue): RegistryError {
   const { session, token, terms } = queue.first!;
   const others = granted.size === 1 ? '' : ` and ${granted.size - 1} more`;
   const how = terms.mode === 'exclusive' ? 'locked' : `locked (${terms.mode})`;
-  return checkLimits(
+  return registryError(
     'locked',
     `${show(key)} is ${how} by session ${session} with token ${token}${others}`,
     granted.size === 1 ? { holder: session } : {},

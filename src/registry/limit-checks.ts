@@ -22,7 +22,7 @@ export const LOG_IN = 'log in, with --user NAME or connect({ user, password })';
  * Creates an error result. If the message names a limit, pass `limitFields` too: programs never
  * parse messages.
  */
-export function checkLimits(
+export function registryError(
   code: RegistryErrorCode,
   message: string,
   fields: ErrorFields = {},
@@ -81,13 +81,13 @@ export function checkKnownKey(
 
 function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryError | undefined {
   if (isReserved(key)) {
-    return checkLimits(
+    return registryError(
       'invalid-key',
       `key ${show(key)} is reserved: keys that begin with a zero byte are the registry's own`,
     );
   }
   if (level === FIRST_LEVEL && hasQueueShape(key)) {
-    return checkLimits(
+    return registryError(
       'invalid-key',
       `key ${show(key)} is reserved: keys that end in "/" and 16 ` +
         'lowercase hex digits are lock queues, written by lock and unlock only',
@@ -103,7 +103,7 @@ export function checkName(
 ): RegistryError | undefined {
   if (name.length > 0 && name.length <= MAX_NAME_BYTES && !name.includes('\0')) return undefined;
   const rule = `1 to ${MAX_NAME_BYTES} bytes, none of them zero`;
-  return checkLimits('invalid-argument', `a ${what}'s name has ${rule}, unlike ${show(name)}`);
+  return registryError('invalid-argument', `a ${what}'s name has ${rule}, unlike ${show(name)}`);
 }
 
 /** Checks the key of an entry in a map or table, where no keys are reserved. */
@@ -111,9 +111,9 @@ export function checkEntryKey(
   key: ByteString,
   { maxKeyBytes }: RegistryLimits,
 ): RegistryError | undefined {
-  if (key.length === 0) return checkLimits('invalid-key', 'a key must not be empty');
+  if (key.length === 0) return registryError('invalid-key', 'a key must not be empty');
   if (key.length <= maxKeyBytes) return undefined;
-  return checkLimits(
+  return registryError(
     'too-large',
     `key of ${key.length} bytes: the limit is ${maxKeyBytes} (maxKeyBytes)`,
     limitFields('maxKeyBytes', maxKeyBytes),
@@ -122,7 +122,7 @@ export function checkEntryKey(
 
 export function checkValue(value: Uint8Array, limits: RegistryLimits): RegistryError | undefined {
   if (value.length <= limits.maxValueBytes) return undefined;
-  return checkLimits(
+  return registryError(
     'too-large',
     `value of ${value.length} bytes: the limit is ${limits.maxValueBytes} (maxValueBytes)`,
     limitFields('maxValueBytes', limits.maxValueBytes),
@@ -136,7 +136,7 @@ export function checkLabel(
   limits: RegistryLimits,
 ): RegistryError | undefined {
   if (label.length <= limits.maxLabelBytes) return undefined;
-  return checkLimits(
+  return registryError(
     'too-large',
     `${what} of ${label.length} bytes: the limit is ${limits.maxLabelBytes} (maxLabelBytes)`,
     limitFields('maxLabelBytes', limits.maxLabelBytes),
@@ -145,7 +145,7 @@ export function checkLabel(
 
 export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryError | undefined {
   if (Number.isInteger(ttlMs) && ttlMs >= 0 && ttlMs <= limits.maxTtlMs) return undefined;
-  return checkLimits(
+  return registryError(
     'invalid-argument',
     'ttl must be a whole number of ms from 0 (never expires) to ' +
       `${limits.maxTtlMs} (maxTtlMs), not ${ttlMs}`,
@@ -162,7 +162,7 @@ export function checkSessionTtl(
   const { minSessionTtlMs } = limits;
   const most = limits[longest];
   if (Number.isInteger(ttlMs) && ttlMs >= minSessionTtlMs && ttlMs <= most) return undefined;
-  return checkLimits(
+  return registryError(
     'invalid-argument',
     'session ttl must be a whole number of ms from ' +
       `${minSessionTtlMs} (minSessionTtlMs) to ${most} (${longest}), not ${ttlMs}`,
@@ -177,7 +177,7 @@ export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryEr
   const { maxLockDelayMs } = limits;
   const fits = mode === 'semaphore' ? permits >= 1 && permits <= limit : permits + limit === 0;
   if (!fits) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       mode === 'semaphore'
         ? `permits must be from 1 to the limit, not ${permits} of ${limit}`
@@ -185,7 +185,7 @@ export function checkTerms(terms: LockTerms, limits: RegistryLimits): RegistryEr
     );
   }
   if (Number.isInteger(delayMs) && delayMs >= 0 && delayMs <= maxLockDelayMs) return undefined;
-  return checkLimits(
+  return registryError(
     'invalid-argument',
     `lock-delay must be a whole number of ms from 0 to ${maxLockDelayMs} (maxLockDelayMs), ` +
       `not ${delayMs}`,

@@ -1,7 +1,7 @@
 import type { Session } from './store/session-table.ts';
 import { GUEST, NODE, type Rights } from './store/rights.ts';
 import { checkLoggedIn } from './authorization/authorize.ts';
-import { checkLimits } from './limit-checks.ts';
+import { registryError } from './limit-checks.ts';
 import type { ParsedCommand } from './parse-command.ts';
 import type { RegistryError } from './schema/types.ts';
 
@@ -26,7 +26,7 @@ export function checkLogin(
   if (rights.isOpen || login === NODE || session.owner === rights.userOf(login)) return undefined;
   // The client may have opened the session before this login. It then opens a new one by itself.
   const why = 'it was opened by another user, or before this client had logged in';
-  return checkLimits(
+  return registryError(
     'session-expired',
     `session ${session.id} is not open for this login: ${why}`,
     {

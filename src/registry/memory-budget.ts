@@ -5,7 +5,7 @@
 import { KIB, MIB } from '../base/index.ts';
 import type { MemoryLimit } from './schema/cluster-limits.ts';
 import type { RegistryError } from './schema/types.ts';
-import { checkLimits } from './limit-checks.ts';
+import { registryError } from './limit-checks.ts';
 import type { StateMemory } from './store/state-memory.ts';
 
 /** Machines stop growing at this share of the limit. Keys and timers may use the rest. */
@@ -107,7 +107,7 @@ export class MemoryBudget {
     const limit = (Math.min(heapBytes, totalBytes) / MIB).toFixed(1);
     const why = `the smallest node has ${limit} MiB for the state`;
     const more = 'start the nodes with more memory (--max-old-space-size) or another maxStateBytes';
-    return checkLimits(
+    return registryError(
       'state-full',
       `there is no room for ${what}: ${why}; ${remedy}, or ${more}`,
       {

@@ -9,7 +9,7 @@ import {
 } from './schema/codec/command.ts';
 import { type OversizedCommand, SIZES_FIRST_LEVEL } from './schema/codec/item-limit.ts';
 import type { CommandHeader, RegistryError } from './schema/types.ts';
-import { checkLimits } from './limit-checks.ts';
+import { registryError } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 
 /**
@@ -38,7 +38,7 @@ export function parseCommand(
   const needed = levelForCommand(bytes);
   if (needed > level) {
     const why = `it takes a cluster of level ${needed}, this one is at ${level}`;
-    return checkLimits('invalid-command', `the command cannot be carried out yet: ${why}`);
+    return registryError('invalid-command', `the command cannot be carried out yet: ${why}`);
   }
   try {
     const read = decodeWithin(bytes, level < SIZES_FIRST_LEVEL ? undefined : limits, loginOfBatch);
@@ -47,7 +47,7 @@ export function parseCommand(
     if (!(error instanceof MalformedBytesError)) throw error;
     // Without a readable header it is not a newer release's command either.
     if (error instanceof NewerFormatError && hasHeader(bytes)) throw error;
-    return checkLimits('invalid-command', `the command cannot be read: ${error.message}`);
+    return registryError('invalid-command', `the command cannot be read: ${error.message}`);
   }
 }
 
@@ -55,7 +55,7 @@ export function parseCommand(
 export function parsePart(state: RegistryState, bytes: Uint8Array, login: number): ParsedCommand {
   const read = parseCommand(state, bytes, login);
   if ('code' in read || read.command === undefined || isBatchable(read.command)) return read;
-  return checkLimits(
+  return registryError(
     'invalid-command',
     `a command of type ${read.command.type} is not joined to others`,
   );
@@ -78,10 +78,10 @@ export function checkItems(state: RegistryState, bytes: Uint8Array): RegistryErr
 function tooManyItems({ isTxn, items, maxItems }: OversizedCommand): RegistryError {
   if (!isTxn) {
     const rule = `the limit is ${maxItems}; send several commands`;
-    return checkLimits('too-large', `command with lists of at least ${items} items: ${rule}`);
+    return registryError('too-large', `command with lists of at least ${items} items: ${rule}`);
   }
   const rule = `the limit is ${maxItems} (maxTxnOps)`;
-  return checkLimits(
+  return registryError(
     'too-large',
     `transaction of at least ${items} compares and operations: ${rule}`,
     limitFields('maxTxnOps', maxItems),

@@ -8,7 +8,7 @@ import { CurrentAuthorizationState } from './authorization/authorization-state.t
 import { FIRST_CLIENT_KEY } from './schema/reserved-keys.ts';
 import { authorize } from './authorization/authorize.ts';
 import { permissionsForQuery } from './authorization/query-permissions.ts';
-import { checkLimits } from './limit-checks.ts';
+import { registryError } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 import type { Steps } from './steps.ts';
 import { sessionWithKeys } from './queries/session-keys.ts';
@@ -47,7 +47,7 @@ export function runQuery(
     if (!(error instanceof MalformedBytesError)) throw error;
     const fields: ErrorFields =
       error instanceof UnknownQueryError ? { reason: 'unknown-query' } : {};
-    return checkLimits('invalid-command', `the query cannot be read: ${error.message}`, fields);
+    return registryError('invalid-command', `the query cannot be read: ${error.message}`, fields);
   }
   const { rights } = state;
   const isAllowed =
@@ -126,7 +126,7 @@ function dispatch(
 
 function get(state: RegistryState, time: number, key: ByteString): QueryResponse {
   const { store } = state;
-  if (key.length === 0) return checkLimits('invalid-key', 'a key must not be empty');
+  if (key.length === 0) return registryError('invalid-key', 'a key must not be empty');
   const entry = store.find(key);
   const live = entry?.live;
   const record = live === undefined || store.isDue(live) ? undefined : live;

@@ -1,6 +1,6 @@
 import { finish, FIRST_LEVEL, type StateEntry } from '../base/index.ts';
 import { EntryApplier } from './entry-applier.ts';
-import { checkDiverged } from './commands/machines.ts';
+import { checkNotDiverged } from './commands/machines.ts';
 import { machineOfEvents } from './schema/reserved-keys.ts';
 import { skippedEntries } from './commands/skips.ts';
 import { checkBounds, checkLockName } from './queries/key-limits.ts';
@@ -343,7 +343,8 @@ export class RegistryStateMachine {
   /** Returns a rejection for a watch with too long bounds, or of a machine that is not served. */
   checkRange(range: KeyRange): RegistryError | undefined {
     const machine = machineOfEvents(range.start);
-    if (machine !== undefined && !this.serves(machine)) return checkDiverged(this.#state, machine);
+    if (machine !== undefined && !this.serves(machine))
+      return checkNotDiverged(this.#state, machine);
     return checkBounds(this.#state, range);
   }
 

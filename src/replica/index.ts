@@ -2,4 +2,4 @@
 export type { HostedNode, NodeStart, ReplicaHost, ReplicaSettings } from './contract.ts';
 export { Replica } from './replica.ts';
 export { StoreLock } from './store-lock.ts';
-export { OWN_SEED_ADDRESS, plantEmptySeed, readStoredMember } from './stored-member.ts';
+export { OWN_SEED_ADDRESS, writeEmptySeed, readStoredMember } from './stored-member.ts';

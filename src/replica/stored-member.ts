@@ -60,7 +60,7 @@ function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membershi
  * Writes an empty state as the seed of a new cluster. Its revisions, tokens and terms then start
  * from the date, above those of any cluster that was lost before.
  */
-export function plantEmptySeed(
+export function writeEmptySeed(
   store: LogStore,
   { id, clusterName }: { readonly id: string; readonly clusterName: string },
   state: AsyncIterable<Uint8Array>,

@@ -40,7 +40,7 @@ export type AcceptResult =
   /** The caller closes the socket. `silent`: the other side has sent nothing. */
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
 
-export type OfferResult =
+export type HelloResult =
   | {
       readonly type: 'accepted';
       readonly version: number;
@@ -184,7 +184,7 @@ export function offerHello(
   socket: Socket,
   hello: Hello,
   options: HandshakeOptions,
-  done: (result: OfferResult) => void,
+  done: (result: HelloResult) => void,
 ): void {
   const reader = new HelloReader('helloReply', options.maxHelloBytes, hello.version);
   readOpening(socket, reader, options, (result) => {
@@ -195,7 +195,7 @@ export function offerHello(
   socket.write(encodeHello(hello));
 }
 
-function readResponse(opening: Opening): OfferResult {
+function readResponse(opening: Opening): HelloResult {
   try {
     const reply = decodeHelloReply(opening.frame.head);
     const { version, decoder } = opening;
@@ -212,7 +212,7 @@ function readResponse(opening: Opening): OfferResult {
  * The version with which to reconnect, after the other side has rejected a newer one than it
  * supports; undefined when a retry is useless.
  */
-export function otherVersion(offered: number, result: OfferResult): number | undefined {
+export function otherVersion(offered: number, result: HelloResult): number | undefined {
   if (result.type !== 'refused' || result.code !== 'wrong-version') return undefined;
   return result.version < offered ? result.version : undefined;
 }

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
 import { HoldfastError } from '../../src/base/index.ts';
-import { patientPut } from '../../src/cli/import/put-records.ts';
+import { retryingPut } from '../../src/cli/import/put-records.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-import-'));
@@ -80,9 +80,9 @@ test('[CLI-173] an import gives up once no put has succeeded for the time of --w
     return Promise.reject(new HoldfastError('no-quorum', 'two of three are away'));
   };
   const record = { key: 'a', value: '1' };
-  await assert.rejects(patientPut(away, 500)(record), /two of three/);
+  await assert.rejects(retryingPut(away, 500)(record), /two of three/);
   assert.ok(tries > 1, `${tries} tries`);
-  await assert.rejects(patientPut(reject, 60_000)(record), /by another/);
+  await assert.rejects(retryingPut(reject, 60_000)(record), /by another/);
 });
 
 test('[CLI-174] export keeps bytes and TTLs, and import puts them back', async () => {

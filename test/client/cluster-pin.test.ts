@@ -95,7 +95,7 @@ test('[API-942] a client stays with a cluster that has a leader', async () => {
   for (let round = 0; round < 10; round++) {
     await environment.advance(5_000);
     assert.equal(connector.current?.address, 'old');
-    if (round % 2 === 0) connector.passOver(connector.current);
+    if (round % 2 === 0) connector.failOver(connector.current);
     else connector.current.close('the network failed');
   }
   connector.close();
@@ -104,7 +104,7 @@ test('[API-942] a client stays with a cluster that has a leader', async () => {
 test('[API-942] a client leaves an old node without a leader after 3 s', async () => {
   const { connector, environment, closed } = connectorBetween(() => '');
   await environment.advance(2_000);
-  connector.passOver(connector.current!);
+  connector.failOver(connector.current!);
   await environment.advance(500);
   assert.equal(connector.current?.address, 'old');
   await environment.advance(1_000);

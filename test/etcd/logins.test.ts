@@ -10,7 +10,7 @@ import {
   Callers,
   type Client,
   type SharedByClients,
-  type Visit,
+  type AdmittedConnection,
 } from '../../src/gateways/etcd/node/index.ts';
 import type { UnaryMethod } from '../../src/gateways/etcd/services/index.ts';
 import { startCluster, until } from '../embed/support/cluster.ts';
@@ -119,7 +119,10 @@ test('[ETCD-30] a login waits while many passwords are being checked', async () 
 test('[ETCD-30] who is gone before the token was checked gets no channel', async () => {
   const logins = { byToken: () => sleep(1, 7), msLeft: () => Infinity };
   const node = { logins, status: () => ({ id: 'a' }) };
-  const visit = { channelsFor: () => assert.fail, left: () => undefined } as unknown as Visit;
+  const visit = {
+    channelsFor: () => assert.fail,
+    left: () => undefined,
+  } as unknown as AdmittedConnection;
   const common = { node, authors: { find: () => undefined } } as unknown as SharedByClients;
   const callers = new Callers(visit, new Socket(), common);
   const found = callers.find({ token: 'x' });

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { setImmediate as nextTurn } from 'node:timers/promises';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { ObservedStore } from '../../jepsen-lite/simulation/observed-store.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import { snapshotMeta } from '../../src/log-store/conformance/rig.ts';
@@ -11,7 +11,7 @@ for (const crashes of [false, true]) {
   const name = crashes ? 'a process that crashed meanwhile learns nothing' : 'a process learns';
   test(`${name} of the end of its snapshot`, async () => {
     const world = new World();
-    const life = new Life(world, 'a');
+    const life = new SimulatedProcess(world, 'a');
     const reported: string[] = [];
     const observer = {
       opened: () => undefined,

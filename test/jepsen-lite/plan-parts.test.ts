@@ -14,7 +14,7 @@ import { outputOf } from '../../jepsen-lite/plan/outputs.ts';
 import { descendantsOf } from '../../jepsen-lite/plan/processes.ts';
 import { Programs } from '../../jepsen-lite/plan/programs.ts';
 import { servedShare } from '../../jepsen-lite/plan/violation-text.ts';
-import { Dice, createRandom } from '../../jepsen-lite/simulation/random.ts';
+import { RandomSource, createRandom } from '../../jepsen-lite/simulation/random.ts';
 import { directory, FETCH, planFile, START } from './support/plan-files.ts';
 import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
 
@@ -29,7 +29,7 @@ function kindsIn(faults: readonly string[]): string[] {
 test('[PLAN-6] the seed decides the faults, and each kind comes in short runs too', () => {
   const run = { clients: 5, faultsMs: 20_000, everyMs: 2_000, groups: PLAN_GROUPS };
   const drawn = (seed: number, nodes: readonly string[], groups = PLAN_GROUPS): string[] => {
-    const faults = drawPlanFaults(new Dice(createRandom(seed)), { ...run, nodes, groups });
+    const faults = drawPlanFaults(new RandomSource(createRandom(seed)), { ...run, nodes, groups });
     assert.ok(!JSON.stringify(faults).includes('leader'), 'nothing is known of a leader');
     return faults.map(({ type, atMs, forMs }) => `${type} ${atMs} ${forMs}`);
   };

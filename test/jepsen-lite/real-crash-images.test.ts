@@ -11,7 +11,7 @@ import type { Loss } from '../../jepsen-lite/real/crash-images/loss.ts';
 import { findRecorder } from '../../jepsen-lite/real/crash-images/recorder.ts';
 import { record } from '../../jepsen-lite/real/crash-images/record.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
-import { Dice, randomFor } from '../../jepsen-lite/simulation/random.ts';
+import { RandomSource, randomFor } from '../../jepsen-lite/simulation/random.ts';
 import { MAIN, runJepsenLite } from './support/run-jepsen-lite.ts';
 
 /** The first is the one whose journal is written by this project alone. */
@@ -80,7 +80,7 @@ const TRACE = [
 
 test('[REAL-5] a sync covers what was written before it began, and nothing later', () => {
   const steps = parseTrace(TRACE, AT);
-  const dice = new Dice(randomFor(1, 'images'));
+  const dice = new RandomSource(randomFor(1, 'images'));
   const dropped = imageAt(steps, steps.length, 'dropped', dice);
   assert.equal(dropped.files.get('/store/a')?.toString(), 'abcd');
   assert.deepEqual([dropped.begun, dropped.done], [2, 1]);
@@ -100,7 +100,7 @@ test('[REAL-5] a write that syncs itself covers its own bytes only', () => {
     `7 pwrite64(4</store/a>, "${hex('gh')}", 2, 6) = 2`,
   ].join('\n');
   const steps = parseTrace(trace, AT);
-  const dropped = imageAt(steps, steps.length, 'dropped', new Dice(randomFor(1, 'images')));
+  const dropped = imageAt(steps, steps.length, 'dropped', new RandomSource(randomFor(1, 'images')));
   assert.equal(dropped.files.get('/store/a')?.toString(), '\0\0\0\0ef');
 });
 
@@ -118,7 +118,12 @@ test('[REAL-5] a name lasts once its directory was synced, and not with its file
   ].join('\n');
   const steps = parseTrace(trace, AT);
   const namesAfter = (loss: Loss, seed = 1): string => {
-    const { files } = imageAt(steps, steps.length, loss, new Dice(randomFor(seed, 'names')));
+    const { files } = imageAt(
+      steps,
+      steps.length,
+      loss,
+      new RandomSource(randomFor(seed, 'names')),
+    );
     return [...files.keys()]
       .map((path) => path.slice(-1))
       .toSorted()

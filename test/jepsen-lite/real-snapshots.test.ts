@@ -6,7 +6,7 @@ import type { SeenStatus } from '../../jepsen-lite/real/node-access.ts';
 import { SnapshotTrials } from '../../jepsen-lite/real/snapshot-trials.ts';
 import { coverageLines } from '../../jepsen-lite/report/coverage.ts';
 import { untestedOf } from '../../jepsen-lite/report/untested.ts';
-import { Dice } from '../../jepsen-lite/simulation/random.ts';
+import { RandomSource } from '../../jepsen-lite/simulation/random.ts';
 import { sampleRecord } from './support/sample-record.ts';
 
 const TRAILING = 10;
@@ -51,7 +51,7 @@ class GrowingCluster {
 
 async function trialsOf(initialMembers: readonly string[]): Promise<readonly string[]> {
   const cluster = new GrowingCluster(initialMembers);
-  const dice = new Dice(() => 0.99);
+  const dice = new RandomSource(() => 0.99);
   const parts = { lives: cluster, observer: cluster, trailingEntries: TRAILING, dice };
   await new SnapshotTrials({ ...parts, pollMs: 0, isOver: () => false }).run();
   return cluster.events;

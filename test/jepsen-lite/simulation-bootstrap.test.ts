@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { drawBootstrapFaults } from '../../jepsen-lite/faults/bootstrap-faults.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
-import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
+import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
@@ -49,7 +49,7 @@ test('[JEPSEN-26] each kind of bootstrap fault is drawn, and kept in replay file
   const kinds = new Set<string>();
   const targets = { nodes: NODES, clients: 1, faultsMs: 30_000, electionTimeoutMs: 150 };
   for (let seed = 1; seed <= 50; seed++) {
-    const dice = new Dice(createRandom(seed));
+    const dice = new RandomSource(createRandom(seed));
     const faults = drawBootstrapFaults(dice, { ...targets, clocksMayPart: true });
     for (const { type, atMs } of faults) kinds.add(atMs === 0 ? `${type} at once` : type);
     const schedule = { seed, configuration, faults, operations: [] };

@@ -3,7 +3,10 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Job } from '../../jepsen-lite/checkers/jobs/records.ts';
 import { LEADER, type Fault } from '../../jepsen-lite/faults/fault.ts';
-import { drawConfiguration, type Wishes } from '../../jepsen-lite/simulation/configuration.ts';
+import {
+  drawConfiguration,
+  type RunOverrides,
+} from '../../jepsen-lite/simulation/configuration.ts';
 import { NOTICED } from '../../jepsen-lite/simulation/edited-code-trial.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
@@ -12,7 +15,7 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 const IS_LONG = process.env['HOLDFAST_LONG'] !== undefined;
 const LONG = { skip: !IS_LONG };
 const SEED = 3;
-const wishes: Wishes = {
+const wishes: RunOverrides = {
   workload: 'machine-jobs',
   nodes: 3,
   clients: 3,

@@ -5,7 +5,7 @@ import type { Fault, UpgradeFault } from '../../jepsen-lite/faults/fault.ts';
 import { drawUpgrades } from '../../jepsen-lite/faults/upgrades.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { LevelSafety } from '../../jepsen-lite/simulation/level-safety.ts';
-import { Dice, createRandom } from '../../jepsen-lite/simulation/random.ts';
+import { RandomSource, createRandom } from '../../jepsen-lite/simulation/random.ts';
 import { formatReplay, parseReplay } from '../../jepsen-lite/simulation/replay-file.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
@@ -64,7 +64,7 @@ test('[JEPSEN-25] many seeds found a mixed cluster, and upgrade it', () => {
     mixed += 1;
     assert.ok(newestLevels.length === nodes && newestLevels.includes(1));
     const targets = { nodes: NODES, faultsMs: 10_000, electionTimeoutMs: 150 };
-    for (const fault of drawUpgrades(new Dice(createRandom(seed)), targets)) {
+    for (const fault of drawUpgrades(new RandomSource(createRandom(seed)), targets)) {
       kinds.add(fault.type);
       assert.ok(fault.atMs >= 0 && fault.atMs < 10_000);
     }

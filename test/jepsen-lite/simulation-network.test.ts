@@ -1,7 +1,7 @@
 /** What a connection in the simulated network notices about its other end. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { MessageLog } from '../../jepsen-lite/simulation/message-log.ts';
 import { SimulatedNetwork } from '../../jepsen-lite/simulation/network.ts';
 import { SimulatedTransport } from '../../jepsen-lite/simulation/transport.ts';
@@ -15,7 +15,7 @@ const A = 'a' as NodeId;
 const B = 'b' as NodeId;
 const ADDRESSES = new Map([A, B].map((id) => [id, `${id}:1`]));
 
-interface Station {
+interface NetworkNode {
   readonly transport: SimulatedTransport;
   /** Its events: `a` and the store when it sees a peer, `lost` and the time when it loses one. */
   readonly reported: string[];
@@ -45,7 +45,7 @@ class Pair {
     });
   }
 
-  start(id: NodeId, storeId: string): Station {
+  start(id: NodeId, storeId: string): NetworkNode {
     const address = ADDRESSES.get(id)!;
     const own: PeerIdentity = {
       id,
@@ -58,7 +58,7 @@ class Pair {
       founding: undefined,
     };
     const reported: string[] = [];
-    const life = new Life(this.world, id);
+    const life = new SimulatedProcess(this.world, id);
     const transport = new SimulatedTransport(this.network, life, id, address);
     transport.setPeers(ADDRESSES);
     void transport.start({

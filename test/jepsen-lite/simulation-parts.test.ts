@@ -4,16 +4,16 @@ import { test } from 'node:test';
 import { drawFaults } from '../../jepsen-lite/faults/draw-faults.ts';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { SimulatedDisk } from '../../jepsen-lite/simulation/disk.ts';
-import { Clock, Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { Clock, SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { SimulatedMedium } from '../../jepsen-lite/simulation/medium.ts';
-import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
+import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
 import type { Entry, LogIndex, Term } from '../../src/raft/index.ts';
 
 test('[JEPSEN-14] a paused process handles its events later, in order', async () => {
   const world = new World();
-  const life = new Life(world, 'a');
+  const life = new SimulatedProcess(world, 'a');
   const done: string[] = [];
   life.stalledUntil = 10;
   world.at(1, () => life.run(() => done.push('first')));
@@ -33,7 +33,7 @@ test('[JEPSEN-14] a paused process handles its events later, in order', async ()
 test("[JEPSEN-40] a machine's monotonic clock stands still while it sleeps", async () => {
   const world = new World();
   const clock = new Clock(world);
-  const life = new Life(world, 'a', { clock });
+  const life = new SimulatedProcess(world, 'a', { clock });
   const readings: number[] = [];
   world.at(10, () => life.pause(5_010, true));
   world.at(20, () => life.run(() => readings.push(life.now(), life.monotonic(), clock.now())));
@@ -44,11 +44,11 @@ test("[JEPSEN-40] a machine's monotonic clock stands still while it sleeps", asy
 
 test('[JEPSEN-14] timers follow the clock of their process, never early', async () => {
   const world = new World();
-  const dice = new Dice(createRandom(3));
+  const dice = new RandomSource(createRandom(3));
   for (let i = 0; i < 200; i++) {
     const clock = new Clock(world, 1_000_000 * dice.random());
     clock.rate = dice.between(0.5, 1.5);
-    const life = new Life(world, 'a', { clock });
+    const life = new SimulatedProcess(world, 'a', { clock });
     const dueMs = life.now() + dice.between(0, 100);
     let firedMs = -1;
     life.setTimer(dueMs - life.now(), () => {
@@ -74,15 +74,15 @@ function entry(at: number): Entry {
 interface Machine {
   readonly world: World;
   readonly disk: SimulatedDisk;
-  readonly boot: () => { readonly life: Life; readonly store: BackedLogStore };
+  readonly boot: () => { readonly life: SimulatedProcess; readonly store: BackedLogStore };
 }
 
 function machine(seed: number): Machine {
   const world = new World(seed);
   const options = { minLatencyMs: 1, maxLatencyMs: 2, isSynchronous: false };
-  const disk = new SimulatedDisk(options, new Dice(createRandom(seed)));
+  const disk = new SimulatedDisk(options, new RandomSource(createRandom(seed)));
   const boot: Machine['boot'] = () => {
-    const life = new Life(world, 'a');
+    const life = new SimulatedProcess(world, 'a');
     const store = new BackedLogStore(new BlockBackend(new SimulatedMedium(disk, life, world)));
     return { life, store };
   };
@@ -181,7 +181,7 @@ test('[JEPSEN-16] every kind of fault is drawn, within its time', () => {
   for (let seed = 1; seed <= 300; seed++) {
     const targets = { nodes: ['a', 'b', 'c', 'd', 'e'], clients: 2, faultsMs: 30_000 };
     const pace = { electionTimeoutMs: 300, clocksMayPart: true };
-    const faults = drawFaults(new Dice(createRandom(seed)), { ...targets, ...pace });
+    const faults = drawFaults(new RandomSource(createRandom(seed)), { ...targets, ...pace });
     for (const fault of faults) {
       kinds.add(fault.type === 'partition' ? `partition ${fault.shape}` : fault.type);
       assert.ok(fault.atMs >= 0 && fault.atMs <= 30_000 && fault.forMs >= 0);
@@ -200,7 +200,7 @@ test('[KIT-1] with leases, some leaders receive responses late and are then cut 
   const drawn = (seed: number, clocksMayPart: boolean, ...kinds: string[]): readonly Fault[] => {
     const targets = { nodes, clients: 2, faultsMs: 10_000, electionTimeoutMs: 150, clocksMayPart };
     const chosen = kinds.length === 0 ? targets : { ...targets, kinds: new Set(kinds) };
-    return drawFaults(new Dice(createRandom(seed)), chosen);
+    return drawFaults(new RandomSource(createRandom(seed)), chosen);
   };
   const isLate = (faults: readonly Fault[]): boolean =>
     faults.some((cut) => {

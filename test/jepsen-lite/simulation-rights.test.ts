@@ -1,7 +1,7 @@
 /** Users of simulated clusters, whose rights change under load. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import type { Wishes } from '../../jepsen-lite/simulation/configuration.ts';
+import type { RunOverrides } from '../../jepsen-lite/simulation/configuration.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
@@ -9,7 +9,7 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 const workload = 'rights';
 const SHORT = { workload, nodes: 3, clients: 3, faultsMs: 3_000 } as const;
 
-async function passed(seed: number, wishes: Wishes): Promise<RunRecord> {
+async function passed(seed: number, wishes: RunOverrides): Promise<RunRecord> {
   const { record } = await runSimulation({ seed, wishes });
   assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
   return record;

@@ -2,14 +2,14 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { drawSettingChanges } from '../../jepsen-lite/faults/setting-changes.ts';
-import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
+import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
 
 const NODES = ['n1', 'n2', 'n3'];
 const targets = { nodes: NODES, clients: 1, faultsMs: 60_000, electionTimeoutMs: 150 };
 const initial = { electionTimeoutMs: 150, heartbeatMs: 30, tickMs: 15 };
 
 test('[JEPSEN-29] sometimes all but the leader, which is cut off, get new settings at once', () => {
-  const dice = new Dice(createRandom(2));
+  const dice = new RandomSource(createRandom(2));
   const faults = drawSettingChanges(dice, { ...targets, clocksMayPart: false }, initial);
   const all = faults.some((fault) => {
     if (fault.type !== 'partition') return false;
@@ -22,7 +22,7 @@ test('[JEPSEN-29] sometimes all but the leader, which is cut off, get new settin
 });
 
 test('[JEPSEN-29] nodes get new settings one by one, and lead with them meanwhile', () => {
-  const dice = new Dice(createRandom(1));
+  const dice = new RandomSource(createRandom(1));
   const faults = drawSettingChanges(dice, { ...targets, clocksMayPart: false }, initial);
   const changes = faults.filter((fault) => fault.type === 'settings');
   const first = changes.slice(0, 3);

@@ -4,7 +4,7 @@ import { CommitDelay } from '../../src/node/calls/commit-delay.ts';
 import { CallTiming, defaultSettings } from '../../src/node/index.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import type { NodeId } from '../../src/raft/index.ts';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 interface Fixture {
@@ -19,7 +19,7 @@ function fixture(): Fixture {
   const delay = new CommitDelay({
     id: 'a' as NodeId,
     settings: defaultSettings,
-    environment: new Life(world, 'a'),
+    environment: new SimulatedProcess(world, 'a'),
     instruments: new Instruments(),
     clock: new CallTiming(),
     post: (completion) => completion(),

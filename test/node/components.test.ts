@@ -6,7 +6,7 @@ import { MemoryLogStore } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { CallResult } from '../../src/node/index.ts';
 import { DiskWriter } from '../../src/node/disk/disk-writer.ts';
-import { encodeWork, firstIdOfLife } from '../../src/node/calls/forward-codec.ts';
+import { encodeWork, firstIdOfIncarnation } from '../../src/node/calls/forward-codec.ts';
 import { ForwardReceiver } from '../../src/node/calls/forward-receiver.ts';
 import { ForwardSender } from '../../src/node/calls/forward-sender.ts';
 import { LeaderSideRunner } from '../../src/node/calls/leader-side-runner.ts';
@@ -113,7 +113,7 @@ test('[NODE-12] a forwarded request is taken once, whatever the network repeats'
   for (let id = 1; id < 10_000; id++) forwards.received(request(id, 5));
   assert.equal(taken.length, count);
   // After a restart, the sender numbers its requests separately.
-  forwards.received(request(firstIdOfLife(0.5) + 1, 5));
+  forwards.received(request(firstIdOfIncarnation(0.5) + 1, 5));
   assert.equal(taken.length, count + 1);
   assert.deepEqual(sent, []);
 });
@@ -123,13 +123,13 @@ test('[NODE-12] nor is it taken twice after a thousand restarts of another node'
   const waiting = request(1, 5);
   forwards.received(waiting);
   for (let life = 1; life <= 3_000; life++) {
-    forwards.received({ ...request(firstIdOfLife(life / 4_096), 5), from: 'c' as NodeId });
+    forwards.received({ ...request(firstIdOfIncarnation(life / 4_096), 5), from: 'c' as NodeId });
     // A sender that waits for a response retries its request periodically.
     if (life % 500 === 0) forwards.received(waiting);
   }
   assert.equal(taken.length, 3_001);
   assert.equal(taken.filter((id) => id === 1).length, 1);
-  forwards.received({ ...request(firstIdOfLife(1 / 4_096), 5), from: 'c' as NodeId });
+  forwards.received({ ...request(firstIdOfIncarnation(1 / 4_096), 5), from: 'c' as NodeId });
   assert.equal(taken.length, 3_002, 'the memory is bounded, so the oldest start is forgotten');
 });
 

@@ -1,7 +1,7 @@
 /** The follower's side of forwarding against a model, with repeated, partial and late responses. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { createRandom, Dice } from '../../jepsen-lite/simulation/random.ts';
+import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import { decodeWork, encodeResults } from '../../src/node/calls/forward-codec.ts';
 import { ForwardSender, type ForwardKind } from '../../src/node/calls/forward-sender.ts';
@@ -34,7 +34,7 @@ interface Call {
 const nameOf = (command: Uint8Array): string => Buffer.from(command).toString();
 
 class Model {
-  readonly #dice: Dice;
+  readonly #dice: RandomSource;
   readonly #sender: ForwardSender;
   readonly #requests: ForwardRequest[] = [];
   #open: Call[] = [];
@@ -47,7 +47,7 @@ class Model {
   #silent: NodeId | undefined;
 
   constructor(seed: number) {
-    this.#dice = new Dice(createRandom(seed));
+    this.#dice = new RandomSource(createRandom(seed));
     this.#sender = new ForwardSender(runtimeOf(new World(seed)), {
       send: (request) => void this.#requests.push(request),
       term: () => this.#term as Term,

@@ -7,7 +7,7 @@ import { Reads } from '../../src/node/calls/reads.ts';
 import type { Runtime } from '../../src/node/runtime/runtime.ts';
 import { failure } from '../../src/node/runtime/waiter.ts';
 import type { LogIndex, NodeId } from '../../src/raft/index.ts';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 interface Served {
@@ -18,12 +18,12 @@ interface Served {
 }
 
 /** The reads of a leader whose lease is valid according to its ticks. */
-function leasing(environment: (life: Life) => Runtime['environment']): Served {
+function leasing(environment: (life: SimulatedProcess) => Runtime['environment']): Served {
   const world = new World();
   const runtime: Runtime = {
     id: 'a' as NodeId,
     settings: defaultSettings,
-    environment: environment(new Life(world, 'a')),
+    environment: environment(new SimulatedProcess(world, 'a')),
     instruments: new Instruments(),
     clock: new CallTiming(),
     post: (completion) => completion(),

@@ -1,7 +1,7 @@
 /** A node with a slow disk that is the only one able to lead. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 import type { CampaignPermit } from '../../src/node/calls/campaign-permit.ts';
 import { DiskHealth } from '../../src/node/disk/disk-health.ts';
@@ -16,7 +16,7 @@ function givesUp(voters: readonly string[]): boolean {
   const runtime = {
     id: 'a' as NodeId,
     settings: defaultSettings,
-    environment: new Life(new World(), 'a'),
+    environment: new SimulatedProcess(new World(), 'a'),
     instruments: new Instruments(),
     clock: new CallTiming(),
     post: (completion: () => void) => completion(),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { World } from '../../jepsen-lite/simulation/world.ts';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { MemoryLogStore } from '../../src/log-store/index.ts';
 import { Applier } from '../../src/node/disk/applier.ts';
 import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
@@ -37,7 +37,7 @@ async function applierWith(index: number): Promise<{
   const runtime = {
     id: 'a' as NodeId,
     settings: defaultSettings,
-    environment: new Life(world, 'a'),
+    environment: new SimulatedProcess(world, 'a'),
     instruments: new Instruments(),
     clock: new CallTiming(),
     post: (completion: () => void) => completion(),

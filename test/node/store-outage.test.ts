@@ -12,7 +12,7 @@ import type { Entry, FetchRequest, LogIndex, NodeId, Raft, Term } from '../../sr
 import { Cluster } from './support/cluster.ts';
 import type { Instance } from './support/cluster.ts';
 import type { Disk } from './support/disk.ts';
-import { Life } from '../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../jepsen-lite/simulation/world.ts';
 
 const ENTRY = makeEntry(1 as LogIndex, 1 as Term, 0, 'command', new Uint8Array(1));
@@ -43,7 +43,7 @@ class ReadingRig {
     const runtime: Runtime = {
       id: 'a' as NodeId,
       settings: defaultSettings,
-      environment: new Life(this.world, 'a'),
+      environment: new SimulatedProcess(this.world, 'a'),
       // `post` resumes the reader, as a loop iteration does.
       instruments: new Instruments(),
       clock: new CallTiming(),

@@ -2,13 +2,13 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { TIMEOUT_LEVEL } from '../../src/raft/index.ts';
-import type { NodeId, Paces, Raft } from '../../src/raft/index.ts';
+import type { NodeId, TickSettings, Raft } from '../../src/raft/index.ts';
 import { heartbeatResponse, HEARTBEAT_TICKS, LoneCore, voteRequest } from './lone-core.ts';
 
 const VOTERS = ['a', 'b', 'c'];
 
 /** A timeout of n ms is n ticks long. */
-const pacesOf = (timeoutMs: number): Paces => ({
+const pacesOf = (timeoutMs: number): TickSettings => ({
   electionTicks: timeoutMs,
   heartbeatTicks: HEARTBEAT_TICKS,
   leaseMarginTicks: 1,

@@ -2,7 +2,7 @@
 import * as fc from 'fast-check';
 import type {
   Grant,
-  LoginWay,
+  LoginMethod,
   Power,
   RightsCommand,
   Revision,
@@ -28,7 +28,7 @@ export const anyGrant: fc.Arbitrary<Grant> = fc.record({
   end: fc.constantFrom(undefined, ...NAMES),
 });
 
-const way: fc.Arbitrary<LoginWay> = fc.oneof(
+const way: fc.Arbitrary<LoginMethod> = fc.oneof(
   fc.record({ type: fc.constant('certificate' as const), name }),
   fc.record({ type: fc.constant('token' as const), ...verifier }),
   fc.record({

@@ -3,7 +3,7 @@ import type {
   CommandHeader,
   Grant,
   Login,
-  LoginWay,
+  LoginMethod,
   Power,
   RegistryCommand,
   RegistryResult,
@@ -49,7 +49,7 @@ export class RightsRig extends Rig {
   }
 
   putLogin(login: Partial<Login>, at: number = AT_ANY): RegistryResult {
-    const way: LoginWay = { type: 'certificate', name: `cn ${login.user}` };
+    const way: LoginMethod = { type: 'certificate', name: `cn ${login.user}` };
     return this.do({
       type: 'putLogin',
       at: at as Revision,

@@ -9,7 +9,7 @@ import {
   encodeQuery,
   type CommandHeader,
   type Grant,
-  type LoginWay,
+  type LoginMethod,
   type NameKind,
   type RequiredPermission,
   type QueryResponse,
@@ -268,7 +268,7 @@ test('[SM-137] no user can keep nodes busy with logins that are costly to check'
   const usual = { type: 'password', salt: hash, stored: hash, server: hash } as const;
   const cost = { log2N: 15, blockSize: 8, parallelism: 1 };
   idOf(rig.putLogin({ user, way: { ...usual, ...cost } }));
-  const bad: readonly LoginWay[] = [
+  const bad: readonly LoginMethod[] = [
     { ...usual, ...cost, log2N: 19 },
     { ...usual, ...cost, log2N: 0 },
     { ...usual, ...cost, parallelism: 9 },

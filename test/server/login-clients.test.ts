@@ -11,7 +11,7 @@ import {
 } from '../../src/client/index.ts';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
 import { decodeResult } from '../../src/protocol/index.ts';
-import type { LoginWay, Revision, RightsCommand } from '../../src/registry/index.ts';
+import type { LoginMethod, Revision, RightsCommand } from '../../src/registry/index.ts';
 import { Asker, TestCluster } from './support/cluster.ts';
 import { until } from './support/network.ts';
 import { encoded } from './support/registry.ts';
@@ -53,7 +53,7 @@ async function change(command: RightsCommand): Promise<number> {
 }
 
 /** Makes a login of `ops`, in place of the one with the id `replaced`. */
-function putLogin(way: LoginWay, replaced = 0): Promise<number> {
+function putLogin(way: LoginMethod, replaced = 0): Promise<number> {
   return change({ type: 'putLogin', at: ANY, login: { id: replaced, user, endsAt: 0, way } });
 }
 

@@ -10,7 +10,7 @@ import {
   offerHello,
   parseAddress,
   PROTOCOL_VERSION,
-  type OfferResult,
+  type HelloResult,
   type StreamKind,
 } from '../../src/wire/index.ts';
 import { TcpTestNetwork, type TcpTestNode } from './support/networks.ts';
@@ -27,8 +27,8 @@ const setTimer = systemEnvironment.setTimer.bind(systemEnvironment);
 const network = new TcpTestNetwork();
 afterEach(() => network.closeAll());
 
-interface Visit {
-  readonly response: OfferResult;
+interface Attempt {
+  readonly response: HelloResult;
   readonly resumed: boolean;
   /** The ticket that resumes the session; it may arrive after the response. */
   readonly ticket: () => Buffer | undefined;
@@ -38,7 +38,7 @@ function visit(
   node: TcpTestNode,
   streamKind: StreamKind,
   options: ConnectionOptions,
-): Promise<Visit> {
+): Promise<Attempt> {
   const payload =
     streamKind === 'client'
       ? encodeClientHello({ clientProtocolVersion: 5, clusterName: '' })

@@ -10,7 +10,7 @@ import type { Contradiction } from '../rules.ts';
 import { byCall } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
 import { placeRejected } from './no-op-calls.ts';
-import { explainConflict, explainInversion, sortRuns, type RunStory } from './run-order.ts';
+import { explainConflict, explainInversion, sortRuns, type RunDescription } from './run-order.ts';
 import { ValueLinks, type Run } from './value-links.ts';
 
 export type SearchOutcome =
@@ -100,7 +100,10 @@ class DistinctValues {
     const conflict = sortRuns(runs);
     if (conflict !== undefined) {
       const [a, b] = conflict;
-      return { type: 'none', ...explainConflict(this.#storyOf(a, links), this.#storyOf(b, links)) };
+      return {
+        type: 'none',
+        ...explainConflict(this.#describeRun(a, links), this.#describeRun(b, links)),
+      };
     }
     const changes = runs.flatMap((run) => links.groupsOf(run).flat());
     if (rejected.length === 0) return { type: 'order', order: changes };
@@ -130,7 +133,7 @@ class DistinctValues {
     return { type: 'none', ...explanation };
   }
 
-  #storyOf(run: Run, links: ValueLinks): RunStory {
+  #describeRun(run: Run, links: ValueLinks): RunDescription {
     const { writes } = this.#accesses;
     const groups = links.groupsOf(run);
     const writers = groups.filter((_, i) => i % 2 === 0).flat();

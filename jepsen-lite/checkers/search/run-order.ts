@@ -31,7 +31,7 @@ function byPosition(a: Run, b: Run): number {
 }
 
 /** The description of a run, for messages. */
-export interface RunStory {
+export interface RunDescription {
   readonly isInitial: boolean;
   /** Its first and its last value; the same if nothing swapped them. */
   readonly from: string;
@@ -44,20 +44,23 @@ export interface RunStory {
 }
 
 /** Explains two runs that each had to come before the other. */
-export function explainConflict(a: RunStory, b: RunStory): Contradiction {
+export function explainConflict(a: RunDescription, b: RunDescription): Contradiction {
   const known = a.isInitial ? [b.first, a.last] : [a.first, b.last, b.first, a.last];
   const operations = byCall([...new Set([...known, ...a.between, ...b.between])]);
   return { message: staleness(a, b) ?? staleness(b, a) ?? inconsistency(a, b), operations };
 }
 
 /** Explains a stale read: a value that was replaced by one write, and read again after that. */
-function staleness(old: RunStory, { first, last, isInitial }: RunStory): string | undefined {
+function staleness(
+  old: RunDescription,
+  { first, last, isInitial }: RunDescription,
+): string | undefined {
   if (isInitial || old.from !== old.to || !(old.isInitial || first === last)) return undefined;
   const replaced = `${old.from} had been replaced by the end of ${describeOperation(first)}`;
   return `${describeOperation(old.last)} is stale: ${replaced}`;
 }
 
-function inconsistency(a: RunStory, b: RunStory): string {
+function inconsistency(a: RunDescription, b: RunDescription): string {
   const [aFirst, aLast, bFirst, bLast] = [a.first, a.last, b.first, b.last].map(describeOperation);
   if (a.isInitial) {
     return (
@@ -71,7 +74,7 @@ function inconsistency(a: RunStory, b: RunStory): string {
   );
 }
 
-function valuesOf({ from, to }: RunStory): string {
+function valuesOf({ from, to }: RunDescription): string {
   return from === to ? from : `${from} to ${to}`;
 }
 

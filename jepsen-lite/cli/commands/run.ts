@@ -10,7 +10,7 @@ import { loadPlan } from '../../plan/check-plan.ts';
 import { PLAN_GROUPS } from '../../plan/draw-faults.ts';
 import { runPlan, type PlanResult } from '../../plan/run-plan.ts';
 import type { PlanOptions } from '../../plan/plan-options.ts';
-import { servedShare, storyOf } from '../../plan/violation-text.ts';
+import { servedShare, describeViolation } from '../../plan/violation-text.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
 import {
   explanationLines,
@@ -151,7 +151,7 @@ function printResult({ record, kept }: PlanResult, format: Format, isInterrupted
   printText(`${outcomeLine(record)}${isInterrupted ? ' (interrupted)' : ''}`);
   const { violation } = record;
   for (const line of violation === undefined ? [] : explanationLines(violation)) printText(line);
-  const story = storyOf(record);
+  const story = describeViolation(record);
   if (story.length > 0) printText('How it came about:');
   for (const line of story) printText(line);
   for (const line of idleFaultLines(record)) printText(line);

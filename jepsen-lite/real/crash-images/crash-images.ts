@@ -8,7 +8,7 @@ import { createStore } from '../../../src/cli/store-choice.ts';
 import { crashScript, type Script } from '../../../src/log-store/conformance/crash-script.ts';
 import { assertModel } from '../../../src/log-store/conformance/model.ts';
 import type { LogStore } from '../../../src/log-store/index.ts';
-import { Dice, randomFor } from '../../simulation/random.ts';
+import { RandomSource, randomFor } from '../../simulation/random.ts';
 import { imageAt, type CrashImage } from './image.ts';
 import { LOSSES, type Loss } from './loss.ts';
 import { record, type Recording } from './record.ts';
@@ -123,7 +123,7 @@ class CrashImages {
     const work = { recorder, kind, safety, seed, operations: OPERATIONS, home };
     const recording = await record(work);
     const create = await loadStores(kind);
-    const dice = new Dice(randomFor(seed, 'crashes'));
+    const dice = new RandomSource(randomFor(seed, 'crashes'));
     for (let i = 0; i < IMAGES_PER_RECORDING && !this.#isOver(); i += AT_ONCE) {
       const count = Math.min(AT_ONCE, IMAGES_PER_RECORDING - i, images - this.#images);
       const crashes = Array.from({ length: Math.max(0, count) }, (_, at): Crash => {
@@ -150,7 +150,7 @@ class CrashImages {
 }
 
 /** Every other crash comes right after an acknowledgement, which must be durable by then. */
-function crashPoint({ steps }: Recording, dice: Dice): number {
+function crashPoint({ steps }: Recording, dice: RandomSource): number {
   const at = 1 + dice.below(steps.length);
   if (dice.chance(0.5)) return at;
   const next = steps.findIndex((step, i) => {

@@ -1,6 +1,6 @@
 /** Possible contents of a disk after a crash in the middle of a recorded run. */
 import { unreachable } from '../../../src/base/index.ts';
-import type { Dice } from '../../simulation/random.ts';
+import type { RandomSource } from '../../simulation/random.ts';
 import { FileContents } from './file-contents.ts';
 import type { Loss } from './loss.ts';
 import { FileNames } from './names.ts';
@@ -22,7 +22,12 @@ export interface CrashImage {
 }
 
 /** The image of a crash after `count` steps. Everything that was synced is there. */
-export function imageAt(steps: readonly Step[], count: number, loss: Loss, dice: Dice): CrashImage {
+export function imageAt(
+  steps: readonly Step[],
+  count: number,
+  loss: Loss,
+  dice: RandomSource,
+): CrashImage {
   const files = new FileNames<FileHistory>();
   let begun = 0;
   let done = 0;
@@ -64,7 +69,7 @@ export function imageAt(steps: readonly Step[], count: number, loss: Loss, dice:
   return { files: contents, begun, done };
 }
 
-function contentsAfterCrash({ changes }: FileHistory, loss: Loss, dice: Dice): Buffer {
+function contentsAfterCrash({ changes }: FileHistory, loss: Loss, dice: RandomSource): Buffer {
   const contents = new FileContents(dice.pick(SECTORS));
   const open = changes.filter(({ isSynced }) => !isSynced).length;
   const reached = newestOf(loss, open, dice);
@@ -81,7 +86,11 @@ function contentsAfterCrash({ changes }: FileHistory, loss: Loss, dice: Dice): B
 }
 
 /** How many of the unsynced changes a sector, or for undefined the length, contains. */
-function newestOf(loss: Loss, open: number, dice: Dice): (sector: number | undefined) => number {
+function newestOf(
+  loss: Loss,
+  open: number,
+  dice: RandomSource,
+): (sector: number | undefined) => number {
   switch (loss) {
     case 'kept':
       return () => open;

@@ -1,6 +1,6 @@
 /** The file names in a recorded run, and which of their changes survive a crash. */
 import { dirname } from 'node:path';
-import type { Dice } from '../../simulation/random.ts';
+import type { RandomSource } from '../../simulation/random.ts';
 import type { Loss } from './loss.ts';
 
 /** `file` is undefined for a name that is removed. */
@@ -57,7 +57,7 @@ export class FileNames<File> {
     for (const step of this.#steps.get(directory) ?? []) step.isSynced = true;
   }
 
-  afterCrash(loss: Loss, dice: Dice): ReadonlyMap<string, File> {
+  afterCrash(loss: Loss, dice: RandomSource): ReadonlyMap<string, File> {
     const left = new Map<string, File>();
     for (const steps of this.#steps.values()) {
       const synced = steps.filter(({ isSynced }) => isSynced).length;

@@ -8,7 +8,7 @@ import { rejected } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table } from '../output.ts';
 import { agrees } from '../passwords.ts';
-import { EVERYBODY, rightRows } from '../right-text.ts';
+import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
 
 const NO_CERTIFICATES =
   'nodes need no certificate: whoever reaches their ports can act as one, and do everything';
@@ -143,7 +143,7 @@ function addWhoami(program: Command): void {
         const rows = [
           ...roles.flatMap((role) => rightRows(role).map((row) => [role.name, ...row])),
           ...guestRoles.flatMap((role) => {
-            return rightRows(role).map((row) => [`${role.name} ${EVERYBODY}`, ...row]);
+            return rightRows(role).map((row) => [`${role.name} ${ANONYMOUS_LABEL}`, ...row]);
           }),
         ];
         if (rows.length === 0) printLine('you have no rights');

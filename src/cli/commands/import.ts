@@ -5,7 +5,7 @@ import type { Command } from 'commander';
 import { durationOption, ttlOption, numberOption, withClient } from '../context.ts';
 import { EXIT, ExitError, errorLine, exitCodeOf, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { patientPut, progressLine, putRecords, type ImportTotals } from '../import/put-records.ts';
+import { retryingPut, progressLine, putRecords, type ImportTotals } from '../import/put-records.ts';
 import type { ImportRecord } from '../import/record.ts';
 import { printJson } from '../output.ts';
 import { startProgress, type Progress } from '../progress.ts';
@@ -69,8 +69,8 @@ ${examples(
             const options = lasts === undefined ? {} : { ttl: `${lasts}ms` };
             return client.registry.put(prefixed(prefix, key), value, options);
           };
-          const patient = patientPut(put, waitMs);
-          const totals = await putRecords(records, concurrency, patient, progress, started);
+          const retrying = retryingPut(put, waitMs);
+          const totals = await putRecords(records, concurrency, retrying, progress, started);
           finishImport(totals, progress, started, format === 'json');
         },
         { exactlyOnce: true },

@@ -5,7 +5,7 @@ import { changeAccess } from '../change-access.ts';
 import { withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printText, table, type Row } from '../output.ts';
-import { EVERYBODY, rightIn, rightRows, rightText, type RightFlags } from '../right-text.ts';
+import { ANONYMOUS_LABEL, rightIn, rightRows, rightText, type RightFlags } from '../right-text.ts';
 import { checkNewName } from '../user-names.ts';
 
 const RIGHTS = `
@@ -100,7 +100,7 @@ function usersWith(
   guestRoles: readonly string[],
 ): readonly string[] {
   const named = users.filter(({ roles }) => roles.includes(name)).map((user) => user.name);
-  return guestRoles.includes(name) ? [EVERYBODY, ...named] : named;
+  return guestRoles.includes(name) ? [ANONYMOUS_LABEL, ...named] : named;
 }
 
 function rowsOf(role: RoleDetails & { readonly users: readonly string[] }): readonly Row[] {

@@ -14,7 +14,7 @@ import { examples } from '../help.ts';
 import { dateText } from '../moment.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
 import { askNewPassword } from '../passwords.ts';
-import { EVERYBODY, rightRows } from '../right-text.ts';
+import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
 import { newPasswordOf, secretIn } from '../secret-text.ts';
 import { checkNewName, checkNoPassword } from '../user-names.ts';
 
@@ -216,7 +216,7 @@ function addList(user: Command): void {
           access.status(),
         ]);
         if (format === 'json') return printJson(users);
-        const everybody = { name: EVERYBODY, roles: guestRoles, logins: [] };
+        const everybody = { name: ANONYMOUS_LABEL, roles: guestRoles, logins: [] };
         const shown = guestRoles.length === 0 ? users : [everybody, ...users];
         const rows = shown.flatMap((one) => rowsOf(one, roles));
         printText(table(['user', 'logs in by', 'role', 'may', 'on', 'sessions', 'writes/s'], rows));

@@ -33,7 +33,7 @@ const RETRY_DELAY_MS = 200;
  * Retries a put that failed because the cluster was unavailable, until no put has succeeded for
  * `waitMs`. That is safe, since putting a record twice gives the same key and value.
  */
-export function patientPut(put: Put, waitMs: number): Put {
+export function retryingPut(put: Put, waitMs: number): Put {
   let lastSuccess = performance.now();
   return async (record) => {
     for (;;) {

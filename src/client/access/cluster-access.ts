@@ -3,7 +3,7 @@ import { HoldfastError, optionNames, checkKnownOptions } from '../../base/index.
 import {
   GUEST,
   MAX_ASKED,
-  type LoginWay,
+  type LoginMethod,
   type PastQuery,
   type Quota,
   type Revision,
@@ -102,7 +102,7 @@ export class ClientAccess implements ClusterAccess {
     const { roles = [], password, certificate } = options;
     const deadline = this.#calls.deadline(options, 'addUser');
     const user = { id: 0, name: encodeKey(name, 'name'), ...NO_LIMITS, ...limitsOf(options) };
-    const ways: LoginWay[] = [];
+    const ways: LoginMethod[] = [];
     if (password !== undefined) ways.push(await passwordLogin(password));
     if (certificate !== undefined) ways.push(certificateWay(certificate));
     const id = await this.#change(deadline, (rights) => {
@@ -301,7 +301,7 @@ export class ClientAccess implements ClusterAccess {
   async #addLogin(
     deadline: CallDeadline,
     user: number,
-    way: LoginWay,
+    way: LoginMethod,
     endsAt = 0,
   ): Promise<number> {
     const login = { id: 0, user, endsAt, way };
@@ -374,7 +374,7 @@ function limitsOf({ maxSessions: sessions, writesPerSecond: writes }: UserLimits
   };
 }
 
-function certificateWay(name: string): LoginWay {
+function certificateWay(name: string): LoginMethod {
   return { type: 'certificate', name: encodeKey(name, 'certificate') };
 }
 

@@ -2,7 +2,7 @@
  * Derives the verifier that the cluster stores for a password or token. The secret is never sent.
  */
 import { decodingFault } from '../../base/index.ts';
-import type { LoginWay } from '../../registry/schema/index.ts';
+import type { LoginMethod } from '../../registry/schema/index.ts';
 import { warnOnce } from '../../system/index.ts';
 import {
   keysOf,
@@ -13,7 +13,7 @@ import {
 } from '../../wire/index.ts';
 
 /** Hashes the password, which takes about 0.1 s. */
-export async function passwordLogin(password: string): Promise<LoginWay> {
+export async function passwordLogin(password: string): Promise<LoginMethod> {
   const verifier = await newVerifier(password);
   const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
   // Only a warning, since a program that always reads the password the same way can log in.
@@ -28,7 +28,7 @@ export async function passwordLogin(password: string): Promise<LoginWay> {
 }
 
 export interface TokenLogin {
-  readonly way: LoginWay;
+  readonly way: LoginMethod;
   /** Returns the token's text, given the id of its login. It cannot be recovered later. */
   readonly textFor: (login: number) => string;
 }

@@ -1,25 +1,25 @@
 import { HoldfastError, jitteredBackoffMs, type Backoff } from '../../base/index.ts';
-import { PASSING } from '../link/errors.ts';
+import { TRANSIENT_CODES } from '../link/errors.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import { pause, type StopSignal } from '../time/waiting.ts';
 
 const RETRY_BACKOFF: Backoff = { firstMs: 20, maxMs: 1_000 };
 
 /**
- * Retries `work` with exponential backoff while `mayPass` accepts its error, until `signal` aborts.
- * Rejects with the last error. For background work, which must outlast failed calls.
+ * Retries `work` with exponential backoff while `isTransient` accepts its error, until `signal`
+ * aborts. Rejects with the last error. For background work, which must outlast failed calls.
  */
 export async function retryWithBackoff<T>(
   work: () => Promise<T>,
   environment: ClientEnvironment,
   signal: StopSignal,
-  mayPass: (error: unknown) => boolean = isTemporary,
+  isTransient: (error: unknown) => boolean = isTemporary,
 ): Promise<T> {
   for (let failures = 0; ; failures++) {
     try {
       return await work();
     } catch (error) {
-      if (!mayPass(error)) throw error;
+      if (!isTransient(error)) throw error;
       const delayMs = jitteredBackoffMs(RETRY_BACKOFF, failures, environment.random());
       await pause(delayMs, environment, signal);
       if (signal.aborted) throw error;
@@ -30,5 +30,5 @@ export async function retryWithBackoff<T>(
 /** Whether the same call may succeed a little later. */
 function isTemporary(error: unknown): boolean {
   if (!(error instanceof HoldfastError) || error.code === 'closed') return false;
-  return PASSING.has(error.code) || error.code === 'overloaded';
+  return TRANSIENT_CODES.has(error.code) || error.code === 'overloaded';
 }

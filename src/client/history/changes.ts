@@ -1,6 +1,6 @@
 import { byteStringToBytes } from '../../base/index.ts';
 import {
-  behindName,
+  suffixAfterName,
   dateOf,
   decodeSessionMetadata,
   KIND_LENGTH,
@@ -163,5 +163,5 @@ function ownersOf(key: string): Owners & { readonly name: string } {
   }
   const owner = OWNERS.get(kind);
   if (owner === undefined) return { name: key };
-  return { name: behindName(key), [owner]: textOf(nameIn(key)) };
+  return { name: suffixAfterName(key), [owner]: textOf(nameIn(key)) };
 }

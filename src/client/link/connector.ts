@@ -48,7 +48,7 @@ interface Rejection {
  * The response timeout doubles after each round in which no endpoint responded, up to this
  * multiple. Reconnecting sooner would only add to a busy node's load.
  */
-export const MOST_PATIENCE = 8;
+export const MAX_TIMEOUT_FACTOR = 8;
 const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 /** A connection that the node closes sooner than this counts as rejected. */
 const SHORT_LIFE_MS = 100;
@@ -162,13 +162,13 @@ export class Connector {
     if (!endpoints.mayHaveOtherThan(connection.address)) return;
     this.#cancelLeaderWatch = environment.setTimer(LEADERLESS_MS, () => {
       if (this.#main !== connection) return;
-      this.passOver(connection);
+      this.failOver(connection);
       this.#watchForLeader(connection, true);
     });
   }
 
   /** Tries another endpoint, because this connection's node is not serving requests. */
-  passOver(connection: Connection): void {
+  failOver(connection: Connection): void {
     if (this.#main !== connection || this.#candidate !== undefined || this.#closed) return;
     const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
     if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
@@ -282,7 +282,7 @@ export class Connector {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
     // While there is a main connection, this attempt must not block later attempts for long.
     const rounds = this.#main === undefined ? this.#failedRounds : 0;
-    const timeouts = { firstMs: connectTimeoutMs, maxMs: MOST_PATIENCE * connectTimeoutMs };
+    const timeouts = { firstMs: connectTimeoutMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
     const connection = new Connection({
       address,
       open,

@@ -83,7 +83,7 @@ export const NO_LEADER_CODES: ReadonlySet<string> = new Set([
 ]);
 
 /** Transient errors: the same request may succeed later. */
-export const PASSING: ReadonlySet<string> = new Set([
+export const TRANSIENT_CODES: ReadonlySet<string> = new Set([
   ...NO_LEADER_CODES,
   'quarantined',
   'transferring',

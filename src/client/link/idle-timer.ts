@@ -4,7 +4,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 /** The connection is checked this many times in `silenceMs`. */
 const CHECKS = 4;
 
-export interface SilenceEvents {
+export interface IdleTimerHooks {
   /** Whether any request is pending. The timer stops when none is. */
   isWaiting(): boolean;
   /** Sends a request that a live node responds to at once. */
@@ -24,7 +24,7 @@ export interface SilenceEvents {
 export class IdleTimer {
   readonly #silenceMs: number;
   readonly #environment: ClientEnvironment;
-  readonly #events: SilenceEvents;
+  readonly #events: IdleTimerHooks;
   #cancel: (() => void) | undefined = undefined;
   /** Whether any bytes have arrived since the last check. */
   #hasHeard = false;
@@ -32,7 +32,7 @@ export class IdleTimer {
   #checksWithoutResponse = 0;
 
   /** @param silenceMs 0 turns all checks off */
-  constructor(silenceMs: number, environment: ClientEnvironment, events: SilenceEvents) {
+  constructor(silenceMs: number, environment: ClientEnvironment, events: IdleTimerHooks) {
     this.#silenceMs = silenceMs;
     this.#environment = environment;
     this.#events = events;

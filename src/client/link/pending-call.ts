@@ -4,7 +4,7 @@ import type { Request, Response } from '../../protocol/index.ts';
 import type { Expiring } from '../time/deadlines.ts';
 import type { StopSignal } from '../time/waiting.ts';
 import { type Connection, type Exchange } from './connection.ts';
-import { abortedBy, copyOf, errorFromWire, PASSING } from './errors.ts';
+import { abortedBy, copyOf, errorFromWire, TRANSIENT_CODES } from './errors.ts';
 import { attemptOf, type CallOutcome, type LinkCall } from './link.ts';
 
 /** The part of the link that a call in progress uses. */
@@ -153,7 +153,7 @@ export class PendingCall implements Exchange, Expiring {
       return;
     }
     const again =
-      PASSING.has(error.code) && (error.outcome === 'not-applied' || this.call.repeatable);
+      TRANSIENT_CODES.has(error.code) && (error.outcome === 'not-applied' || this.call.repeatable);
     if (!again) {
       this.fail(error);
       return;

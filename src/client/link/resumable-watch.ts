@@ -2,7 +2,7 @@ import { jitteredBackoffMs, type Backoff, type HoldfastError } from '../../base/
 import { finishes, type Request, type Response } from '../../protocol/index.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { Connection, Exchange } from './connection.ts';
-import { errorFromWire, PASSING } from './errors.ts';
+import { errorFromWire, TRANSIENT_CODES } from './errors.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
 
 /** The part of the link that a watch uses. */
@@ -109,7 +109,7 @@ export class ResumableWatch implements Exchange, WatchAttachment {
   }
 
   #rejected(error: HoldfastError, connection: Connection | undefined): void {
-    const isPassing = PASSING.has(error.code);
+    const isPassing = TRANSIENT_CODES.has(error.code);
     if (isPassing) this.#subscriber.detached?.();
     if (connection !== undefined) this.#host.rejected(connection, error);
     if (!isPassing) this.end(error);

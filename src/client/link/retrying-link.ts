@@ -16,7 +16,7 @@ import { NodeLink } from './node-link.ts';
 import { type CallHost, PendingCall } from './pending-call.ts';
 import { Deadlines } from '../time/deadlines.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { NO_LEADER_CODES, PASSING } from './errors.ts';
+import { NO_LEADER_CODES, TRANSIENT_CODES } from './errors.ts';
 import { withRemedy } from './limit-remedy.ts';
 import {
   type CallOutcome,
@@ -28,7 +28,7 @@ import {
   type WatchSubscriber,
 } from './link.ts';
 
-export interface ClusterLinkOptions {
+export interface RetryingLinkOptions {
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
   /** See `ConnectorOptions`. */
@@ -64,14 +64,14 @@ const MIN_NO_RESPONSE_MS = 500;
  * necessary.
  */
 export class RetryingLink implements Link {
-  readonly #options: ClusterLinkOptions;
+  readonly #options: RetryingLinkOptions;
   readonly #endpoints: Endpoints;
   readonly #connector: Connector;
   /**
    * A second connection to a node, for session renewals that would queue behind a large value on
    * the first one.
    */
-  #aside: NodeLink | undefined = undefined;
+  #renewalLink: NodeLink | undefined = undefined;
   readonly #deadlines: Deadlines<PendingCall>;
   /** Calls that wait for a connection, in the order in which they will be sent. */
   #waiting = new Set<PendingCall>();
@@ -82,7 +82,7 @@ export class RetryingLink implements Link {
   #closed = false;
   #closedReason = 'finish all calls before close() of the client, or stop() of the node';
 
-  constructor(options: ClusterLinkOptions) {
+  constructor(options: RetryingLinkOptions) {
     this.#options = options;
     this.#deadlines = new Deadlines(options.environment);
     const now = (): number => options.environment.now();
@@ -97,7 +97,7 @@ export class RetryingLink implements Link {
         ready: (connection) => this.#ready(connection),
         unreachable: () => this.#unreachable(),
         arrival: () => this.#check(),
-        slow: (connection) => this.#letRenewalsPass(connection),
+        slow: (connection) => this.#divertRenewals(connection),
         superseded: (connection) => this.#moveCallsFrom(connection),
         restored: (clusterId) => this.#restored(clusterId),
       },
@@ -182,7 +182,7 @@ export class RetryingLink implements Link {
     this.#deadlines.disarm();
     for (const watch of this.#watches) watch.end(error);
     this.#connector.close();
-    this.#aside?.close();
+    this.#renewalLink?.close();
   }
 
   /** Returns an error if the link is closed, or the call's signal is aborted. */
@@ -224,25 +224,25 @@ export class RetryingLink implements Link {
   }
 
   /** Moves renewals to a second connection: behind a large value, their sessions could expire. */
-  #letRenewalsPass(connection: Connection): void {
+  #divertRenewals(connection: Connection): void {
     const { address } = connection;
     // Closing a second connection to another node returns its renewals to the main connection.
-    if (this.#aside?.address !== address) this.#aside?.close();
+    if (this.#renewalLink?.address !== address) this.#renewalLink?.close();
     for (const call of this.#deadlines.all()) {
       if (call.call.request.type !== 'leaderQuery' || !call.leave(connection)) continue;
-      this.#aside ??= this.#linkAside(address);
-      this.#aside.send(call);
+      this.#renewalLink ??= this.#openRenewalLink(address);
+      this.#renewalLink.send(call);
     }
   }
 
-  #linkAside(address: string): NodeLink {
+  #openRenewalLink(address: string): NodeLink {
     return new NodeLink({
       ...this.#options,
       address,
       isTemporary: true,
       arrival: () => this.#check(),
       closed: () => {
-        this.#aside = undefined;
+        this.#renewalLink = undefined;
       },
     });
   }
@@ -278,7 +278,7 @@ export class RetryingLink implements Link {
       `${news}: it may or may not have this write`,
     );
     for (const call of this.#deadlines.all()) if (call.inDoubt) call.fail(error);
-    this.#aside?.close();
+    this.#renewalLink?.close();
     for (const listener of this.#restoreListeners) listener();
     const losses = 'its sessions and locks are lost, and so are writes that the backup lacks';
     this.#options.environment.warn?.(`${news}. This client uses it from now on: ${losses}`);
@@ -302,7 +302,7 @@ export class RetryingLink implements Link {
     again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
     rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
-      if (PASSING.has(error.code)) this.#countFailure(connection);
+      if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {
       if (forMs >= MIN_NO_RESPONSE_MS) this.#countFailure(connection);
@@ -311,7 +311,7 @@ export class RetryingLink implements Link {
     settled: (call) => {
       this.#deadlines.delete(call);
       this.#waiting.delete(call);
-      this.#aside?.drop(call);
+      this.#renewalLink?.drop(call);
     },
   };
 
@@ -327,7 +327,7 @@ export class RetryingLink implements Link {
    */
   #countFailure(connection: Connection): void {
     if (connection.countRejection() < REJECTIONS_BEFORE_MOVING) return;
-    this.#connector.passOver(connection);
+    this.#connector.failOver(connection);
   }
 
   #attemptTimeoutMs(call: PendingCall): number {

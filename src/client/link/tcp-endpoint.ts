@@ -26,7 +26,7 @@ import {
   FrameWriter,
   type HostAndPort,
   offerHello,
-  type OfferResult,
+  type HelloResult,
   openSocket,
   otherVersion,
   parseAddress,
@@ -59,7 +59,7 @@ export interface TcpEndpointOptions {
   readonly tls: TlsOptions | undefined;
 }
 
-type Accepted = Extract<OfferResult, { type: 'accepted' }>;
+type Accepted = Extract<HelloResult, { type: 'accepted' }>;
 
 /** Part of Node.js's error message when the peer closes the connection during the TLS handshake. */
 const ENDED_EARLY = 'disconnected before secure TLS connection';

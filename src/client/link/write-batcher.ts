@@ -7,7 +7,7 @@ import {
   splitResults,
 } from '../../registry/schema/index.ts';
 import { addAbortListener, queueMicrotask, removeAbortListener } from '../../system/index.ts';
-import { abortedBy, copyOf, PASSING, readResponse } from './errors.ts';
+import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
 /**
@@ -172,7 +172,7 @@ export class WriteBatcher {
    * Fails a batch. If the error may concern only one of its writes, each is retried individually.
    */
   #failEach(batch: readonly Part[], error: HoldfastError, tookMs: number): void {
-    const mayDiffer = error.outcome === 'not-applied' && !PASSING.has(error.code);
+    const mayDiffer = error.outcome === 'not-applied' && !TRANSIENT_CODES.has(error.code);
     leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
       if (mayDiffer) this.#send(shortened(batch[i]!.call, tookMs), outcome);

@@ -32,7 +32,7 @@ interface Removal extends Claimant {
 }
 
 /** The claims to one session's queue entry, and the removal that new claims must wait for. */
-interface Spot {
+interface ClaimedEntry {
   readonly claims: Set<Claimant>;
   isHeld: boolean;
   leaving: Promise<void> | undefined;
@@ -49,68 +49,68 @@ const NONE: readonly Removal[] = [];
  */
 export class LockClaims {
   /** Keyed by lock name, then by session. */
-  readonly #spots = new Map<ByteString, Map<SessionId, Spot>>();
+  readonly #entries = new Map<ByteString, Map<SessionId, ClaimedEntry>>();
 
   /** Adds a claim. Waits while the queue entry is being removed. */
   async enter(name: ByteString, session: SessionId): Promise<Claim> {
     for (;;) {
       const claim = this.enterNow(name, session);
       if (claim !== undefined) return claim;
-      await this.#spots.get(name)?.get(session)?.leaving;
+      await this.#entries.get(name)?.get(session)?.leaving;
     }
   }
 
   /** Adds a claim, or returns undefined while the queue entry is being removed. */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
-    let places = this.#spots.get(name);
-    let spot = places?.get(session);
-    if (spot?.leaving !== undefined) return undefined;
+    let places = this.#entries.get(name);
+    let entry = places?.get(session);
+    if (entry?.leaving !== undefined) return undefined;
     if (places === undefined) {
       places = new Map();
-      this.#spots.set(name, places);
+      this.#entries.set(name, places);
     }
-    if (spot === undefined) {
-      spot = { claims: new Set(), isHeld: false, leaving: undefined, owed: NONE };
-      places.set(session, spot);
+    if (entry === undefined) {
+      entry = { claims: new Set(), isHeld: false, leaving: undefined, owed: NONE };
+      places.set(session, entry);
     }
-    return this.#claim(name, session, spot);
+    return this.#claim(name, session, entry);
   }
 
   /** Whether another session of this client has a claim to the lock, or with `isHeld`, holds it. */
   hasOther(name: ByteString, session: SessionId, isHeld = false): boolean {
-    for (const [other, spot] of this.#spots.get(name) ?? []) {
-      if (other !== session && (spot.isHeld || !isHeld)) return true;
+    for (const [other, entry] of this.#entries.get(name) ?? []) {
+      if (other !== session && (entry.isHeld || !isHeld)) return true;
     }
     return false;
   }
 
-  #claim(name: ByteString, session: SessionId, spot: Spot): Claim {
+  #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
     const own: Claimant = { token: undefined };
-    spot.claims.add(own);
+    entry.claims.add(own);
     const forget = (): void => {
-      const places = this.#spots.get(name);
-      if (places?.get(session) !== spot || spot.claims.size > 0) return;
-      if (spot.leaving !== undefined) return;
+      const places = this.#entries.get(name);
+      if (places?.get(session) !== entry || entry.claims.size > 0) return;
+      if (entry.leaving !== undefined) return;
       places.delete(session);
-      if (places.size === 0) this.#spots.delete(name);
+      if (places.size === 0) this.#entries.delete(name);
     };
     const closeWhile = (work: Promise<unknown>): void => {
-      const before = spot.leaving;
+      const before = entry.leaving;
       const settled = async (): Promise<void> => {
         await work.catch(() => undefined);
         await before;
-        if (spot.leaving !== over) return;
-        spot.leaving = undefined;
+        if (entry.leaving !== over) return;
+        entry.leaving = undefined;
         forget();
       };
       const over = settled();
-      spot.leaving = over;
+      entry.leaving = over;
     };
     const drop = (): void => {
-      if (!spot.claims.delete(own)) return;
-      const due = spot.owed.filter((one) => !isShared(one, spot.claims));
+      if (!entry.claims.delete(own)) return;
+      const due = entry.owed.filter((one) => !isShared(one, entry.claims));
       if (due.length > 0) {
-        spot.owed = spot.owed.filter((one) => !due.includes(one));
+        entry.owed = entry.owed.filter((one) => !due.includes(one));
         closeWhile(Promise.all(due.map(({ undo }) => undo())));
       }
       forget();
@@ -120,18 +120,18 @@ export class LockClaims {
         own.token = token;
       },
       holds: () => {
-        spot.isHeld = true;
+        entry.isHeld = true;
       },
       leave: drop,
       leaveAfter: (undo) => {
-        if (spot.claims.has(own)) spot.owed = [...spot.owed, { ...own, undo }];
+        if (entry.claims.has(own)) entry.owed = [...entry.owed, { ...own, undo }];
         drop();
       },
       gone: () => {
-        for (const one of spot.claims) {
-          if (one !== own && isSamePlace(one, own)) spot.claims.delete(one);
+        for (const one of entry.claims) {
+          if (one !== own && isSamePlace(one, own)) entry.claims.delete(one);
         }
-        spot.owed = spot.owed.filter((one) => !isSamePlace(one, own));
+        entry.owed = entry.owed.filter((one) => !isSamePlace(one, own));
         drop();
       },
       releasing: closeWhile,

@@ -6,7 +6,7 @@ import {
 } from '../../base/index.ts';
 import { UNFILTERED } from '../../protocol/index.ts';
 import {
-  behindName,
+  suffixAfterName,
   eventOrderKey,
   eventsEnd,
   eventsKey,
@@ -68,7 +68,7 @@ function appendMachineEvents(items: MachineEvent[], { revision, events }: Revisi
 }
 
 function topicOf({ key }: KeyRecord): string {
-  return byteStringToUtf8(behindName(key));
+  return byteStringToUtf8(suffixAfterName(key));
 }
 
 function eventsIn({ value }: KeyRecord): readonly unknown[] {

@@ -1,7 +1,7 @@
 /** Reads the records of a machine's timers and dead letters. */
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import {
-  behindName,
+  suffixAfterName,
   datedTimerKey,
   deadLetterKey,
   decodeTimer,
@@ -45,7 +45,7 @@ export async function* readWork(
 }
 
 function idOf({ key }: KeyRecord): string {
-  return byteStringToUtf8(behindName(key));
+  return byteStringToUtf8(suffixAfterName(key));
 }
 
 /** Each page is read at the latest revision, so a slow consumer cannot run into a compaction. */

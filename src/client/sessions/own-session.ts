@@ -1,6 +1,6 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { ClientSession } from './client-session.ts';
-import { PASSING } from '../link/errors.ts';
+import { TRANSIENT_CODES } from '../link/errors.ts';
 import { WaitEnd } from '../time/waiting.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
@@ -80,7 +80,7 @@ export class OwnSession {
         lastError = now;
         // Gives up when the registry is closed, since no attempt can succeed. Repeated attempts
         // would keep the event loop busy, and the timer that ends the wait could not fire.
-        const isFinal = this.#closed || !PASSING.has(lastError.code);
+        const isFinal = this.#closed || !TRANSIENT_CODES.has(lastError.code);
         if (end.error === error || isFinal) throw lastError;
       }
     }

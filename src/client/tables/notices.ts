@@ -40,7 +40,7 @@ export class NoticeStream implements Notices {
   /** Resolves when the stream has ended and acknowledged the notices it delivered. */
   readonly left: Promise<void>;
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeBoard;
+  readonly #board: NoticeConsumers;
   readonly #end = new WaitEnd();
   readonly #acknowledger: NoticeAcknowledger;
   /** Stops the final acknowledgements if the cluster does not respond in time. */
@@ -63,7 +63,7 @@ export class NoticeStream implements Notices {
   #wake: (() => void) | undefined = undefined;
   #hasThrown = false;
 
-  constructor(calls: RegistryCalls, board: NoticeBoard, options: NoticeOptions) {
+  constructor(calls: RegistryCalls, board: NoticeConsumers, options: NoticeOptions) {
     this.#calls = calls;
     this.#board = board;
     this.#acknowledger = new NoticeAcknowledger(
@@ -83,14 +83,14 @@ export class NoticeStream implements Notices {
     this.#end.end(error);
   }
 
-  /** See `NoticeBoard.drop`. */
+  /** See `NoticeConsumers.drop`. */
   drop(matches: (notice: TableNotice) => boolean): number {
     const dropped = this.#remove(matches);
     this.#acknowledger.add(dropped);
     return dropped.length;
   }
 
-  /** See `NoticeBoard.forget`. */
+  /** See `NoticeConsumers.forget`. */
   forget(connection: ConnectionId): void {
     this.#unwanted?.add(connection);
     this.#remove((notice) => notice.connection === connection);
@@ -295,7 +295,7 @@ const MAX_UNSETTLED = 1_024;
  * Keeps track of the consumers of notices in this registry. A session has one consumer at a time,
  * so that each notice is delivered once.
  */
-export class NoticeBoard {
+export class NoticeConsumers {
   readonly #calls: RegistryCalls;
   readonly #streams = new Map<SessionId, NoticeStream>();
   readonly #all = new Set<NoticeStream>();

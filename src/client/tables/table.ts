@@ -11,7 +11,7 @@ import {
 import { knownOptions } from '../values/option-names.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, encodeValue, textOf, withOwnPrefix } from '../values/records.ts';
-import type { NoticeBoard } from './notices.ts';
+import type { NoticeConsumers } from './notices.ts';
 import {
   checkEdgeType,
   connectionOf,
@@ -48,11 +48,11 @@ export class TableHandle implements Table {
   readonly name: string;
   readonly existed: boolean;
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeBoard;
+  readonly #board: NoticeConsumers;
   readonly #table: ByteString;
   readonly #session: SessionRef | undefined;
 
-  constructor(calls: RegistryCalls, board: NoticeBoard, opened: OpenedTable) {
+  constructor(calls: RegistryCalls, board: NoticeConsumers, opened: OpenedTable) {
     this.name = textOf(opened.name);
     this.existed = opened.existed;
     this.#calls = calls;

@@ -2,7 +2,7 @@ import { TABLE_PREFIX, tableInKey } from '../../registry/schema/index.ts';
 import { textOf } from '../values/records.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { recordsUnder } from '../calls/reads.ts';
-import { NoticeBoard, NoticeStream } from './notices.ts';
+import { NoticeConsumers, NoticeStream } from './notices.ts';
 import { encodeTableName, findTable } from './table-values.ts';
 import { TableHandle } from './table.ts';
 import type { Key } from '../api/common.ts';
@@ -15,11 +15,11 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 /** Opens and lists tables, and reads the notices of their edges. */
 export class Tables {
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeBoard;
+  readonly #board: NoticeConsumers;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
-    this.#board = new NoticeBoard(calls);
+    this.#board = new NoticeConsumers(calls);
   }
 
   async open(name: Key, options: TableOptions): Promise<Table> {

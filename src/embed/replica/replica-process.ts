@@ -4,7 +4,7 @@ import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
-import { OWN_SEED_ADDRESS, plantEmptySeed, Replica } from '../../replica/index.ts';
+import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../replica/index.ts';
 import type { HostedNode, NodeStart, ReplicaSettings, StoreLock } from '../../replica/index.ts';
 import {
   DEFAULT_SERVICE_LIMITS,
@@ -215,7 +215,7 @@ export class ReplicaProcess {
     const { node, registry, listeners, discovery, environment, lock } = this.#options;
     const isNew = start.type === 'bootstrap';
     await lock.release();
-    if (isNew) await this.#plantSeed();
+    if (isNew) await this.#writeSeed();
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
       onStarting,
@@ -238,14 +238,14 @@ export class ReplicaProcess {
     return served;
   }
 
-  async #plantSeed(): Promise<void> {
+  async #writeSeed(): Promise<void> {
     const { node, discovery, environment } = this.#options;
     const { id, clusterName } = this.resolved;
     const { store } = node;
     const { restore: file } = discovery;
     if (file === undefined) {
       const state = emptyRegistry({ ...this.resolved, machines: [] }).snapshot();
-      await plantEmptySeed(store, this.resolved, state, environment);
+      await writeEmptySeed(store, this.resolved, state, environment);
     } else {
       await restoreForReplica({ file, store, id, clusterName, peers: { [id]: OWN_SEED_ADDRESS } });
     }

@@ -178,11 +178,11 @@ export class EtcdApiServer {
   #welcome(socket: Socket, format: MessageFormat): Peer {
     const served = this.#served;
     if (served === undefined || this.#isStopping) return rejecting(etcdError('stopped'));
-    const visit = served.node.admit(socket);
-    if (typeof visit === 'string') {
-      return rejecting({ code: StatusCode.resourceExhausted, message: `etcdserver: ${visit}` });
+    const admitted = served.node.admit(socket);
+    if (typeof admitted === 'string') {
+      return rejecting({ code: StatusCode.resourceExhausted, message: `etcdserver: ${admitted}` });
     }
-    const callers = new Callers(visit, socket, served);
+    const callers = new Callers(admitted, socket, served);
     const isGone = (): boolean => this.#served !== served;
     const beginCall = (call: Call): CallHandler => {
       if (isGone()) return reject(call, etcdError('stopped'));

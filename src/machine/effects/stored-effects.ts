@@ -3,7 +3,7 @@ import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import type { MachineCall, TimerRecord } from '../../registry/index.ts';
 import { decodeQueryResponse } from '../messages.ts';
 import { addChange, Change } from '../state/digest.ts';
-import { lastHash, lastSize, notKept, sealed } from '../state/json.ts';
+import { lastHash, lastSize, notJsonError, sealed } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
 import {
   effectId,
@@ -60,7 +60,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     try {
       kept = sealed(effect);
     } catch (cause) {
-      throw notKept('the effect', cause);
+      throw notJsonError('the effect', cause);
     }
     addChange(Change.effect, lastHash());
     const stored = this.#tables.effects.set(id, kept, lastSize() + id.length);

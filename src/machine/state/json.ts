@@ -73,7 +73,7 @@ function sized(value: unknown, purpose: Purpose): unknown {
 }
 
 /** Returns an error that names the state value which `sealed` rejected. */
-export function notKept(what: string, cause: unknown): TypeError {
+export function notJsonError(what: string, cause: unknown): TypeError {
   return new TypeError(`${what} cannot be kept as JSON: ${messageOf(cause)}`, { cause });
 }
 

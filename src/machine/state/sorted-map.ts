@@ -1,6 +1,6 @@
 import { optionNames, checkKnownOptions } from '../../base/index.ts';
 import { addChange, Change, hashOfKey } from './digest.ts';
-import { lastHash, lastSize, notKept, sealed } from './json.ts';
+import { lastHash, lastSize, notJsonError, sealed } from './json.ts';
 import {
   checkKey,
   compareKeys,
@@ -96,7 +96,7 @@ export class SortedMap<K extends SortedKey, V> {
     try {
       kept = sealed(value);
     } catch (cause) {
-      throw notKept(`the value of ${JSON.stringify(own)} in a SortedMap`, cause);
+      throw notJsonError(`the value of ${JSON.stringify(own)} in a SortedMap`, cause);
     }
     addChange(Change.set, hashOfKey(own), lastHash());
     this.#table.set(own, kept, lastSize() + keySize(own));

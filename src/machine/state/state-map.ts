@@ -1,5 +1,5 @@
 import { addChange, Change, hashOfKey } from './digest.ts';
-import { lastHash, lastSize, notKept, sealed } from './json.ts';
+import { lastHash, lastSize, notJsonError, sealed } from './json.ts';
 import { plainKeySize, Table, type StateKey } from './table.ts';
 
 /** A value in the state, which is deeply frozen. */
@@ -55,7 +55,7 @@ export class StateMap<K extends StateKey, V> {
     try {
       kept = sealed(value);
     } catch (cause) {
-      throw notKept(`the value of '${key}' in a StateMap`, cause);
+      throw notJsonError(`the value of '${key}' in a StateMap`, cause);
     }
     // JSON has no -0, so a replica that was restored from a snapshot would have another key.
     const ownKey = key === 0 ? 0 : key;

@@ -4,7 +4,7 @@ export interface Change {
 }
 
 /** A structure that compacts itself between two commands. */
-export interface Untidy {
+export interface Compactable {
   tidy(): void;
 }
 
@@ -14,7 +14,7 @@ export interface Untidy {
  */
 export class Journal {
   readonly #changes: Change[] = [];
-  readonly #untidy: Untidy[] = [];
+  readonly #untidy: Compactable[] = [];
   #isOpen = false;
 
   begin(): void {
@@ -41,7 +41,7 @@ export class Journal {
   }
 
   /** Calls `tidy` after the command. */
-  tidyLater(one: Untidy): void {
+  tidyLater(one: Compactable): void {
     this.#untidy.push(one);
   }
 

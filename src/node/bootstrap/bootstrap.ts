@@ -122,7 +122,7 @@ export class Bootstrap {
 
   begin(): void {
     this.#askAgainLater();
-    this.#goOn();
+    this.#advance();
   }
 
   /**
@@ -158,7 +158,7 @@ export class Bootstrap {
     if (peer.foundingPeers !== this.#terms) return;
     this.#met.set(peer.id, peer);
     if (!this.#known.has(peer.id)) this.#meet(peer.id);
-    this.#goOn();
+    this.#advance();
   }
 
   #meet(id: NodeId): void {
@@ -185,14 +185,14 @@ export class Bootstrap {
     this.#after(DISAGREEMENT_MS, () => this.#end({ type: 'refused', error }));
   }
 
-  #goOn(mayPropose = this.#isFirst): void {
+  #advance(mayPropose = this.#isFirst): void {
     const { id, peers } = this.#options;
     const { storeId, mayFound, seed } = this.#self;
     if (this.#settled || this.#isAgreeing || !peers.has(id) || !mayFound) return;
     const index = bootstrapIndex(seed, this.#options.environment);
     const initialMember = { id, storeId, peers, agreed: this.#agreed, met: this.#met, index };
     if (isUnanimous(initialMember)) {
-      this.#found(this.#agreed!);
+      this.#bootstrap(this.#agreed!);
       return;
     }
     // Release 0.1.0 has no agreements: it bootstraps once all its peers have connected.
@@ -200,7 +200,7 @@ export class Bootstrap {
     if (peers.size === 1 || cannotAgree) {
       const agreed = cannotAgree ? (seed?.index ?? (0 as LogIndex)) : index;
       if (this.missing().length === 0)
-        this.#found({ storeIds: storesSeen(initialMember), index: agreed });
+        this.#bootstrap({ storeIds: storesSeen(initialMember), index: agreed });
       return;
     }
     const proposed = proposedAgreement(initialMember);
@@ -220,7 +220,7 @@ export class Bootstrap {
     this.#isProposing = true;
     this.#after(NEW_PROPOSAL_MS * (1 + this.#options.environment.random()), () => {
       this.#isProposing = false;
-      this.#goOn(true);
+      this.#advance(true);
     });
   }
 
@@ -240,10 +240,10 @@ export class Bootstrap {
     if (this.#settled) return;
     this.#agreed = agreement;
     this.#self.connectAnew();
-    this.#goOn();
+    this.#advance();
   }
 
-  #found(agreed: Pick<BootstrapAgreement, 'storeIds' | 'index'>): void {
+  #bootstrap(agreed: Pick<BootstrapAgreement, 'storeIds' | 'index'>): void {
     const { clusterName, peers } = this.#options;
     const { seed } = this.#self;
     const record = bootstrapRecord(clusterName, peers, agreed, seed);

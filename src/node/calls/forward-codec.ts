@@ -21,12 +21,12 @@ const REQUESTS_PER_EPOCH = 2 ** 32;
  * the restart matches no new request, and a duplicate of an old request is not mistaken for a new
  * one.
  */
-export function firstIdOfLife(random: number): number {
+export function firstIdOfIncarnation(random: number): number {
   return Math.floor(random * EPOCHS) * REQUESTS_PER_EPOCH;
 }
 
 /** Identifies the node's incarnation (one run between restarts) that issued a request id. */
-export function lifeOf(node: NodeId, id: number): string {
+export function incarnationOf(node: NodeId, id: number): string {
   return `${node}/${Math.floor(id / REQUESTS_PER_EPOCH)}`;
 }
 

@@ -4,7 +4,13 @@ import type { Outcome } from '../../base/index.ts';
 import type { Raft, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import type { CallResult } from '../runtime/contract.ts';
-import { decodeChange, decodeTarget, decodeWork, encodeResults, lifeOf } from './forward-codec.ts';
+import {
+  decodeChange,
+  decodeTarget,
+  decodeWork,
+  encodeResults,
+  incarnationOf,
+} from './forward-codec.ts';
 import type { ForwardedWork, SlotResult } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ResultBatch } from '../runtime/waiter.ts';
@@ -17,7 +23,7 @@ const REMEMBERED_IDS = 4096;
  * sender that awaits a response resends its request within seconds, long before a thousand other
  * incarnations have started.
  */
-const REMEMBERED_LIVES = 1024;
+const REMEMBERED_INCARNATIONS = 1024;
 
 export interface ForwardReceiverOptions {
   readonly send: (response: ForwardResponse) => void;
@@ -125,12 +131,12 @@ export class ForwardReceiver {
    * sender retries with a new id.
    */
   #takeOnce({ from, requestId }: ForwardRequest): boolean {
-    const life = lifeOf(from, requestId);
-    let taken = this.#taken.get(life);
+    const incarnation = incarnationOf(from, requestId);
+    let taken = this.#taken.get(incarnation);
     if (taken === undefined) {
-      if (this.#taken.size >= REMEMBERED_LIVES) this.#forgetLife();
+      if (this.#taken.size >= REMEMBERED_INCARNATIONS) this.#forgetIncarnation();
       taken = { ids: new Set(), through: -1, heardAt: 0 };
-      this.#taken.set(life, taken);
+      this.#taken.set(incarnation, taken);
     }
     taken.heardAt = ++this.#heard;
     if (requestId <= taken.through || taken.ids.has(requestId)) return false;
@@ -139,11 +145,11 @@ export class ForwardReceiver {
     return true;
   }
 
-  #forgetLife(): void {
+  #forgetIncarnation(): void {
     let longestSilent = '';
     let heardAt = Infinity;
-    for (const [life, taken] of this.#taken) {
-      if (taken.heardAt < heardAt) [longestSilent, heardAt] = [life, taken.heardAt];
+    for (const [incarnation, taken] of this.#taken) {
+      if (taken.heardAt < heardAt) [longestSilent, heardAt] = [incarnation, taken.heardAt];
     }
     this.#taken.delete(longestSilent);
   }

@@ -3,7 +3,7 @@ import { messageOf, SLOWEST_LINK_BYTES_PER_MS } from '../../base/index.ts';
 import type { Entry, NodeId, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { ForwardRequest, ForwardResponse } from '../../transport/index.ts';
 import { CommittedCommands } from './committed-commands.ts';
-import { decodeResults, encodeWork, firstIdOfLife } from './forward-codec.ts';
+import { decodeResults, encodeWork, firstIdOfIncarnation } from './forward-codec.ts';
 import type { SlotResult } from './forward-codec.ts';
 import type { CallResult } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -71,7 +71,7 @@ export class ForwardSender {
     this.#runtime = runtime;
     this.#options = options;
     this.#clock = runtime.clock;
-    this.#nextId = firstIdOfLife(runtime.environment.random());
+    this.#nextId = firstIdOfIncarnation(runtime.environment.random());
   }
 
   /** The number of forwarded calls that await a result. */

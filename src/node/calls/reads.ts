@@ -2,7 +2,7 @@
 import type { Consistency, ErrorCode, HoldfastError } from '../../base/index.ts';
 import type { LogIndex, Raft, ReadResult } from '../../raft/index.ts';
 import type { CallTiming } from '../runtime/call-timing.ts';
-import { firstIdOfLife } from './forward-codec.ts';
+import { firstIdOfIncarnation } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import { failure } from '../runtime/waiter.ts';
 import type { UnavailableResult } from '../runtime/waiter.ts';
@@ -83,7 +83,7 @@ export class Reads {
     this.#raft = raft;
     this.#unavailable = unavailable;
     this.#clock = runtime.clock;
-    this.#nextContext = firstIdOfLife(runtime.environment.random());
+    this.#nextContext = firstIdOfIncarnation(runtime.environment.random());
   }
 
   get length(): number {

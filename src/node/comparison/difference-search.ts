@@ -38,12 +38,12 @@ interface Sums {
 export class DifferenceSearch {
   readonly #runtime: Runtime;
   readonly #peers: Peers;
-  readonly #questions: EntryQueries;
+  readonly #queries: EntryQueries;
 
-  constructor(runtime: Runtime, peers: Peers, questions: EntryQueries) {
+  constructor(runtime: Runtime, peers: Peers, queries: EntryQueries) {
     this.#runtime = runtime;
     this.#peers = peers;
-    this.#questions = questions;
+    this.#queries = queries;
   }
 
   /**
@@ -136,7 +136,7 @@ export class DifferenceSearch {
     const timeoutMs = question.type === 'sums' ? leftMs / 2 : leftMs;
     const responses: Responses<T> = { index: 0, found: new Map(), problems: new Map() };
     if (timeoutMs <= 0) return responses;
-    const given = await this.#questions.ask(question, { members, timeoutMs, mark });
+    const given = await this.#queries.ask(question, { members, timeoutMs, mark });
     for (const id of members) {
       const response = given.get(id);
       const problem = problemOf(response);

@@ -92,7 +92,7 @@ export class EntryQueries {
    * responds to it.
    */
   applied({ index }: Entry, mark: string): boolean {
-    const asked = questionIn(mark);
+    const asked = parseQuery(mark);
     if (asked === undefined) return false;
     const { id, from, ...question } = asked;
     const message = {
@@ -155,7 +155,7 @@ export class EntryQueries {
 }
 
 /** Parses the query in a mark. Other marks are random ids. */
-function questionIn(mark: string): Asked | undefined {
+function parseQuery(mark: string): Asked | undefined {
   if (!mark.startsWith('{')) return undefined;
   try {
     const asked = JSON.parse(mark) as Partial<Asked>;

@@ -60,7 +60,7 @@ export class StateComparisons {
   readonly #stateMachine: StateMachine;
   readonly #options: ComparisonOptions;
   readonly #open = new Map<string, Comparison>();
-  readonly #questions: EntryQueries;
+  readonly #queries: EntryQueries;
   readonly #search: DifferenceSearch;
   #hashing = 0;
   #stopped = false;
@@ -77,8 +77,8 @@ export class StateComparisons {
     this.#peers = peers;
     this.#stateMachine = stateMachine;
     this.#options = options;
-    this.#questions = new EntryQueries(runtime, stateMachine, options.send);
-    this.#search = new DifferenceSearch(runtime, peers, this.#questions);
+    this.#queries = new EntryQueries(runtime, stateMachine, options.send);
+    this.#search = new DifferenceSearch(runtime, peers, this.#queries);
   }
 
   /**
@@ -159,12 +159,12 @@ export class StateComparisons {
     // A log may hold hundreds of marks, and a restarted node applies them all within a moment.
     if (entry.index <= this.#raft.inheritedIndex) return;
     const mark = new TextDecoder().decode(entry.data);
-    if (!this.#questions.applied(entry, mark)) void this.#hash(entry.index, mark);
+    if (!this.#queries.applied(entry, mark)) void this.#hash(entry.index, mark);
   }
 
   received(message: StateHash | StateDetail): void {
     if (message.type === 'stateDetail') {
-      this.#questions.received(message);
+      this.#queries.received(message);
       return;
     }
     const comparison = this.#open.get(message.mark);
@@ -187,7 +187,7 @@ export class StateComparisons {
 
   stop(): void {
     this.#stopped = true;
-    this.#questions.stop();
+    this.#queries.stop();
     const error = new HoldfastError('stopped', `node ${this.#runtime.id} was stopped`);
     for (const mark of this.#open.keys()) this.#fail(mark, error);
   }

@@ -34,11 +34,11 @@ export class MemberUpdater {
     if (this.#raft.role !== 'leader') return;
     const { membership } = this.#raft;
     if (membership.outgoing.length > 0) return;
-    if (this.#mend(membership, this.#self)) return;
-    for (const peer of this.#peers.all()) if (this.#mend(membership, peer)) return;
+    if (this.#reconcile(membership, this.#self)) return;
+    for (const peer of this.#peers.all()) if (this.#reconcile(membership, peer)) return;
   }
 
-  #mend(membership: Membership, seen: Announced): boolean {
+  #reconcile(membership: Membership, seen: Announced): boolean {
     const member = memberOf(membership, seen.id);
     if (member === undefined) return false;
     if (member.storeId === seen.storeId && member.address === seen.address) return false;

@@ -1,6 +1,6 @@
 /** Converts a node's settings to the units of the Raft core: ticks and bytes. */
 import { MIB } from '../../base/index.ts';
-import type { NodeId, Paces, RaftOptions } from '../../raft/index.ts';
+import type { NodeId, TickSettings, RaftOptions } from '../../raft/index.ts';
 import type { NodeOptions } from './contract.ts';
 import { following } from './effective-settings.ts';
 import type { NodeSettings } from './settings.ts';
@@ -65,7 +65,7 @@ export function promiseOf(settings: NodeSettings): number {
  * withholds its vote for at least nine tenths of the election timeout, and leases are shorter than
  * that.
  */
-function paces({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): Paces {
+function paces({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): TickSettings {
   const leastTicks = Math.ceil((LEAST_PROMISE * electionTimeoutMs) / tickMs) + 1;
   const electionTicks = Math.max(leastTicks, Math.round(electionTimeoutMs / tickMs));
   return {

@@ -147,7 +147,7 @@ export class SnapshotSender {
     const text = `snapshot chunk for ${transfer.to} cannot be read: ${messageOf(error)}`;
     this.#runtime.environment.log('warn', text);
     // Drop the reader: it is invalid if the store was reopened.
-    this.#letGo(transfer);
+    this.#closeReader(transfer);
     this.#fail(transfer);
   }
 
@@ -159,10 +159,10 @@ export class SnapshotSender {
 
   #close(transfer: Transfer): void {
     this.#transfers.delete(transfer.to);
-    this.#letGo(transfer);
+    this.#closeReader(transfer);
   }
 
-  #letGo(transfer: Transfer): void {
+  #closeReader(transfer: Transfer): void {
     const { reader } = transfer;
     transfer.reader = undefined;
     // This node needs nothing more from the reader, even if closing it fails.

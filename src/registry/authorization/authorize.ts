@@ -4,7 +4,7 @@ import type { ByteString } from '../schema/basics.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { NameKind, RequiredPermission } from '../schema/rights-types.ts';
 import type { RegistryError } from '../schema/types.ts';
-import { LOG_IN, checkLimits, show } from '../limit-checks.ts';
+import { LOG_IN, registryError, show } from '../limit-checks.ts';
 import { GUEST, NODE, type Rights } from '../store/rights.ts';
 import type { Requirement, Requirements } from './permissions.ts';
 
@@ -12,10 +12,10 @@ import type { Requirement, Requirements } from './permissions.ts';
 export function checkLoggedIn(rights: Rights, login: number): RegistryError | undefined {
   if (rights.isOpen || login === NODE) return undefined;
   if (rights.userOf(login) === undefined) {
-    return checkLimits('not-logged-in', 'this login has ended, or was taken away: log in again');
+    return registryError('not-logged-in', 'this login has ended, or was taken away: log in again');
   }
   if (login !== GUEST || rights.records.guest.length > 0) return undefined;
-  return checkLimits('not-logged-in', `only users may use this registry: ${LOG_IN}`);
+  return registryError('not-logged-in', `only users may use this registry: ${LOG_IN}`);
 }
 
 /**
@@ -35,12 +35,12 @@ export function authorize(
     const user = rights.userOf(login) ?? GUEST;
     const { may, remedy } = describe(rights, user, missing);
     if (user === GUEST) {
-      return checkLimits('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
+      return registryError('denied', `a client that has not logged in ${may}: ${LOG_IN}`, {
         reason: 'anonymous',
       });
     }
     const name = show(rights.records.users.get(user)?.name ?? '');
-    return checkLimits('denied', `user ${name} ${may}: ${remedy}`);
+    return registryError('denied', `user ${name} ${may}: ${remedy}`);
   }
   return undefined;
 }

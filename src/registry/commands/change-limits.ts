@@ -1,7 +1,7 @@
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { limitsFault } from '../schema/limits.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryResult } from '../schema/types.ts';
 
 /**
@@ -15,7 +15,7 @@ function setLimits(
   { limits }: CommandOf<'setLimits'>,
 ): RegistryResult {
   const fault = limitsFault(limits);
-  if (fault !== undefined) return checkLimits('invalid-argument', fault);
+  if (fault !== undefined) return registryError('invalid-argument', fault);
   const kept = { ...state.limits, ...changesBetween(state.configuredLimits, limits) };
   state.limits = limitsFault(kept) === undefined ? kept : limits;
   state.configuredLimits = limits;
@@ -40,7 +40,7 @@ export function changeLimits(
   } else {
     const limits = { ...state.limits, ...command.limits };
     const fault = limitsFault(limits);
-    if (fault !== undefined) return checkLimits('invalid-argument', fault);
+    if (fault !== undefined) return registryError('invalid-argument', fault);
     state.limits = limits;
   }
   return { type: 'done', revision: state.store.revision };

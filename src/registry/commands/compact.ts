@@ -1,6 +1,6 @@
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Revision } from '../schema/basics.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 
@@ -14,7 +14,7 @@ export function compact(
   const { store, compaction } = state;
   const { revision, takesOver = false } = command;
   if (revision > store.revision) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
@@ -22,7 +22,7 @@ export function compact(
   // A client that manages history must not notice the cluster's automatic compactions.
   const reached = takesOver ? compaction.takeover.revision : compaction.compactRevision;
   if (revision <= reached) {
-    return checkLimits('compacted', `history is compacted to revision ${reached} already`);
+    return registryError('compacted', `history is compacted to revision ${reached} already`);
   }
   if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
   const last = (takesOver ? revision - 1 : revision) as Revision;

@@ -14,7 +14,7 @@ const SESSION_RESERVE = 0.02;
 const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
 
 /** Returns a rejection if the command may take the state beyond its limit. */
-export function checkGrowth(
+export function checkMemoryGrowth(
   state: RegistryState,
   command: RegistryCommand,
 ): RegistryError | undefined {

@@ -1,7 +1,7 @@
 import { ByteReader, bytesToByteString, ByteWriter, unreachable } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import type { KeyVersion } from '../store/key-version.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { TREE_LOCK_KEY } from '../schema/reserved-keys.ts';
 import type { TreeCommand } from '../schema/tree-types.ts';
 import type { RegistryResult } from '../schema/types.ts';
@@ -13,7 +13,7 @@ import { NO_SESSION } from '../schema/basics.ts';
  */
 export function changeTree(context: ExecutionContext, command: TreeCommand): RegistryResult {
   if (context.session === 0) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       'hash trees are locked for a session, and none is named',
     );

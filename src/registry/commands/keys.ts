@@ -6,7 +6,7 @@ import {
 } from '../execution-context.ts';
 import { conflictOf, joinQueue } from './locks.ts';
 import { EXCLUSIVE, NO_METADATA } from '../store/lock-terms.ts';
-import { checkKey, checkKnownKey, checkTtl, checkValue, checkLimits } from '../limit-checks.ts';
+import { checkKey, checkKnownKey, checkTtl, checkValue, registryError } from '../limit-checks.ts';
 import { checkPutQuota } from './quotas.ts';
 import type { KeyVersion } from '../store/key-version.ts';
 import type { PutRequest, RegistryError, RegistryResult } from '../schema/types.ts';
@@ -44,7 +44,7 @@ export function checkPut(
   const rejection = checkKey(key, state) ?? checkValue(value, limits) ?? checkTtl(ttlMs, limits);
   if (rejection !== undefined || session !== 0 || (!ephemeral && !lock)) return rejection;
   const option = lock ? 'lock' : 'ephemeral';
-  return checkLimits('invalid-argument', `put with "${option}" needs a session to act for`);
+  return registryError('invalid-argument', `put with "${option}" needs a session to act for`);
 }
 
 /** Writes the key as part of the pending revision, and sets its expiry time and its owner. */

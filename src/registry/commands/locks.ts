@@ -1,7 +1,7 @@
 import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
 import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-terms.ts';
-import { checkKey, checkLabel, checkTerms, checkLimits, show } from '../limit-checks.ts';
+import { checkKey, checkLabel, checkTerms, registryError, show } from '../limit-checks.ts';
 import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
@@ -26,7 +26,7 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   const rejection =
     checkKey(name, state) ?? checkLabel('metadata', metadata, limits) ?? checkTerms(terms, limits);
   if (rejection !== undefined) return rejection;
-  if (session === 0) return checkLimits('invalid-argument', 'lock needs a session to act for');
+  if (session === 0) return registryError('invalid-argument', 'lock needs a session to act for');
   const conflict = conflictOf(context, name, terms);
   if (conflict !== undefined) return conflict;
   const queue = state.store.locks.queue(name);
@@ -50,21 +50,21 @@ export function conflictOf(
   if (queue === undefined || first === undefined) return undefined;
   const own = queue.find(context.session)?.terms;
   if (own !== undefined && (own.mode !== terms.mode || own.permits !== terms.permits)) {
-    return checkLimits(
+    return registryError(
       'lock-conflict',
       `session ${context.session} is in the queue of ${show(name)} as ${describe(own)} already: ` +
         `it must leave before it asks for ${describe(terms)}`,
     );
   }
   if (own !== undefined && own.delayMs < terms.delayMs) {
-    return checkLimits(
+    return registryError(
       'lock-conflict',
       `session ${context.session} is in the queue of ${show(name)} with a lock-delay of ` +
         `${own.delayMs} ms already: it must leave before it asks for ${terms.delayMs} ms`,
     );
   }
   if (first.terms.limit === terms.limit) return undefined;
-  return checkLimits(
+  return registryError(
     'lock-conflict',
     `${show(name)} is in use as ${describe(first.terms)}, not as ${describe(terms)}`,
   );
@@ -128,5 +128,5 @@ function notHeld(context: ExecutionContext, name: ByteString, why: string): Regi
     holder === undefined
       ? 'nobody holds it'
       : `session ${holder.session} holds it with token ${holder.token}`;
-  return checkLimits('not-held', `lock ${show(name)}: ${why}; ${now}`);
+  return registryError('not-held', `lock ${show(name)}: ${why}; ${now}`);
 }

@@ -1,7 +1,7 @@
 /** Resets the machines' date to the leader's clock, after a clock has been far ahead. */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { datedTimerKey } from '../schema/reserved-keys.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { after, ITEMS_PER_STEP, type Progress, type Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -23,7 +23,7 @@ export function resetMachineDate(
   if (Math.abs(aheadMs) > TOLERANCE_MS) {
     const by = `${Math.round(Math.abs(aheadMs) / 1000)} s ${aheadMs > 0 ? 'ahead of' : 'behind'}`;
     const rule = `they have to agree within ${TOLERANCE_MS / 1000} s. Correct the clocks first`;
-    return checkLimits('invalid-argument', `the leader's clock is ${by} this client's: ${rule}`);
+    return registryError('invalid-argument', `the leader's clock is ${by} this client's: ${rule}`);
   }
   state.machines.lastDate = Math.min(state.machines.lastDate, state.leaderClock);
   return after(resetTimers(state), () => ({ type: 'done', revision: state.commit() }));

@@ -2,7 +2,7 @@
 import { byteStringToBytes, limitFields } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall } from '../hosted-machines.ts';
-import { checkEntryKey, checkLimits } from '../limit-checks.ts';
+import { checkEntryKey, registryError } from '../limit-checks.ts';
 import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
 import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';
@@ -40,7 +40,7 @@ export class MachineEventBuffer {
     if (bytes > limits.maxValueBytes) {
       const limit = `the limit is ${limits.maxValueBytes} (maxValueBytes)`;
       throw new RejectedCall(
-        checkLimits(
+        registryError(
           'too-large',
           `events of ${bytes} bytes: ${limit}`,
           limitFields('maxValueBytes', limits.maxValueBytes),

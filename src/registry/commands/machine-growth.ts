@@ -3,7 +3,7 @@ import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MACHINES_SHARE } from '../memory-budget.ts';
 import { RECORD_BYTES } from './growth-estimate.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryError } from '../schema/types.ts';
 
 /** Whether the leader allows the command to grow the state. Timers are exempt. */
@@ -33,5 +33,5 @@ export function bytesOfRecord(key: ByteString, valueLength: number | undefined):
 export function growthError(what: string): RegistryError {
   const remedy = 'Commands that make it smaller are carried out';
   const text = `${what} would grow, and the nodes are short of memory for the state. ${remedy}`;
-  return checkLimits('state-full', text);
+  return registryError('state-full', text);
 }

@@ -2,7 +2,7 @@
 import { limitFields } from '../../base/index.ts';
 import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
 import { type KeyChange, RejectedCall, throwIfRejected } from '../hosted-machines.ts';
-import { checkKnownKey, checkLimits, show } from '../limit-checks.ts';
+import { checkKnownKey, registryError, show } from '../limit-checks.ts';
 import { NO_SESSION, type ByteString, type KeyRecord, type Revision } from '../schema/basics.ts';
 import type { FencingToken, KeyView, RegistryError } from '../schema/types.ts';
 import { expireNamed } from './expiry.ts';
@@ -123,11 +123,11 @@ export class MachineKeyChanges {
     const { maxTxnOps, maxTxnReadBytes } = this.#context.state.limits;
     if (count > maxTxnOps) {
       const text = `a command changes ${count} keys: the limit is ${maxTxnOps} (maxTxnOps)`;
-      return checkLimits('too-large', text, limitFields('maxTxnOps', maxTxnOps));
+      return registryError('too-large', text, limitFields('maxTxnOps', maxTxnOps));
     }
     if (bytes <= maxTxnReadBytes || count === 1) return undefined;
     const limit = `the limit is ${maxTxnReadBytes} (maxTxnReadBytes)`;
-    return checkLimits(
+    return registryError(
       'too-large',
       `a command writes keys and values of ${bytes} bytes: ${limit}`,
       limitFields('maxTxnReadBytes', maxTxnReadBytes),

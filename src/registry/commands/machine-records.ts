@@ -4,7 +4,7 @@ import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { nameIn } from '../schema/reserved-keys.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RecordCounts } from '../store/record-counts.ts';
 import { bytesOfRecord } from './machine-growth.ts';
 
@@ -50,7 +50,7 @@ export class MachineRecordChanges {
     const { maxTxnOps } = this.#context.state.limits;
     if (this.#put.size + this.#removed.size < Math.max(maxTxnOps, allowed)) return;
     const text = `a command sets and cancels at most ${maxTxnOps} timers (maxTxnOps)`;
-    throw new RejectedCall(checkLimits('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
+    throw new RejectedCall(registryError('too-large', text, limitFields('maxTxnOps', maxTxnOps)));
   }
 
   put(key: ByteString, record: NewRecord): void {

@@ -2,7 +2,7 @@
 import { bytesToByteString, limitFields } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall, throwIfRejected } from '../hosted-machines.ts';
-import { checkTtl, checkValue, checkLimits } from '../limit-checks.ts';
+import { checkTtl, checkValue, registryError } from '../limit-checks.ts';
 import { bytesOfRecord, fitsInMemory, mayGrow, growthError } from './machine-growth.ts';
 import { datedTimerKey, timerId, timerKey } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
@@ -99,7 +99,7 @@ export class MachineTimerChanges {
     const { level, limits } = this.#context.state;
     if (level < CALENDAR_LEVEL) {
       const text = `\`${call}\` needs level ${CALENDAR_LEVEL}; \`holdfast level\` shows the level`;
-      throw new RejectedCall(checkLimits('wrong-version', text));
+      throw new RejectedCall(registryError('wrong-version', text));
     }
     throwIfRejected(checkValue(body, limits));
   }
@@ -111,7 +111,7 @@ export class MachineTimerChanges {
     if (records.countOf(machine) >= limits.maxMachineTimers && records.find(key) === undefined) {
       const text = `the machine has ${limits.maxMachineTimers} timers (maxMachineTimers)`;
       throw new RejectedCall(
-        checkLimits('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
+        registryError('overloaded', text, limitFields('maxMachineTimers', limits.maxMachineTimers)),
       );
     }
     records.checkChangeCount(allowedChanges);

@@ -5,7 +5,7 @@ import { MACHINES_KEY } from '../schema/reserved-keys.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 import type { ActiveMachines } from '../schema/machine-types.ts';
 import type { RegistryResult } from '../schema/types.ts';
-import { checkName, checkLimits, show } from '../limit-checks.ts';
+import { checkName, registryError, show } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
@@ -22,7 +22,8 @@ export function setMachines(
   for (const [name, version] of command.versions) {
     const rejection = checkName('machine', name);
     if (rejection !== undefined) return rejection;
-    if (version < 1) return checkLimits('invalid-argument', `version ${version} of ${show(name)}`);
+    if (version < 1)
+      return registryError('invalid-argument', `version ${version} of ${show(name)}`);
     if (machines.dropped.has(name) || machines.needsMigration(name, version)) continue;
     versions.set(name, Math.max(version, versions.get(name) ?? 1));
   }

@@ -11,7 +11,7 @@ import {
 } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
-import { checkLimits, show } from '../limit-checks.ts';
+import { registryError, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
 import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
@@ -58,11 +58,11 @@ function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | 
 function absentError({ machines }: RegistryState, name: ByteString): RegistryError {
   if (machines.dropped.has(name)) {
     const remedy = 'A new machine needs another name';
-    return checkLimits('no-such-machine', `machine ${show(name)} was dropped. ${remedy}`);
+    return registryError('no-such-machine', `machine ${show(name)} was dropped. ${remedy}`);
   }
   const rule = 'it begins once every node was started with it';
   const text = `this cluster has no machine ${show(name)}: ${rule}. ${SEE_STATUS}`;
-  return checkLimits('no-such-machine', text);
+  return registryError('no-such-machine', text);
 }
 
 export function checkActive(state: RegistryState, name: ByteString): RegistryError | undefined {
@@ -129,7 +129,7 @@ export class OpenMachines {
     if (command.needs > version) {
       const rule = `this command needs version ${command.needs}, and ${version} is in force`;
       const text = `machine ${show(command.machine)}: ${rule}. ${SEE_STATUS}`;
-      return checkLimits('wrong-version', text);
+      return registryError('wrong-version', text);
     }
     if (!this.#machines.includes(hosted)) this.#machines.push(hosted);
     const { bytes } = hosted;
@@ -198,13 +198,13 @@ export function noteDigest(
 }
 
 /** Returns a rejection if this replica does not serve the machine. It is never replicated. */
-export function checkDiverged(
+export function checkNotDiverged(
   { machines }: RegistryState,
   machine: ByteString,
 ): RegistryError | undefined {
   const index = machines.digests.diverged.get(machine);
   if (index === undefined) return undefined;
-  return checkLimits('wrong-version', describeDivergence(machine, index));
+  return registryError('wrong-version', describeDivergence(machine, index));
 }
 
 /** Returns an error if the machine or its result gets too large. A machine may always shrink. */
@@ -218,7 +218,7 @@ function sizeFault(
   if (to > from && !mayGrow(context)) return growthError(`machine ${show(machine)}`);
   if (to > from && to > maxMachineBytes) {
     const rule = `the limit is ${maxMachineBytes} (maxMachineBytes)`;
-    return checkLimits(
+    return registryError(
       'state-full',
       `machine ${show(machine)} would take ${to} bytes: ${rule}`,
       limitFields('maxMachineBytes', maxMachineBytes),
@@ -226,7 +226,7 @@ function sizeFault(
   }
   if (length <= maxMachineResultBytes) return undefined;
   const rule = `the limit is ${maxMachineResultBytes} (maxMachineResultBytes)`;
-  return checkLimits(
+  return registryError(
     'too-large',
     `result of ${length} bytes from machine ${show(machine)}: ${rule}`,
     limitFields('maxMachineResultBytes', maxMachineResultBytes),
@@ -240,13 +240,13 @@ function sizeFault(
 export function rejectionOf(machine: ByteString, error: unknown): RegistryError {
   if (error instanceof RejectedCall) {
     const { code, message, fields } = error.rejection;
-    return checkLimits(code, `machine ${show(machine)}: ${message}`, fields);
+    return registryError(code, `machine ${show(machine)}: ${message}`, fields);
   }
   if (!isRejection(error)) {
     const text = `machine ${show(machine)} threw: ${messageOf(error)}`;
     throw new HoldfastError('internal', text, { outcome: 'unknown', cause: error });
   }
-  return checkLimits('invalid-command', `${show(machine)} threw: ${shown(error)}`);
+  return registryError('invalid-command', `${show(machine)} threw: ${shown(error)}`);
 }
 
 /** Checks quotas and the memory for the result. Neither applies to a timer's command. */
@@ -283,13 +283,13 @@ export function askMachine(
 ): MachineReply | RegistryError {
   const machine = activeMachine(state, name);
   if ('code' in machine) return machine;
-  const rejection = isInspection(body) ? undefined : checkDiverged(state, name);
+  const rejection = isInspection(body) ? undefined : checkNotDiverged(state, name);
   if (rejection !== undefined) return rejection;
   try {
     const payload = machine.hosted.query(body);
     return { type: 'machine', revision: state.store.revision, payload };
   } catch (error) {
-    return checkLimits('invalid-argument', `${show(name)} threw: ${shown(error)}`);
+    return registryError('invalid-argument', `${show(name)} threw: ${shown(error)}`);
   }
 }
 

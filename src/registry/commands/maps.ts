@@ -5,7 +5,7 @@ import { liveWithin } from './live-keys.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import { decodeMapOptions, encodeMapOptions } from '../schema/map-definition.ts';
 import type { MapCommand, MapOptions, MapRef } from '../schema/map-types.ts';
-import { checkEntryKey, checkName, checkValue, checkLimits, show } from '../limit-checks.ts';
+import { checkEntryKey, checkName, checkValue, registryError, show } from '../limit-checks.ts';
 import {
   mapEntryPrefix,
   mapKey,
@@ -42,7 +42,7 @@ function openMap(context: ExecutionContext, command: CommandOf<'openMap'>): Regi
   const { state, session, node } = context;
   const { store } = state;
   const { map } = command;
-  if (session === 0) return checkLimits('invalid-argument', 'a map is opened for a session');
+  if (session === 0) return registryError('invalid-argument', 'a map is opened for a session');
   const there = store.find(mapKey(map))?.live;
   const rejection =
     there === undefined && command.created === 0
@@ -70,7 +70,8 @@ function create(
 function detachMap(context: ExecutionContext, command: CommandOf<'detachMap'>): Progress {
   const { state, session, node } = context;
   const { store } = state;
-  if (session === 0) return checkLimits('invalid-argument', 'a map is detached from for a session');
+  if (session === 0)
+    return registryError('invalid-argument', 'a map is detached from for a session');
   const rejection = checkExists(store.find(mapKey(command.map))?.live, command);
   if (rejection !== undefined) return rejection;
   const opener = store.find(openerKey(command.map, session));
@@ -102,12 +103,12 @@ function mapPut(context: ExecutionContext, command: CommandOf<'mapPut'>): Regist
   const { prune } = optionsIn(definition!);
   if (prune && session === 0) {
     const rule = 'entries belong to sessions: put needs a session to act for';
-    return checkLimits('invalid-argument', `map ${show(map)} prunes, so ${rule}`);
+    return registryError('invalid-argument', `map ${show(map)} prunes, so ${rule}`);
   }
   const key = mapEntryPrefix(map) + name;
   const isNew = store.find(key)?.live === undefined;
   if (isNew && store.maps.of(map).entries >= limits.maxMapEntries) {
-    return checkLimits(
+    return registryError(
       'too-large',
       `map ${show(map)} has ${limits.maxMapEntries} entries (maxMapEntries)`,
       limitFields('maxMapEntries', limits.maxMapEntries),
@@ -184,14 +185,14 @@ function checkExists(
   { map, created }: MapRef,
 ): RegistryError | undefined {
   if (definition === undefined) {
-    return checkLimits(
+    return registryError(
       'no-such-map',
       `there is no map ${show(map)}: it was never opened, or dropped`,
     );
   }
   const actual: Revision = definition.createRevision;
   if (created === 0 || created === actual) return undefined;
-  return checkLimits(
+  return registryError(
     'no-such-map',
     `map ${show(map)} of revision ${created} was dropped: there is a new one since ${actual}`,
   );
@@ -205,7 +206,7 @@ function checkOptions(
   for (const name of ['persist', 'prune'] as const) {
     if (has[name] === wanted[name]) continue;
     const values = `it was created with ${name} ${has[name]}, not ${wanted[name]}`;
-    return checkLimits('map-conflict', `map ${show(map)}: ${values}`);
+    return registryError('map-conflict', `map ${show(map)}: ${values}`);
   }
   return undefined;
 }

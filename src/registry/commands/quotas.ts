@@ -2,7 +2,7 @@
 import { limitFields } from '../../base/index.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { RegistryError } from '../schema/types.ts';
-import { checkLimits, show } from '../limit-checks.ts';
+import { registryError, show } from '../limit-checks.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';
 import type { QuotaTally } from '../store/quota-tallies.ts';
@@ -47,7 +47,7 @@ export function checkPutQuota(
   if (store.quotas.isEmpty) return undefined;
   const growth = growthBy(store, key, length);
   for (const tally of store.quotas.of(key)) {
-    const rejection = checkGrowth(tally, growth);
+    const rejection = checkQuotaGrowth(tally, growth);
     if (rejection !== undefined) return rejection;
   }
   return undefined;
@@ -72,7 +72,7 @@ export function* checkQuota(
     if (seen.size % ITEMS_PER_STEP === 0) yield;
   }
   for (const [tally, growth] of growths) {
-    const rejection = checkGrowth(tally, growth);
+    const rejection = checkQuotaGrowth(tally, growth);
     if (rejection !== undefined) return rejection;
   }
   return undefined;
@@ -92,7 +92,7 @@ function growthBy(store: MvccStore, key: ByteString, length: number | undefined)
 }
 
 /** If usage exceeds a lowered quota, changes that do not increase the usage are still allowed. */
-function checkGrowth(
+function checkQuotaGrowth(
   { quota, keys, bytes }: QuotaTally,
   growth: Growth,
 ): RegistryError | undefined {
@@ -106,5 +106,5 @@ function checkGrowth(
   const remedy = 'delete some, or have an admin raise it with `holdfast quota set`';
   const text = `keys that begin with ${show(prefix)} would ${would}, and their quota is ${may}`;
   const fields = hasKeys ? limitFields('quotaBytes', maxBytes) : limitFields('quotaKeys', maxKeys);
-  return checkLimits('state-full', `${text}: ${remedy}`, fields);
+  return registryError('state-full', `${text}: ${remedy}`, fields);
 }

@@ -7,14 +7,14 @@ import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type {
   Grant,
   Login,
-  LoginWay,
+  LoginMethod,
   RightsCommand,
   RightsRecords,
   Role,
   User,
 } from '../schema/rights-types.ts';
 import type { RegistryError, RegistryResult } from '../schema/types.ts';
-import { checkKey, checkName, checkLimits, show } from '../limit-checks.ts';
+import { checkKey, checkName, registryError, show } from '../limit-checks.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, type Rights, ROOT } from '../store/rights.ts';
 import { withoutOrphans, withTerms } from './login-expiry.ts';
@@ -63,7 +63,7 @@ export function changeRights(context: ExecutionContext, command: RightsCommand):
   const { store, rights } = state;
   if (command.at !== 0 && command.at !== rights.at) {
     const why = `they were last changed at revision ${rights.at}, not at ${command.at}`;
-    return checkLimits('rights-changed', `somebody else has changed the rights: ${why}`);
+    return registryError('rights-changed', `somebody else has changed the rights: ${why}`);
   }
   const change = changeOf(context, command);
   if ('code' in change) return change;
@@ -76,7 +76,7 @@ export function changeRights(context: ExecutionContext, command: RightsCommand):
   if (!changed.canChange) {
     const remedy =
       '`holdfast user add NAME --role root` adds an admin with a login that has no end';
-    return checkLimits('invalid-argument', `nobody could change rights any more: ${remedy}`);
+    return registryError('invalid-argument', `nobody could change rights any more: ${remedy}`);
   }
   state.rights = changed;
   state.loginEnds.update(store.time);
@@ -95,7 +95,7 @@ function checkSize({ state }: ExecutionContext, changed: Rights): RegistryError 
   if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(most, state.rights.bytes))
     return undefined;
   const rule = `the limit is ${most}; remove those that are not needed`;
-  return checkLimits('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
+  return registryError('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
 }
 
 function changeOf(context: ExecutionContext, command: RightsCommand): Change | RegistryError {
@@ -128,7 +128,7 @@ function putRole(
 ): Change | RegistryError {
   const { records } = state.rights;
   const { roles } = records;
-  if (role.id === ROOT.id) return checkLimits('invalid-argument', ROOT_STAYS);
+  if (role.id === ROOT.id) return registryError('invalid-argument', ROOT_STAYS);
   if (role.id !== 0 && !roles.has(role.id)) return unknown('role', role.id);
   const rejection =
     checkName('role', role.name) ??
@@ -183,7 +183,7 @@ function putUserWithWays(
 
 function checkColon({ name }: User): RegistryError | undefined {
   if (!name.includes(':')) return undefined;
-  return checkLimits('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
+  return registryError('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
 }
 
 /** A changed password is a new login, so clients that used the old one must log in again. */
@@ -208,7 +208,7 @@ function putLogin(
     if (same !== undefined && same.id !== login.id) {
       const whose = `the name ${show(way.name)} in certificates`;
       const user = show(users.get(same.user)!.name);
-      return checkLimits('invalid-argument', `${whose} stands for user ${user} already`);
+      return registryError('invalid-argument', `${whose} stands for user ${user} already`);
     }
   }
   const changed = new Map(logins);
@@ -223,7 +223,10 @@ function putLogin(
   const id = newId(records, context.index);
   const left = withoutOrphans(changed.set(id, { ...login, id }));
   if (left.has(id)) return { id, records: { logins: left } };
-  return checkLimits('invalid-argument', 'a token cannot replace a login with which it would end');
+  return registryError(
+    'invalid-argument',
+    'a token cannot replace a login with which it would end',
+  );
 }
 
 /**
@@ -238,10 +241,10 @@ function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
   return ending.toSorted((a, b) => a.endsAt - b.endsAt)[0];
 }
 
-function checkWay(way: LoginWay): RegistryError | undefined {
+function checkWay(way: LoginMethod): RegistryError | undefined {
   if (way.type === 'certificate') return undefined;
   if (way.stored.length !== HASH_BYTES || way.server.length !== HASH_BYTES) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       `a ${way.type} is checked by hashes of ${HASH_BYTES} bytes`,
     );
@@ -251,11 +254,14 @@ function checkWay(way: LoginWay): RegistryError | undefined {
   const work = 2 ** log2N * blockSize * parallelism;
   const isUsable = log2N > 0 && work > 0 && work <= MAX_HASH_WORK;
   if (isUsable && salt.length <= MAX_SALT_BYTES) return undefined;
-  return checkLimits('invalid-argument', 'this hash of a password has no cost, or takes too much');
+  return registryError(
+    'invalid-argument',
+    'this hash of a password has no cost, or takes too much',
+  );
 }
 
 function dropRole({ roles, users, guest }: RightsRecords, id: number): Change | RegistryError {
-  if (id === ROOT.id) return checkLimits('invalid-argument', ROOT_STAYS);
+  if (id === ROOT.id) return registryError('invalid-argument', ROOT_STAYS);
   if (!roles.has(id)) return unknown('role', id);
   const left = new Map(roles);
   left.delete(id);
@@ -302,7 +308,7 @@ function putQuota(
   const changed = new Map(quotas);
   if (maxKeys === 0 && maxBytes === 0) {
     if (changed.delete(prefix)) return { id: 0, records: { quotas: changed } };
-    return checkLimits('not-found', `there is no quota for keys that begin with ${show(prefix)}`);
+    return registryError('not-found', `there is no quota for keys that begin with ${show(prefix)}`);
   }
   const rejection =
     (prefix === '' ? undefined : checkKey(prefix, state)) ??
@@ -317,7 +323,10 @@ function newId({ lastId }: RightsRecords, index: number): number {
 
 function checkCount(count: number, most: number, what: string): RegistryError | undefined {
   if (count <= most) return undefined;
-  return checkLimits('overloaded', `there may be ${most} ${what}: remove those that nobody needs`);
+  return registryError(
+    'overloaded',
+    `there may be ${most} ${what}: remove those that nobody needs`,
+  );
 }
 
 function checkFree(
@@ -327,7 +336,7 @@ function checkFree(
 ): RegistryError | undefined {
   for (const other of all) {
     if (other.name === name && other.id !== id) {
-      return checkLimits('invalid-argument', `there is a ${what} ${show(name)} already`);
+      return registryError('invalid-argument', `there is a ${what} ${show(name)} already`);
     }
   }
   return undefined;
@@ -342,9 +351,9 @@ function checkGrant(
   { verbs, start, end }: Grant,
   limits: RegistryLimits,
 ): RegistryError | undefined {
-  if (verbs.length === 0) return checkLimits('invalid-argument', 'a grant allows nothing');
+  if (verbs.length === 0) return registryError('invalid-argument', 'a grant allows nothing');
   if (end !== undefined && end <= start) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       `a grant from ${show(start)} to ${show(end)} has no names`,
     );
@@ -353,7 +362,7 @@ function checkGrant(
   // The end of a range of one key is the key with a zero byte.
   const longest = Math.max(...bounds.map((bound) => bound.length)) - 1;
   if (longest <= limits.maxKeyBytes) return undefined;
-  return checkLimits(
+  return registryError(
     'too-large',
     `a grant of names above ${limits.maxKeyBytes} bytes (maxKeyBytes)`,
     limitFields('maxKeyBytes', limits.maxKeyBytes),
@@ -372,5 +381,5 @@ function firstOf<T, Found>(
 }
 
 function unknown(what: string, id: number): RegistryError {
-  return checkLimits('not-found', `there is no ${what} with the id ${id}`);
+  return registryError('not-found', `there is no ${what} with the id ${id}`);
 }

@@ -1,7 +1,7 @@
 import { limitFields } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { EndingSessions } from './ending-sessions.ts';
-import { checkLabel, checkSessionTtl, checkLimits, show } from '../limit-checks.ts';
+import { checkLabel, checkSessionTtl, registryError, show } from '../limit-checks.ts';
 import { endSessions } from './session-cleanup.ts';
 import { after, type Progress } from '../steps.ts';
 import { GUEST, NODE } from '../store/rights.ts';
@@ -20,9 +20,9 @@ export function openLease(
   command: CommandOf<'openLease'>,
 ): RegistryResult {
   const { lease } = command;
-  if (lease === NO_LEASE) return checkLimits('invalid-argument', 'a lease id must not be 0');
+  if (lease === NO_LEASE) return registryError('invalid-argument', 'a lease id must not be 0');
   if (context.state.store.sessions.withLease(lease) !== undefined) {
-    return checkLimits(
+    return registryError(
       'lease-taken',
       `lease ${lease} is in use by another session: choose another id`,
     );
@@ -46,7 +46,7 @@ export function openSession(
     checkLabel('metadata', metadata, limits);
   if (rejection !== undefined) return rejection;
   if (store.sessions.size >= limits.maxSessions) {
-    return checkLimits(
+    return registryError(
       'overloaded',
       `${limits.maxSessions} sessions are open (maxSessions)`,
       limitFields('maxSessions', limits.maxSessions),
@@ -74,7 +74,7 @@ function checkOwner({ rights, store }: RegistryState, owner: number): RegistryEr
   const text = `user ${show(user.name)} has ${open} sessions, and may have ${user.maxSessions}`;
   const remedy = 'close those that nobody needs, or have an admin raise the limit';
   const fields = limitFields('sessionsOfUser', user.maxSessions);
-  return checkLimits('overloaded', `${text}: ${remedy} with \`holdfast user limit\``, fields);
+  return registryError('overloaded', `${text}: ${remedy} with \`holdfast user limit\``, fields);
 }
 
 export function closeSession(
@@ -117,7 +117,7 @@ export function claimSessions(
 }
 
 export function unknownSession(session: SessionId): RegistryResult {
-  return checkLimits(
+  return registryError(
     'session-expired',
     `session ${session} is not open: it expired, was closed, or never was`,
     { session },

@@ -6,9 +6,9 @@
 import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { headerOf } from '../schema/codec/command.ts';
-import { behindName, nameIn, SKIPPED_PREFIX } from '../schema/reserved-keys.ts';
+import { suffixAfterName, nameIn, SKIPPED_PREFIX } from '../schema/reserved-keys.ts';
 import type { ParsedCommand } from '../parse-command.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryContext } from '../node-contract.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -44,7 +44,7 @@ export function skipIfNamed(
   // The command is not stored: it may hold secrets, and its client learns that it was not applied.
   const text = `command of ${bytes.length} bytes, session ${header?.session ?? NO_SESSION}`;
   record(state, token, byteStringToBytes(text));
-  const rejection = checkLimits(
+  const rejection = registryError(
     'invalid-command',
     `an operator had this command skipped (${token})`,
   );
@@ -54,7 +54,7 @@ export function skipIfNamed(
 /** Fires a timer that is due. A skipped timer is removed, and its record keeps its command. */
 export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
   const { parts, store } = state;
-  const id = behindName(timer.key);
+  const id = suffixAfterName(timer.key);
   const token = parts?.begin(partOf(id));
   if (token === undefined) {
     fireTimer(state, timer);

@@ -2,7 +2,7 @@ import { limitFields, unreachable } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { EndingSessions } from './ending-sessions.ts';
 import { EMPTY_VALUE, type KeyEntry, storeValue } from '../store/key-version.ts';
-import { checkEntryKey, checkName, checkValue, checkLimits, show } from '../limit-checks.ts';
+import { checkEntryKey, checkName, checkValue, registryError, show } from '../limit-checks.ts';
 import { noticeKey, tableEntryKey, tableKey } from '../schema/reserved-keys.ts';
 import { endSessions } from './session-cleanup.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
@@ -43,7 +43,7 @@ function openTable(
   const rejection = checkName('table', table);
   if (rejection !== undefined) return rejection;
   if (linked && session === 0) {
-    return checkLimits('invalid-argument', 'a linked table needs a session to act for');
+    return registryError('invalid-argument', 'a linked table needs a session to act for');
   }
   const key = tableKey(table);
   const existed = state.store.find(key)?.live !== undefined;
@@ -192,7 +192,7 @@ function acknowledge(
   // The session may have more than the limit, if that was lowered.
   const most = Math.max(limits.maxSessionEdges, keys.sessions.get(session)?.edges ?? 0);
   if (connections.length > most) {
-    return checkLimits(
+    return registryError(
       'too-large',
       `${connections.length} notices to acknowledge: the limit is ${most} (maxSessionEdges)`,
       limitFields('maxSessionEdges', most),
@@ -269,13 +269,13 @@ function checkTable(context: ExecutionContext, table: ByteString): RegistryError
   const rejection = checkName('table', table);
   if (rejection !== undefined) return rejection;
   if (context.state.store.find(tableKey(table))?.live !== undefined) return undefined;
-  return checkLimits('no-such-table', `there is no table ${show(table)}: open it first`);
+  return registryError('no-such-table', `there is no table ${show(table)}: open it first`);
 }
 
 /** The peer may have ended, but a session that cannot have been opened yet is a mistake. */
 function checkPeer({ index }: ExecutionContext, { peer }: EdgeRequest): RegistryError | undefined {
   if (peer > 0 && peer < index) return undefined;
-  return checkLimits(
+  return registryError(
     'invalid-argument',
     peer === 0
       ? 'an edge needs a session as its peer, not 0'
@@ -292,7 +292,7 @@ function checkTableCapacity(
   const { limits, store: keys } = context.state;
   const { maxTableRecords } = limits;
   if (keys.tables.of(table) + more <= maxTableRecords) return undefined;
-  return checkLimits(
+  return registryError(
     'overloaded',
     `table ${show(table)} has ${keys.tables.of(table)} entries and edges: the limit is ` +
       `${maxTableRecords} (maxTableRecords)`,
@@ -311,7 +311,7 @@ function checkSessionCapacity(
   const session = edge && context.state.store.sessions.get(edge.peer);
   const { maxSessionEdges } = context.state.limits;
   if (session === undefined || session.edges < maxSessionEdges) return undefined;
-  return checkLimits(
+  return registryError(
     'overloaded',
     `session ${session.id} has ${session.edges} edges and unacknowledged notices: the limit is ` +
       `${maxSessionEdges} (maxSessionEdges)`,

@@ -6,7 +6,7 @@ import { backoffMs, byteStringToUtf8 } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Caller } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
-import { behindName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
+import { suffixAfterName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
 import {
   CALENDAR_LEVEL,
   decodeTimer,
@@ -62,7 +62,7 @@ function leaderContext(state: RegistryState): ExecutionContext {
 }
 
 export function readTimer(state: RegistryState, { key, latest }: KeyEntry): DueTimer {
-  const ref = { machine: nameIn(key), id: behindName(key) };
+  const ref = { machine: nameIn(key), id: suffixAfterName(key) };
   if (isDatedTimer(key)) return { ...ref, ...decodeTimer(latest.value) };
   const due = state.leaderClock - (state.store.time - latest.expiresAt!);
   // Copied, because the machine may keep the bytes and the store reuses their memory.

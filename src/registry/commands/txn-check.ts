@@ -3,7 +3,7 @@ import { limitFields, unreachable } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { checkTxnBounds } from '../queries/key-limits.ts';
 import { checkKeyRange } from '../queries/ranges.ts';
-import { checkKey, checkTtl, checkValue, checkLimits, show } from '../limit-checks.ts';
+import { checkKey, checkTtl, checkValue, registryError, show } from '../limit-checks.ts';
 import type { Steps } from '../steps.ts';
 import { checkPut } from './keys.ts';
 import type { KeyRange, LeasePut, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
@@ -18,14 +18,14 @@ function checkSize({ state }: ExecutionContext, txn: TxnCommand): RegistryError 
   const { maxTxnOps, maxTxnDepth } = state.limits;
   const { parts, depth } = sizeOf(txn);
   if (depth > maxTxnDepth) {
-    return checkLimits(
+    return registryError(
       'too-large',
       `transactions nested ${depth} deep: the limit is ${maxTxnDepth} (maxTxnDepth)`,
       limitFields('maxTxnDepth', maxTxnDepth),
     );
   }
   if (parts <= maxTxnOps) return undefined;
-  return checkLimits(
+  return registryError(
     'too-large',
     `transaction of ${parts} compares and operations: the limit is ${maxTxnOps} (maxTxnOps)`,
     limitFields('maxTxnOps', maxTxnOps),
@@ -68,7 +68,7 @@ function checkOp(context: ExecutionContext, op: TxnOp): RegistryError | undefine
       return checkKey(op.key, context.state);
     case 'get':
       return op.key.length === 0
-        ? checkLimits('invalid-key', 'a key must not be empty')
+        ? registryError('invalid-key', 'a key must not be empty')
         : checkTxnBounds(context.state, { start: op.key, end: undefined });
     case 'deleteRange':
     case 'range':
@@ -94,7 +94,7 @@ function checkLeasePut(
 function checkStep(by: number): RegistryError | undefined {
   return Number.isSafeInteger(by)
     ? undefined
-    : checkLimits('invalid-argument', `increment by ${by}: it must be a whole number below 2^53`);
+    : registryError('invalid-argument', `increment by ${by}: it must be a whole number below 2^53`);
 }
 
 /** The keys that a branch may change, whichever branches of its nested transactions run. */
@@ -115,7 +115,7 @@ export function* checkRepeats(txn: TxnCommand): Steps<RegistryError | undefined>
 }
 
 export function changedTwice(key: ByteString): RegistryError {
-  return checkLimits('invalid-argument', `key ${show(key)} is changed twice in one transaction`, {
+  return registryError('invalid-argument', `key ${show(key)} is changed twice in one transaction`, {
     reason: 'duplicate-key',
   });
 }

@@ -17,7 +17,7 @@ import {
   RECORD_BYTES,
   spendOnRange,
 } from '../queries/ranges.ts';
-import { checkLimits, show } from '../limit-checks.ts';
+import { registryError, show } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import { ScanBudget, scanInSteps, UNLIMITED } from '../queries/scan.ts';
 import type { Steps } from '../steps.ts';
@@ -178,7 +178,7 @@ export class Planner {
     const before = store.find(key)?.live;
     if (before === undefined && (value === undefined || lease === undefined)) {
       const what = value === undefined ? 'value' : 'lease';
-      this.rejection ??= checkLimits(
+      this.rejection ??= registryError(
         'not-found',
         `key ${show(key)} is absent: it has no ${what} to keep`,
       );
@@ -198,7 +198,7 @@ export class Planner {
     const what = isSession
       ? `session ${sessionIn(lease)} is not open`
       : `no session has lease ${lease}`;
-    this.rejection ??= checkLimits(
+    this.rejection ??= registryError(
       'session-expired',
       `${what}: it expired, was closed, or never was`,
       isSession ? { session: sessionIn(lease) } : {},
@@ -208,7 +208,7 @@ export class Planner {
 
   #checkBudget(): void {
     if (!this.#budget.spent) return;
-    this.rejection ??= checkLimits(
+    this.rejection ??= registryError(
       'too-large',
       `transaction whose ranges visit more than ${this.#context.state.limits.maxTxnScanned} keys ` +
         '(maxTxnScanned)',
@@ -227,7 +227,7 @@ export class Planner {
       if (state.store.locks.isPlace(record)) return true;
       entries.push(state.store.find(key)!);
       if (++this.#deletes > maxTxnDeletes) {
-        this.rejection ??= checkLimits(
+        this.rejection ??= registryError(
           'too-large',
           `transaction that deletes more than ${maxTxnDeletes} keys by ranges (maxTxnDeletes)`,
           limitFields('maxTxnDeletes', maxTxnDeletes),
@@ -253,12 +253,12 @@ export class Planner {
     const text = byteStringOf(stored);
     const value = !isTooLong && WHOLE_NUMBER.test(text) ? Number(text) : NaN;
     if (!Number.isSafeInteger(value)) {
-      this.rejection ??= checkLimits(
+      this.rejection ??= registryError(
         'invalid-argument',
         `key ${show(key)} holds ${show(text)}, which is no whole number below 2^53 to increment`,
       );
     } else if (!Number.isSafeInteger(value + by)) {
-      this.rejection ??= checkLimits(
+      this.rejection ??= registryError(
         'invalid-argument',
         `key ${show(key)} holds ${value}: incremented by ${by} it would be beyond 2^53 - 1`,
       );
@@ -308,7 +308,7 @@ export class Planner {
     const { limits } = this.#context.state;
     this.readBytes += bytes;
     if (this.readBytes <= limits.maxTxnReadBytes) return;
-    this.rejection ??= checkLimits(
+    this.rejection ??= registryError(
       'too-large',
       `transaction that reads ${this.readBytes} bytes: the limit is ${limits.maxTxnReadBytes} ` +
         '(maxTxnReadBytes)',

@@ -1,7 +1,7 @@
 /** Admission control for the log, while the state is nearly full or a machine has diverged. */
 import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
-import { checkDiverged } from '../commands/machines.ts';
+import { checkNotDiverged } from '../commands/machines.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
 import type { RegistryCommand, TxnOp } from '../schema/types.ts';
@@ -55,7 +55,7 @@ export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastEr
   for (const part of parts) {
     if (part === undefined || state.hasResultFor(part.header)) continue;
     for (const machine of machinesIn(part.command)) {
-      const rejection = checkDiverged(state, machine);
+      const rejection = checkNotDiverged(state, machine);
       if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);
     }
   }

@@ -32,7 +32,7 @@ const COMPACT_AGAIN_MS = 200;
 const NONE_ENDED = { id: 0, at: -Infinity };
 
 /** Once the state has reached `MACHINES_SHARE`, machines may not grow until it is below this. */
-const MACHINES_ROOMY = 0.8;
+const MACHINES_RESUME_SHARE = 0.8;
 /** The polling interval. During an upgrade it takes a while to learn all members' versions. */
 const LOOK_AGAIN_MS = 100;
 
@@ -115,7 +115,7 @@ export class RegistryLeaderSide {
         !machines.needsMigration(name, version),
     );
     const share = versions.size === 0 ? 0 : (cluster.stateShare ?? 0);
-    const hasCapacity = share < (mayGrow ? MACHINES_SHARE : MACHINES_ROOMY);
+    const hasCapacity = share < (mayGrow ? MACHINES_SHARE : MACHINES_RESUME_SHARE);
     if (rising.length === 0 && hasCapacity === mayGrow) return undefined;
     const command = {
       type: 'setMachines',
@@ -168,12 +168,12 @@ export class RegistryLeaderSide {
       this.#machinesDue(time, cluster) ??
       this.#compactionDue(time, cluster.stateShare ?? 0) ??
       this.#loginDue(time) ??
-      this.#upkeepDue(time)
+      this.#maintenanceDue(time)
     );
   }
 
   /** Alternates between timers and machine tasks, so that neither backlog starves the other. */
-  #upkeepDue(time: number): Uint8Array | undefined {
+  #maintenanceDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
     this.#machinesGoFirst = !this.#machinesGoFirst;
     return this.#machinesGoFirst

@@ -4,7 +4,7 @@ import { tryMigration } from '../commands/machine-migration.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { BARE_HEADER, encodeCommand } from '../schema/codec/command.ts';
 import type { SchedulePlan } from '../schema/machine-types.ts';
-import { behindName, nameIn } from '../schema/reserved-keys.ts';
+import { suffixAfterName, nameIn } from '../schema/reserved-keys.ts';
 import { CALENDAR_LEVEL, decodeTimer } from '../schema/timer-record.ts';
 import type { RegistryState } from '../state.ts';
 
@@ -96,7 +96,7 @@ export class MachineTasks {
       return { key, revision, due, error: '' };
     } catch (error) {
       const why = utf8ToByteString(oneLine(messageOf(error), MAX_ERROR_CHARS));
-      return { key, revision, due: 0, error: `schedule ${behindName(key).slice(1)}: ${why}` };
+      return { key, revision, due: 0, error: `schedule ${suffixAfterName(key).slice(1)}: ${why}` };
     }
   }
 }

@@ -1,6 +1,6 @@
 import { unreachable } from '../../base/index.ts';
 import type { HashTree } from '../hash-tree/hash-tree.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import { toTreeHash } from '../hash-tree/tree-hash.ts';
 import type { TreeSum } from '../hash-tree/tree-node.ts';
@@ -26,7 +26,7 @@ const NONE: readonly NamedHash[] = [];
 /** Serves a query from this replica's own tree. */
 export function runTreeQuery({ store, tree }: RegistryState, query: TreeQuery): QueryResponse {
   const rule = faultOf(query);
-  if (rule !== undefined) return checkLimits('invalid-argument', rule);
+  if (rule !== undefined) return registryError('invalid-argument', rule);
   const { revision } = store;
   if (query.type === 'resetTree') tree.reset();
   const { state } = tree;

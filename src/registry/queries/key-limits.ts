@@ -4,7 +4,7 @@
  */
 import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
 import { placeInKey } from '../schema/lock-queue-keys.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { isReserved, MAX_NAME_BYTES } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyRange, RegistryError } from '../schema/types.ts';
@@ -83,7 +83,7 @@ function lengthWithoutPlace(key: ByteString): number {
 
 function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryError {
   const rule = `the limit is ${maxKeyBytes} (maxKeyBytes)`;
-  return checkLimits(
+  return registryError(
     'too-large',
     `${what} of ${text.length} bytes: ${rule}`,
     limitFields('maxKeyBytes', maxKeyBytes),

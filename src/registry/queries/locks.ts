@@ -1,6 +1,6 @@
 import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { Page } from './page.ts';
-import { checkLimits, show } from '../limit-checks.ts';
+import { registryError, show } from '../limit-checks.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
 import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import type { RegistryState } from '../state.ts';
@@ -27,7 +27,8 @@ export function lockQueue(
   query: Extract<RegistryQuery, { type: 'lockQueue' }>,
 ): QueryResponse {
   const { name } = query;
-  if (name.length === 0) return checkLimits('invalid-key', 'the name of a lock must not be empty');
+  if (name.length === 0)
+    return registryError('invalid-key', 'the name of a lock must not be empty');
   const rejection = checkLockName(state, name);
   if (rejection !== undefined) return rejection;
   const { locks, revision } = state.store;
@@ -65,14 +66,14 @@ export function lockPlace(
     return { type: 'lockPlace', revision: state.store.revision, held: standing === 'held' };
   }
   if (state.store.sessions.get(session) === undefined) {
-    return checkLimits(
+    return registryError(
       'session-expired',
       `session ${session} is over, and its place in a lock's queue`,
       { session },
     );
   }
   const what = `session ${session} is no longer in the queue of lock ${show(name)}`;
-  return checkLimits('not-held', `${what} with token ${token}: it was removed`);
+  return registryError('not-held', `${what} with token ${token}: it was removed`);
 }
 
 /**
@@ -98,7 +99,7 @@ export function listLocks(
 ): QueryResponse {
   const { start, end } = query;
   if (end !== undefined && end < start) {
-    return checkLimits('invalid-argument', 'the end of a range must not be before its start');
+    return registryError('invalid-argument', 'the end of a range must not be before its start');
   }
   const rejection = checkLockBounds(state, query);
   if (rejection !== undefined) return rejection;

@@ -5,7 +5,7 @@ import { Page } from './page.ts';
 import { checkKeyRange } from './ranges.ts';
 import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { KeyEntry, type KeyVersion } from '../store/key-version.ts';
 import { LockQueue, type QueuePlace, placeOf } from '../store/lock-queue.ts';
 import { readStoredTerms } from '../store/lock-terms.ts';
@@ -28,7 +28,8 @@ export function pastQueue(state: RegistryState, query: QueryOf<'pastQueue'>): Qu
   const revision = resolveRevision(state, query.revision);
   const rejection = checkRevision(state, revision) ?? checkLockName(state, name);
   if (rejection !== undefined) return rejection;
-  if (name.length === 0) return checkLimits('invalid-key', 'the name of a lock must not be empty');
+  if (name.length === 0)
+    return registryError('invalid-key', 'the name of a lock must not be empty');
   const time = timeOfRevision(state, revision);
   const present = state.store.locks.queue(name);
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false);

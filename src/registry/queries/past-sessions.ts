@@ -2,7 +2,7 @@
 import { MAX_PAGE_BYTES } from './key-limits.ts';
 import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { Page } from './page.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { MAX_ASKED } from '../schema/past-types.ts';
 import { GUEST } from '../schema/built-in-rights.ts';
 import { changeAt } from '../store/history.ts';
@@ -53,7 +53,10 @@ export function authors(
 ): QueryResponse {
   if (revisions.length > MAX_ASKED) {
     const rule = `at most ${MAX_ASKED} at once`;
-    return checkLimits('invalid-argument', `the authors of ${revisions.length} revisions: ${rule}`);
+    return registryError(
+      'invalid-argument',
+      `the authors of ${revisions.length} revisions: ${rule}`,
+    );
   }
   const found = revisions.map((revision) => sessionOf(actorOf(state, revision)));
   const sessions = findSessions(state, new Set(found));
@@ -75,7 +78,10 @@ export function owners(
   const count = sessions.length + revisions.length;
   if (count > MAX_ASKED) {
     const rule = `at most ${MAX_ASKED} at once`;
-    return checkLimits('invalid-argument', `the users of ${count} sessions or revisions: ${rule}`);
+    return registryError(
+      'invalid-argument',
+      `the users of ${count} sessions or revisions: ${rule}`,
+    );
   }
   const actors = [...sessions, ...revisions.map((revision) => actorOf(state, revision))];
   const found = actors.map((actor) => {

@@ -3,7 +3,7 @@ import { checkBounds, MAX_PAGE_BYTES } from './key-limits.ts';
 import { countAtRevision } from './counts.ts';
 import { dueTimeOf, resolveRevision } from './revision-times.ts';
 import { checkRange, inKeyOrder, readRange } from './ranges.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
@@ -38,7 +38,7 @@ export function* runRangeQuery(
   } finally {
     state.compaction.unpin(pin);
   }
-  return checkLimits(
+  return registryError(
     'too-large',
     `a range that is sorted may visit ${MAX_QUERY_SCANNED} keys at most, and counts one more for ` +
       'every 64 bytes of values it sorts by: narrow it, or read it in key order',

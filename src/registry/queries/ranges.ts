@@ -3,7 +3,7 @@ import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './revision-times.ts';
 import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
 import { recentVersions } from './recent-versions.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { type ScanBudget, scanInSteps } from './scan.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { RegistryState } from '../state.ts';
@@ -45,7 +45,7 @@ export function bytesOfRead(record: KeyVersion): number {
 
 export function checkKeyRange({ start, end }: KeyRange): RegistryError | undefined {
   if (end === undefined || end >= start) return undefined;
-  return checkLimits('invalid-argument', 'the end of a range must not be before its start');
+  return registryError('invalid-argument', 'the end of a range must not be before its start');
 }
 
 /** Returns an error if the range is invalid or its revision cannot be read. */

@@ -1,5 +1,5 @@
 /** Which revisions history still has, and when they were made. */
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { changeAt } from '../store/history.ts';
 import type { RegistryState } from '../state.ts';
 import type { PastQuery } from '../schema/past-types.ts';
@@ -14,13 +14,13 @@ export function checkRevision(
 ): RegistryError | undefined {
   const { compactRevision } = compaction;
   if (revision > store.revision) {
-    return checkLimits(
+    return registryError(
       'invalid-argument',
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
   }
   if (revision !== 0 && revision < compactRevision) {
-    return checkLimits(
+    return registryError(
       'compacted',
       `revision ${revision} is compacted: the oldest that can be read is ${compactRevision}`,
     );
@@ -70,7 +70,7 @@ export function timeline(
   const oldest = at(oldestRevision(state));
   if (time !== undefined && time < oldest.time) {
     const rule = `the oldest revision that can be read is ${oldest.revision}`;
-    return checkLimits('compacted', `history does not reach back so far: ${rule}`);
+    return registryError('compacted', `history does not reach back so far: ${rule}`);
   }
   return {
     type: 'timeline',

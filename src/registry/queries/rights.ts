@@ -1,10 +1,10 @@
 import type {
-  LoginWay,
+  LoginMethod,
   RightsResponse,
   RightsQuery,
   RightsRecords,
 } from '../schema/rights-types.ts';
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 import type { RegistryError } from '../schema/types.ts';
 
@@ -18,7 +18,8 @@ export function shownRights(
   { all }: RightsQuery,
 ): RightsResponse | RegistryError {
   const user = rights.userOf(login);
-  if (user === undefined) return checkLimits('not-logged-in', 'this login has ended: log in again');
+  if (user === undefined)
+    return registryError('not-logged-in', 'this login has ended: log in again');
   const shown = all ? rights.records : ownPart(rights, login, user);
   // Clients add a token's lifetime to this, and a follower only knows the time of its last entry.
   const time = clock.present(now);
@@ -50,7 +51,7 @@ function ownPart(rights: RegistryState['rights'], asking: number, user: number):
   };
 }
 
-function withoutSecrets(way: LoginWay): LoginWay {
+function withoutSecrets(way: LoginMethod): LoginMethod {
   if (way.type === 'certificate') return way;
   const verifier = { stored: NO_BYTES, server: NO_BYTES };
   return way.type === 'token' ? { ...way, ...verifier } : { ...way, ...verifier, salt: NO_BYTES };

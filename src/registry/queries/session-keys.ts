@@ -1,5 +1,5 @@
 /** One session with the names of its keys. */
-import { checkLimits } from '../limit-checks.ts';
+import { registryError } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { QueryResponse, RegistryQuery } from '../schema/query-types.ts';
@@ -21,7 +21,7 @@ export function sessionWithKeys(
   const session = id === 0 ? sessions.withLease(lease) : sessions.get(id);
   if (session === undefined) {
     const what = id === 0 ? `a session with lease ${lease}` : `session ${id}`;
-    return checkLimits(
+    return registryError(
       'session-expired',
       `${what} is not open: it expired, was closed, or never was`,
       id === 0 ? {} : { session: id },

@@ -30,7 +30,7 @@ export * from './past-types.ts';
 export type * from './query-types.ts';
 export { hasQueueShape, PLACE_PREFIX, placeInKey, queueKey } from './lock-queue-keys.ts';
 export {
-  behindName,
+  suffixAfterName,
   entryEdgePrefix,
   eventsEnd,
   eventsKey,

@@ -272,6 +272,6 @@ export function nameIn(key: ByteString): ByteString {
 }
 
 /** What follows the name in such a key. */
-export function behindName(key: ByteString): ByteString {
+export function suffixAfterName(key: ByteString): ByteString {
   return key.slice(key.indexOf(RESERVED, KIND_LENGTH) + 1);
 }

@@ -66,7 +66,7 @@ export interface Verifier {
   readonly server: Uint8Array;
 }
 
-export type LoginWay =
+export type LoginMethod =
   /** `log2N`, `blockSize` and `parallelism` are the cost of the password's hash. */
   | (Verifier & {
       readonly type: 'password';
@@ -85,7 +85,7 @@ export interface Login {
   readonly user: number;
   /** The cluster time in ms at which the login expires; 0 for never. */
   readonly endsAt: number;
-  readonly way: LoginWay;
+  readonly way: LoginMethod;
   /** The end in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
   readonly endDate?: number;
   /** The id of the token that created this one, and whose end also ends it. */
@@ -128,7 +128,7 @@ export type RightsCommand = { readonly at: Revision } & (
   /** Also revokes the role from all users and from the guest. */
   | { readonly type: 'dropRole'; readonly id: number }
   /** `ways` become logins of the user that never expire. They need level 4. */
-  | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginWay[] }
+  | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginMethod[] }
   /** Also ends the user's logins. */
   | { readonly type: 'dropUser'; readonly id: number }
   /** Always creates a new login. If the id names an existing login, that one ends. */

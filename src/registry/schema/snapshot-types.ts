@@ -1,6 +1,6 @@
 /** The types for programs that read snapshots but do not otherwise need the state machine. */
 import type { ByteString, KeyRecord, LeaseId, Revision } from './basics.ts';
-import type { LoginWay, Role } from './rights-types.ts';
+import type { LoginMethod, Role } from './rights-types.ts';
 import type { RegistryCommand } from './types.ts';
 
 /** What a snapshot contains, in numbers. */
@@ -61,5 +61,5 @@ export interface ImportedUser {
   readonly name: ByteString;
   /** The names of roles. */
   readonly roles: readonly ByteString[];
-  readonly logins: readonly LoginWay[];
+  readonly logins: readonly LoginMethod[];
 }

@@ -15,7 +15,7 @@ const TAG_BYTES = 16;
 const KEY_BYTES = 32;
 const PATTERN = /^hp1\.(\d{1,16})\.(\d{1,16})\.([\w-]{80})$/;
 
-export interface Pass {
+export interface AuthToken {
   /** The id of the login whose password was verified. */
   readonly login: number;
   /** The expiry date, in ms since 1970. */
@@ -24,18 +24,18 @@ export interface Pass {
   readonly key: Uint8Array;
 }
 
-export function isPass(text: string): boolean {
+export function isAuthToken(text: string): boolean {
   return PATTERN.test(text);
 }
 
-/** The expiry date of a pass, unverified (see `openPass`); undefined for other texts. */
-export function endOfPass(text: string): number | undefined {
+/** The expiry date of a pass, unverified (see `openAuthToken`); undefined for other texts. */
+export function authTokenExpiry(text: string): number | undefined {
   const endsAt = PATTERN.exec(text)?.[2];
   return endsAt === undefined ? undefined : Number(endsAt);
 }
 
 /** The login id that a pass claims, unverified. */
-export function loginInPass(text: string): number {
+export function loginInAuthToken(text: string): number {
   return Number(PATTERN.exec(text)?.[1]);
 }
 
@@ -43,7 +43,7 @@ export function loginInPass(text: string): number {
  * @param secret the cluster secret; see `RightsRecords`. It does not exist until access is first
  * closed, and the login's server key is used instead.
  */
-export function sealPass(secret: Uint8Array, { login, endsAt, key }: Pass): string {
+export function sealAuthToken(secret: Uint8Array, { login, endsAt, key }: AuthToken): string {
   const about = `hp1.${login}.${endsAt}`;
   const nonce = randomBytes(NONCE_BYTES);
   const cipher = createCipheriv(CIPHER, sealOf(secret), nonce).setAAD(Buffer.from(about));
@@ -52,7 +52,7 @@ export function sealPass(secret: Uint8Array, { login, endsAt, key }: Pass): stri
 }
 
 /** Returns undefined for a text that no node of the cluster has issued. */
-export function openPass(secret: Uint8Array, text: string): Pass | undefined {
+export function openAuthToken(secret: Uint8Array, text: string): AuthToken | undefined {
   const [, login, endsAt, encoded = ''] = PATTERN.exec(text) ?? [];
   const sealed = Buffer.from(encoded, 'base64url');
   if (sealed.length !== NONCE_BYTES + KEY_BYTES + TAG_BYTES) return undefined;

@@ -5,7 +5,7 @@
 import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
-import { GUEST, NODE, type KeyRange, type Login, type LoginWay } from '../../registry/index.ts';
+import { GUEST, NODE, type KeyRange, type Login, type LoginMethod } from '../../registry/index.ts';
 import {
   isLoginToken,
   keysOf,
@@ -22,7 +22,13 @@ import { rejectionOf, type LoginAttempt, type LoginClient } from './failed-login
 import { PasswordCache } from './password-cache.ts';
 import type { Logins } from './logins.ts';
 import { cookieOf, readCookie, tokenIn } from './page-cookies.ts';
-import { endOfPass, isPass, loginInPass, openPass, sealPass } from './auth-tokens.ts';
+import {
+  authTokenExpiry,
+  isAuthToken,
+  loginInAuthToken,
+  openAuthToken,
+  sealAuthToken,
+} from './auth-tokens.ts';
 import { SerialQueue } from './serial-queue.ts';
 
 /** Each password check occupies a thread of the pool that also writes the log. */
@@ -113,7 +119,7 @@ export class WebLogins {
 
   /** The ms until a pass expires; `Infinity` for other tokens, which end with their logins. */
   msLeft(token: string): number {
-    const end = endOfPass(token);
+    const end = authTokenExpiry(token);
     return end === undefined ? Infinity : end - this.#logins.date;
   }
 
@@ -134,18 +140,18 @@ export class WebLogins {
    * token has ended or is invalid.
    */
   async byToken(text: string, host: string): Promise<number> {
-    if (!isPass(text)) {
+    if (!isAuthToken(text)) {
       if (!isLoginToken(text)) throw this.rejected('token', host);
       const { id, secret } = readLoginToken(text);
       return await this.bySecret({ way: 'token', name: id, secret }, host);
     }
     if (this.msLeft(text) <= 0) throw this.rejected('token', host);
     await this.#recovered('isComplete');
-    const login = this.#openPass(text);
+    const login = this.#openAuthToken(text);
     if (login !== undefined) return login;
     // This node may not have applied the new password yet.
     await this.#catchUp();
-    const late = this.#openPass(text);
+    const late = this.#openAuthToken(text);
     if (late !== undefined) return late;
     throw this.rejected('token', host);
   }
@@ -200,7 +206,7 @@ export class WebLogins {
   /**
    * Resolves to the verifier that the cluster stores for a new password. Rejects with `overloaded`.
    */
-  hashPassword(password: string): Promise<LoginWay> {
+  hashPassword(password: string): Promise<LoginMethod> {
     return this.#queue.take(async () => ({ type: 'password', ...(await newVerifier(password)) }));
   }
 
@@ -224,7 +230,7 @@ export class WebLogins {
       const keys = await this.#keysOf(secret, known);
       if (known !== undefined && known.way.type !== 'certificate') {
         const isRight = timingSafeEqual(verifierOf(keys).stored, known.way.stored);
-        const pass = secret.way === 'token' || !isRight ? '' : this.#sealPass(known, keys);
+        const pass = secret.way === 'token' || !isRight ? '' : this.#sealAuthToken(known, keys);
         if (isRight) return { login: known.id, pass };
       }
       error = await new Promise((resolve) => this.#logins.catchUp(resolve));
@@ -263,9 +269,9 @@ export class WebLogins {
     return await this.#queue.take(() => keysOfPassword(secret.password, hash));
   }
 
-  #sealPass({ id }: Login, { client: key, server }: LoginKeys): string {
+  #sealAuthToken({ id }: Login, { client: key, server }: LoginKeys): string {
     const { secret } = this.#logins.registry.rights.records;
-    return sealPass(secret.length === 0 ? server : secret, {
+    return sealAuthToken(secret.length === 0 ? server : secret, {
       login: id,
       endsAt: this.#logins.date + PASS_MS,
       key,
@@ -273,12 +279,13 @@ export class WebLogins {
   }
 
   /** Returns the login of a valid pass. */
-  #openPass(text: string): number | undefined {
+  #openAuthToken(text: string): number | undefined {
     const { secret, logins } = this.#logins.registry.rights.records;
-    const way = logins.get(loginInPass(text))?.way;
+    const way = logins.get(loginInAuthToken(text))?.way;
     if (way?.type !== 'password') return undefined;
     const pass =
-      (secret.length === 0 ? undefined : openPass(secret, text)) ?? openPass(way.server, text);
+      (secret.length === 0 ? undefined : openAuthToken(secret, text)) ??
+      openAuthToken(way.server, text);
     if (pass === undefined || pass.endsAt <= this.#logins.date) return undefined;
     const { stored } = verifierOf({ client: pass.key, server: way.server });
     return timingSafeEqual(stored, way.stored) ? pass.login : undefined;

@@ -140,7 +140,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
       isFull: () => this.#full || this.#waitsForTurn,
       partial: (reservedBytes) => {
         if (reservedBytes < LONG_REQUEST_BYTES) return;
-        this.#showLife();
+        this.#sendHeartbeat();
         this.#pace(CHUNK_COST);
       },
     });
@@ -215,7 +215,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   }
 
   /** Sends a heartbeat, so that the client does not time out while its long request arrives. */
-  #showLife(): void {
+  #sendHeartbeat(): void {
     const now = this.#hooks.now();
     if (now - this.#lastSignMs < SIGN_INTERVAL_MS) return;
     this.#lastSignMs = now;

@@ -2,10 +2,10 @@
 import { HoldfastError, unreachable, messageOf } from '../../base/index.ts';
 import { isToBeEmptied, type CallOptions, type Environment } from '../../node/index.ts';
 import type { MaintainAction } from '../../protocol/index.ts';
-import type { ServerLife } from './server-instance.ts';
+import type { ServerInstance } from './server-instance.ts';
 
 export interface MaintainedServer {
-  readonly life: ServerLife;
+  readonly life: ServerInstance;
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
   /** Stops the current node instance, empties its store and starts a new one, in the background. */
   readonly beginAnew: () => void;
@@ -24,7 +24,7 @@ export class Maintenance {
   /** The interrupted reinstall that this node has resumed. */
   #resumed: Promise<void> | undefined = undefined;
   /** The node instance whose store is being replaced. */
-  #emptied: ServerLife | undefined = undefined;
+  #emptied: ServerInstance | undefined = undefined;
   #stopped = false;
   #cancelTimer: () => void = () => undefined;
   /** The node is quarantined only because of an interrupted reinstall. */
@@ -121,10 +121,10 @@ export class Maintenance {
 
   /** Checks that the node can rejoin: once empty, it has to re-establish all its connections. */
   async #checkReturn(): Promise<void> {
-    const { node, whyNotAnew } = this.#server.life;
+    const { node, whyCannotRejoin } = this.#server.life;
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
-    const why = await whyNotAnew?.(others);
+    const why = await whyCannotRejoin?.(others);
     if (why !== undefined) throw rejected(`it could not come back, since ${why}`);
   }
 

@@ -56,17 +56,17 @@ export interface ServerHooks {
   };
 }
 
-export interface ServerLife {
+export interface ServerInstance {
   readonly node: RaftNode;
   readonly service: RegistryService;
   readonly registry: RegistryStateMachine;
   /** Stops the node's background tasks. */
   readonly endChores: () => void;
   /** See `TcpTransport`. */
-  readonly whyNotAnew?: (voters: readonly NodeId[]) => Promise<string | undefined>;
+  readonly whyCannotRejoin?: (voters: readonly NodeId[]) => Promise<string | undefined>;
 }
 
-export interface LifeOptions {
+export interface InstanceOptions {
   /** The audit log; undefined without the option `audit`. */
   readonly audit: AuditLog | undefined;
   readonly options: ServerOptions;
@@ -84,8 +84,8 @@ export interface LifeOptions {
 }
 
 /** Creates and connects the parts. Nothing is opened before the node is started. */
-export function assembleLife(life: LifeOptions): ServerLife {
-  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = life;
+export function assembleInstance(instanceOptions: InstanceOptions): ServerInstance {
+  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = instanceOptions;
   const { id, clusterName, address, settings, limits } = resolved;
   const machines = hostedMachinesOf(resolved.machines);
   const isLeader = (): boolean => registry.leaderSide.isLeading;
@@ -93,8 +93,12 @@ export function assembleLife(life: LifeOptions): ServerLife {
   const registry = new RegistryStateMachine({ limits, machines, observer: activity });
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
-  const connections = trackerOf(life);
-  const transport = transportOf(life, { ...secured, connections }, (): RegistryService => service);
+  const connections = trackerOf(instanceOptions);
+  const transport = transportOf(
+    instanceOptions,
+    { ...secured, connections },
+    (): RegistryService => service,
+  );
   const nodeOptions: NodeOptions = {
     id,
     clusterName,
@@ -141,21 +145,27 @@ export function assembleLife(life: LifeOptions): ServerLife {
     diagnose: hooks.diagnose,
     replica: hooks.replica?.status,
     peerRule: ruleOf(secured.tls, id),
-    previousLevel: life.previousLevel,
+    previousLevel: instanceOptions.previousLevel,
     tls: secured.tls,
-    audit: life.audit,
+    audit: instanceOptions.audit,
     activity,
     unhandled,
   });
   const endTreeWork = runTreeWork(registry, environment);
-  const endChores = (): void => {
+  const stopBackgroundTasks = (): void => {
     endTreeWork();
     for (const chore of [notice, unhandled]) chore.stop();
   };
-  return { node, service, registry, endChores, whyNotAnew: transport.whyNotAnew.bind(transport) };
+  return {
+    node,
+    service,
+    registry,
+    endChores: stopBackgroundTasks,
+    whyCannotRejoin: transport.whyCannotRejoin.bind(transport),
+  };
 }
 
-function trackerOf({ hooks, environment, resolved, audit }: LifeOptions): ConnectionTracker {
+function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): ConnectionTracker {
   const { serviceLimits } = resolved;
   const tracker =
     hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
@@ -168,7 +178,7 @@ function trackerOf({ hooks, environment, resolved, audit }: LifeOptions): Connec
 }
 
 function transportOf(
-  { resolved, environment, hooks }: LifeOptions,
+  { resolved, environment, hooks }: InstanceOptions,
   port: Pick<TcpTransportOptions, 'tls' | 'connections'>,
   service: () => RegistryService,
 ): TcpTransport {
@@ -192,10 +202,14 @@ function datesOf(registry: RegistryStateMachine, environment: Environment): Wall
 }
 
 /** Notifies clients first, so that they move to other nodes during the leadership transfer. */
-export async function endLife({ node, service, endChores }: ServerLife): Promise<void> {
+export async function stopInstance({
+  node,
+  service,
+  endChores: stopBackgroundTasks,
+}: ServerInstance): Promise<void> {
   service.stopAccepting();
   await node.stop();
-  endChores();
+  stopBackgroundTasks();
   service.close();
 }
 

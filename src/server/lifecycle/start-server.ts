@@ -16,7 +16,12 @@ import { AuditLog } from '../audit/audit-log.ts';
 import { Maintenance } from './maintenance.ts';
 import type { RegistryService } from '../registry-service.ts';
 import { StartLog } from './start-log.ts';
-import { assembleLife, endLife, type ServerHooks, type ServerLife } from './server-instance.ts';
+import {
+  assembleInstance,
+  stopInstance,
+  type ServerHooks,
+  type ServerInstance,
+} from './server-instance.ts';
 import {
   resolveOptions,
   withPort,
@@ -103,8 +108,8 @@ class Server implements RunningServer {
   readonly #maintenance: Maintenance;
   /** Resolves `stopped`. */
   #ended: (why: HoldfastError | undefined) => void = () => undefined;
-  #life: ServerLife;
-  #beginningAnew: Promise<void> = Promise.resolve();
+  #instance: ServerInstance;
+  #restartingEmpty: Promise<void> = Promise.resolve();
   #stopping: Promise<void> | undefined;
 
   constructor(
@@ -122,35 +127,35 @@ class Server implements RunningServer {
     this.#hooks = hooks;
     this.#audit = audit;
     this.#auditLog = audit && new AuditLog(audit, () => environment.date?.() ?? dateNow());
-    this.#life = this.#assemble(resolved.peers, hooks.replica?.joins);
-    const life = (): ServerLife => this.#life;
+    this.#instance = this.#assemble(resolved.peers, hooks.replica?.joins);
+    const instance = (): ServerInstance => this.#instance;
     this.#maintenance = new Maintenance({
       get life() {
-        return life();
+        return instance();
       },
       environment,
       beginAnew: () => {
         // Respond to the operator's request first.
         const responded = new Promise<void>((resolve) => environment.defer(resolve));
-        this.#beginningAnew = responded.then(() => this.#beginAnew());
+        this.#restartingEmpty = responded.then(() => this.#restartEmpty());
       },
     });
   }
 
   get node(): RaftNode {
-    return this.#life.node;
+    return this.#instance.node;
   }
 
   get service(): RegistryService {
-    return this.#life.service;
+    return this.#instance.service;
   }
 
   get registry(): RegistryStateMachine {
-    return this.#life.registry;
+    return this.#instance.registry;
   }
 
   async start(): Promise<void> {
-    await this.#life.node.start();
+    await this.#instance.node.start();
     this.#maintenance.watch();
   }
 
@@ -165,24 +170,24 @@ class Server implements RunningServer {
 
   async #stop(): Promise<void> {
     this.#maintenance.stop();
-    await endLife(this.#life);
-    await this.#beginningAnew;
-    await endLife(this.#life);
+    await stopInstance(this.#instance);
+    await this.#restartingEmpty;
+    await stopInstance(this.#instance);
     this.#auditLog?.close();
     await this.#audit?.close();
     this.#ended(undefined);
   }
 
-  async #beginAnew(): Promise<void> {
+  async #restartEmpty(): Promise<void> {
     try {
-      await endLife(this.#life);
+      await stopInstance(this.#instance);
       await this.#installAnew();
     } catch (error) {
       // `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
       const why = startError(error, undefined);
       this.#environment.log('error', `it could not be re-installed: ${why.message}`);
-      this.#life.service.close();
+      this.#instance.service.close();
       this.#fail(why);
     }
   }
@@ -202,21 +207,21 @@ class Server implements RunningServer {
     await this.#options.store.destroy();
     if (this.#stopping !== undefined) return;
     this.#environment.log('info', 'the store is empty: waiting to be found by the cluster');
-    const { clusterId, membership } = this.#life.node.status();
+    const { clusterId, membership } = this.#instance.node.status();
     const known = Object.entries(membership?.members ?? {});
     const members = new Map(known.map(([id, { address }]) => [id as NodeId, address]));
     const joins = clusterId === '' ? undefined : { clusterId, members };
-    const { level } = this.#life.registry;
-    this.#life = this.#assemble(new Map(), joins, level);
-    await this.#life.node.start();
+    const { level } = this.#instance.registry;
+    this.#instance = this.#assemble(new Map(), joins, level);
+    await this.#instance.node.start();
   }
 
   #assemble(
     peers: ReadonlyMap<NodeId, string>,
     joins?: NodeOptions['joins'],
     previousLevel?: number,
-  ): ServerLife {
-    return assembleLife({
+  ): ServerInstance {
+    return assembleInstance({
       options: this.#options,
       resolved: this.#resolved,
       environment: this.#environment,

@@ -4,7 +4,7 @@ import {
   ROOT,
   type ByteString,
   type Grant,
-  type LoginWay,
+  type LoginMethod,
   type Rights,
   type RightsCommand,
   type Role,
@@ -47,7 +47,7 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
   }
 }
 
-function wayText(way: LoginWay): string {
+function wayText(way: LoginMethod): string {
   return way.type === 'certificate' ? `certificate ${shownBytes(way.name)}` : way.type;
 }
 

@@ -126,7 +126,7 @@ export class UserLimiter {
     if (hasCapacity) return undefined;
     const held = `${requests} requests of ${requestBytes} bytes under way at this node`;
     const rule = 'and may not have more than is left for others';
-    return reject(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
+    return overloaded(`${this.#nameOf(id)} has ${held}, ${rule}: wait until some have ended`);
   }
 
   /** Returns an error if the new watch, which is already counted, exceeds the user's limits. */
@@ -145,7 +145,7 @@ export class UserLimiter {
             limitFields('maxWatchBytesPerUser', maxWatchBytesPerUser),
           ];
     const rule = `${what}, the limit (${fields.limit})`;
-    return reject(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
+    return overloaded(`${this.#nameOf(id)} has ${rule}: end some, or use another node`, fields);
   }
 
   /** Returns an error if the writes in the command exceed the user's rate limit. */
@@ -160,7 +160,10 @@ export class UserLimiter {
     const most = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
     const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
     // Clients of release 0.3.0 read the wait from the end of this message.
-    return reject(`${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`, fields);
+    return overloaded(
+      `${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`,
+      fields,
+    );
   }
 
   /** The users with a write rate limit, and their writes in the last second. */
@@ -191,6 +194,6 @@ export class UserLimiter {
   }
 }
 
-function reject(message: string, fields?: ErrorFields): HoldfastError {
+function overloaded(message: string, fields?: ErrorFields): HoldfastError {
   return new HoldfastError('overloaded', message, { fields });
 }

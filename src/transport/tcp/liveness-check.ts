@@ -12,7 +12,7 @@ export type Sign = Pick<StartIdentity, 'uptimeMs' | 'position'>;
 /** `sign` is undefined when the process does not respond. */
 type Done = (sign: Sign | undefined) => void;
 
-interface Question {
+interface Probe {
   readonly done: Done;
   readonly cancelTimer: () => void;
 }
@@ -24,7 +24,7 @@ interface Question {
 export class LivenessCheck {
   readonly #write: (frame: Uint8Array) => void;
   readonly #setTimer: (delayMs: number, callback: () => void) => () => void;
-  readonly #questions = new Map<number, Question>();
+  readonly #probes = new Map<number, Probe>();
   #asked = 0;
 
   constructor(
@@ -38,7 +38,7 @@ export class LivenessCheck {
   ask(done: Done): void {
     const number = ++this.#asked;
     const cancelTimer = this.#setTimer(RESPONSE_MS, () => this.#end(number, undefined));
-    this.#questions.set(number, { done, cancelTimer });
+    this.#probes.set(number, { done, cancelTimer });
     this.#write(encodeFrame(FrameKind.ping, new ByteWriter().varint(number).finish()));
   }
 
@@ -51,15 +51,15 @@ export class LivenessCheck {
 
   /** The stream has ended. */
   over(): void {
-    for (const number of this.#questions.keys()) this.#end(number, undefined);
+    for (const number of this.#probes.keys()) this.#end(number, undefined);
   }
 
   #end(number: number, sign: Sign | undefined): void {
-    const question = this.#questions.get(number);
-    if (question === undefined) return;
-    this.#questions.delete(number);
-    question.cancelTimer();
-    question.done(sign);
+    const probe = this.#probes.get(number);
+    if (probe === undefined) return;
+    this.#probes.delete(number);
+    probe.cancelTimer();
+    probe.done(sign);
   }
 }
 
@@ -67,7 +67,7 @@ export class LivenessCheck {
  * Writes the response to a `ping` of `LivenessCheck`.
  * @throws MalformedBytesError
  */
-export function writeResponse(writer: ByteWriter, question: Uint8Array, sign: Sign): void {
-  writer.varint(new ByteReader(question).varint()).varint(Math.floor(sign.uptimeMs));
+export function writeResponse(writer: ByteWriter, probe: Uint8Array, sign: Sign): void {
+  writer.varint(new ByteReader(probe).varint()).varint(Math.floor(sign.uptimeMs));
   writePosition(writer, sign.position);
 }

@@ -9,7 +9,7 @@ import {
   PROTOCOL_VERSION,
   receiveFrames,
   type FrameDecoder,
-  type OfferResult,
+  type HelloResult,
   failureText,
 } from '../../wire/index.ts';
 import { checkPeer } from '../admission.ts';
@@ -254,7 +254,7 @@ export class OutboundStream {
     });
   }
 
-  #onResponse(socket: Socket, result: OfferResult, offered: number): void {
+  #onResponse(socket: Socket, result: HelloResult, offered: number): void {
     const { limits } = this.#options;
     const other = otherVersion(offered, result);
     if (other !== undefined) {
@@ -322,7 +322,7 @@ export class OutboundStream {
       frame: ({ kind, head }) => {
         this.#pending = 0;
         this.#retries = 0;
-        if (kind === FrameKind.ping) this.#showLife(head);
+        if (kind === FrameKind.ping) this.#sendPong(head);
       },
       closed: (reason) => this.#closed(socket, reason ?? 'closed by the peer'),
     });
@@ -330,7 +330,7 @@ export class OutboundStream {
     if (this.#isOutdated && this.#isOpen(socket)) this.connectAnew();
   }
 
-  #showLife(question: Uint8Array): void {
+  #sendPong(question: Uint8Array): void {
     const state = this.#state;
     const { start } = this.#options.handlers.identity();
     if (state.type !== 'open' || start === undefined) return;

@@ -181,7 +181,7 @@ export class TcpTransport implements Transport {
   }
 
   /** Why one of these peers and this node could not connect now; undefined if all could. */
-  async whyNotAnew(ids: readonly NodeId[]): Promise<string | undefined> {
+  async whyCannotRejoin(ids: readonly NodeId[]): Promise<string | undefined> {
     const [handlers, verifier] = [this.#handlers, this.#verifier];
     if (handlers === undefined || verifier === undefined) return undefined;
     const { tls, environment } = this.#options;

@@ -1,7 +1,7 @@
 /** Tests whether a peer would admit this node again after its store was emptied. */
 import type { Socket } from 'node:net';
 import { HoldfastError } from '../../base/index.ts';
-import { offerHello, PROTOCOL_VERSION, type OfferResult, failureText } from '../../wire/index.ts';
+import { offerHello, PROTOCOL_VERSION, type HelloResult, failureText } from '../../wire/index.ts';
 import type { PeerIdentity } from '../contract.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { encodeIdentity } from '../identity-codec.ts';
@@ -62,7 +62,7 @@ export function tryAnew(trial: Trial): Promise<string | undefined> {
 function offer(
   socket: Socket,
   { own, limits, environment }: Trial,
-  done: (response: OfferResult) => void,
+  done: (response: HelloResult) => void,
 ): void {
   // Send no store id: a join token stays valid longer for a known store than for a new one.
   const shown = { ...own, clusterName: TRIAL_NAME, storeId: '' };
@@ -72,7 +72,7 @@ function offer(
   offerHello(socket, hello, { timeoutMs: limits.handshakeTimeoutMs, setTimer }, done);
 }
 
-function rejectionIn(response: OfferResult, { id }: PeerIdentity): string | undefined {
+function rejectionIn(response: HelloResult, { id }: PeerIdentity): string | undefined {
   const isOfCertificate = response.type === 'refused' && response.code === 'wrong-certificate';
   return isOfCertificate ? `${id} refuses this node: ${response.reason}` : undefined;
 }

@@ -7,7 +7,7 @@ import { MemoryLogStore, restoreBackup } from '../../../src/index.ts';
 import { systemEnvironment } from '../../../src/node/index.ts';
 import { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { readStoredRegistry } from '../../../src/server/lifecycle/stored-registry.ts';
-import { openPass, sealPass } from '../../../src/server/auth/auth-tokens.ts';
+import { openAuthToken, sealAuthToken } from '../../../src/server/auth/auth-tokens.ts';
 import { until } from '../../embed/support/cluster.ts';
 import { certify, type Certified } from './certificates.ts';
 import { ADA, OTHER_ROOT, OWN, ROOT, Site } from './site.ts';
@@ -97,7 +97,7 @@ async function shortened(site: Site, token: string): Promise<Issued> {
   await site.node.registry.revision();
   const { secret } = registry.rights.records;
   const endsAt = Date.now() + lifetimeMs;
-  return { token: sealPass(secret, { ...openPass(secret, token)!, endsAt }), endsAt };
+  return { token: sealAuthToken(secret, { ...openAuthToken(secret, token)!, endsAt }), endsAt };
 }
 
 async function certificate(site: Site, by: Certified, lifeMs?: number): Promise<Issued> {

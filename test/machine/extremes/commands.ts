@@ -5,7 +5,7 @@ import {
   type ConnectionId,
   type FencingToken,
   type Grant,
-  type LoginWay,
+  type LoginMethod,
   type RegistryCommand,
   type RegistryLimits,
   type Revision,
@@ -61,7 +61,7 @@ function grant(s: Source): Grant {
   };
 }
 
-function way(s: Source): LoginWay {
+function way(s: Source): LoginMethod {
   const verifier = { stored: hash(s), server: hash(s) };
   if (s.flag()) return { type: 'certificate', name: s.text([`cn${s.below(99)}`], 255) };
   if (s.flag()) return { type: 'token', ...verifier };

@@ -19,7 +19,7 @@ import { bytes, CountingMachine, text } from './machine.ts';
 import type { Applied } from './machine.ts';
 import { FaultyTransport } from './wire.ts';
 import type { WireFaults } from './wire.ts';
-import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../../jepsen-lite/simulation/world.ts';
 
 export interface ClusterOptions {
@@ -40,7 +40,7 @@ export interface ClusterOptions {
 /** One run of a node in the cluster, from its start until it stops. */
 export interface Instance {
   readonly id: NodeId;
-  readonly life: Life;
+  readonly life: SimulatedProcess;
   readonly node: RaftNode;
   readonly machine: CountingMachine;
   readonly transport: FaultyTransport;
@@ -119,7 +119,7 @@ export class Cluster {
     peers: ReadonlyMap<NodeId, string> = this.peers,
     overrides: StartOverrides = {},
   ): Instance {
-    const life = new Life(this.world, name);
+    const life = new SimulatedProcess(this.world, name);
     const address = overrides.address ?? peers.get(id(name)) ?? `${name}:1`;
     const inner = new MemoryTransport({ network: this.network, address });
     const transport = new FaultyTransport(inner, this.world, life, this.faults);

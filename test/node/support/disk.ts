@@ -10,7 +10,7 @@ import type {
   WriteBatch,
 } from '../../../src/log-store/index.ts';
 import type { Entry, LogIndex, Metadata, SnapshotMeta } from '../../../src/raft/index.ts';
-import type { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
+import type { SimulatedProcess } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 
 /** What survives a node's restarts: the memory store, and how the disk behaves. */
@@ -49,10 +49,10 @@ export class DiskStore implements LogStore {
   readonly kind = 'memory';
   readonly #disk: Disk;
   readonly #world: World;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   #queue: Promise<void> = Promise.resolve();
 
-  constructor(disk: Disk, world: World, life: Life) {
+  constructor(disk: Disk, world: World, life: SimulatedProcess) {
     this.#disk = disk;
     this.#world = world;
     this.#life = life;

@@ -3,7 +3,7 @@ import { PeerSender } from '../../../src/node/members/peer-sender.ts';
 import { Instruments } from '../../../src/node/runtime/instruments.ts';
 import type { PeerMessage } from '../../../src/transport/index.ts';
 import { MemoryNetwork, MemoryTransport } from '../../transport/support/memory-network.ts';
-import { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
+import { SimulatedProcess } from '../../../jepsen-lite/simulation/process-clock.ts';
 import { World } from '../../../jepsen-lite/simulation/world.ts';
 
 class NotingTransport extends MemoryTransport {
@@ -26,7 +26,7 @@ export function beginSender(note: (message: PeerMessage, atMs: number) => string
   left: string[];
 } {
   const world = new World(1);
-  const environment = new Life(world, 'a');
+  const environment = new SimulatedProcess(world, 'a');
   const network = new MemoryNetwork({ environment });
   const transport = new NotingTransport({ network, address: 'a' });
   transport.note = (message) => note(message, world.now);

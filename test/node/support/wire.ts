@@ -7,7 +7,7 @@ import type {
   TransportHandlers,
 } from '../../../src/transport/index.ts';
 import type { Rejection } from '../../../src/wire/index.ts';
-import type { Life } from '../../../jepsen-lite/simulation/process-clock.ts';
+import type { SimulatedProcess } from '../../../jepsen-lite/simulation/process-clock.ts';
 import type { World } from '../../../jepsen-lite/simulation/world.ts';
 
 export interface WireFaults {
@@ -19,7 +19,7 @@ export interface WireFaults {
 export class FaultyTransport implements Transport {
   readonly #inner: Transport;
   readonly #world: World;
-  readonly #life: Life;
+  readonly #life: SimulatedProcess;
   readonly #faults: WireFaults;
   /** Messages sent, for tests that count them. */
   readonly sent: PeerMessage[] = [];
@@ -27,7 +27,7 @@ export class FaultyTransport implements Transport {
   flushed = 0;
   #handlers: TransportHandlers | undefined;
 
-  constructor(inner: Transport, world: World, life: Life, faults: WireFaults) {
+  constructor(inner: Transport, world: World, life: SimulatedProcess, faults: WireFaults) {
     this.#inner = inner;
     this.#world = world;
     this.#life = life;

@@ -34,7 +34,7 @@ interface LinkSession {
 }
 
 /** A message in flight, and the link on which it was sent. */
-interface Parcel {
+interface Packet {
   readonly link: MemoryLink;
   readonly session: LinkSession;
   readonly message: PeerMessage;
@@ -51,7 +51,7 @@ export class MemoryNetwork {
   readonly #throughCodec: boolean;
   readonly #stations = new Map<string, MemoryTransport>();
   readonly #cuts = new Set<string>();
-  #parcels: Parcel[] = [];
+  #parcels: Packet[] = [];
 
   constructor(options: MemoryNetworkOptions) {
     this.environment = options.environment;

@@ -6,7 +6,7 @@ import {
   COMMON_NAME_PREFIX,
   ROOT,
   USER_WAYS_LEVEL,
-  type LoginWay,
+  type LoginMethod,
   type RightsRecords,
   type User,
 } from '../../../registry/schema/index.ts';
@@ -58,7 +58,7 @@ async function add(
   const stored = utf8ToByteString(name);
   const user = { id: 0, name: stored, roles: [], maxSessions: 0, writesPerSecond: 0 };
   const common = COMMON_NAME_PREFIX + stored;
-  const waysWith = (certified: string, now: RightsRecords): readonly LoginWay[] =>
+  const waysWith = (certified: string, now: RightsRecords): readonly LoginMethod[] =>
     isTaken(stored, now) || isTaken(common, now)
       ? passwords
       : [...passwords, { type: 'certificate', name: certified }];
@@ -76,7 +76,7 @@ async function add(
 async function addInSteps(
   client: Client,
   user: User,
-  ways: readonly LoginWay[],
+  ways: readonly LoginMethod[],
   timeoutMs: number,
 ): Promise<Draft<'HeaderResponse'>> {
   const added = await changeAnyTime(client, { type: 'putUser', user }, timeoutMs);
@@ -91,7 +91,7 @@ async function addInSteps(
 /**
  * The password is also empty if a client sends `hashedPassword`. Nodes cannot verify etcd's hashes.
  */
-function passwordLogin({ node }: Client, password: string): Promise<LoginWay> {
+function passwordLogin({ node }: Client, password: string): Promise<LoginMethod> {
   checkDecoded('password', password);
   if (password !== '') return node.logins.hashPassword(password);
   const rule = 'etcdserver: the field password must not be empty; hashedPassword is not read';

@@ -3,7 +3,7 @@ import { HoldfastError } from '../../../base/index.ts';
 import { encodeBackup, sealBackup, type BackupOrigin } from '../../../protocol/index.ts';
 import { dateNow } from '../../../system/index.ts';
 import type { Draft } from '../api/index.ts';
-import type { BackupNews, Client, NodeCalls } from '../node/index.ts';
+import type { BackupUpdate, Client, NodeCalls } from '../node/index.ts';
 import type { Send } from '../services/index.ts';
 
 const START_TIMEOUT_MS = 10_000;
@@ -38,12 +38,12 @@ export async function snapshot(
 
 /** A backup stream with backpressure: the node sends chunks as fast as they are consumed. */
 class Backup {
-  readonly #arrived: (BackupNews | Error)[] = [];
+  readonly #arrived: (BackupUpdate | Error)[] = [];
   readonly #request: ReturnType<NodeCalls['backup']>;
   #wake: () => void = () => undefined;
 
   constructor(calls: NodeCalls) {
-    const take = (arrived: BackupNews | Error): void => {
+    const take = (arrived: BackupUpdate | Error): void => {
       this.#arrived.push(arrived);
       this.#wake();
     };
@@ -69,7 +69,7 @@ class Backup {
     this.#request.cancel();
   }
 
-  async #next(): Promise<BackupNews> {
+  async #next(): Promise<BackupUpdate> {
     while (this.#arrived.length === 0) {
       await new Promise<void>((resolve) => {
         this.#wake = resolve;

@@ -56,4 +56,4 @@ export interface Peer {
 }
 
 /** Called for each new connection. */
-export type Welcome = (socket: Socket) => Peer;
+export type ConnectionListener = (socket: Socket) => Peer;

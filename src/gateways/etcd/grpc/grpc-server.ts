@@ -11,7 +11,7 @@ import {
   type StreamHandler,
 } from '../../http2/index.ts';
 import { alarms, machineClock } from '../../../system/index.ts';
-import type { Peer, Welcome } from './call.ts';
+import type { Peer, ConnectionListener } from './call.ts';
 import { LargeMessages } from './large-messages.ts';
 import { StreamCall, type CallOwner } from './stream-call.ts';
 
@@ -40,7 +40,7 @@ export type Availability = 'open' | 'pending' | 'closed';
 
 /** The server behind the connections. */
 export interface CallServer {
-  readonly welcome: Welcome;
+  readonly welcome: ConnectionListener;
   maxMessageBytes(): number;
   /** Polled while there are connections. */
   availability(): Availability;

@@ -2,7 +2,7 @@
 import type { Socket } from 'node:net';
 import { messageOf } from '../../../base/index.ts';
 import type { BodyPart, HttpBody, HttpExchange } from '../../../connections/index.ts';
-import { StatusCode, type CallHandler, type Welcome } from '../grpc/index.ts';
+import { StatusCode, type CallHandler, type ConnectionListener } from '../grpc/index.ts';
 import { errorBody } from './http-status.ts';
 import { JsonCall, respond } from './json-call.ts';
 import { JsonConnection } from './json-connection.ts';
@@ -13,12 +13,12 @@ const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a s
 
 /** Converts HTTP requests to gRPC calls. The connections belong to the HTTP server. */
 export class JsonGateway {
-  readonly #welcome: Welcome;
+  readonly #welcome: ConnectionListener;
   /** The admitted clients, by socket. */
   readonly #connections = new Map<Socket, JsonConnection>();
 
   /** @param welcome returns a peer whose calls use JSON messages */
-  constructor(welcome: Welcome) {
+  constructor(welcome: ConnectionListener) {
     this.#welcome = welcome;
   }
 

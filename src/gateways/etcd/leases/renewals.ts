@@ -2,7 +2,7 @@ import { alarms } from '../../../system/index.ts';
 import { leaseIdOf, statusOf, type Draft, type Message } from '../api/index.ts';
 import { OK } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
-import type { StreamInlet, StreamSink } from '../services/index.ts';
+import type { StreamReceiver, StreamSink } from '../services/index.ts';
 
 const TIMEOUT_MS = 5_000;
 const SECOND_MS = 1_000;
@@ -12,7 +12,7 @@ const RENEWAL_MS = 20_000;
 const MAX_WAITING = 1_000;
 
 /** A `LeaseKeepAlive` stream. Renewals that arrive during a request to the leader are batched. */
-export class Renewals implements StreamInlet<Message<'LeaseKeepAliveRequest'>> {
+export class Renewals implements StreamReceiver<Message<'LeaseKeepAliveRequest'>> {
   readonly #client: Client;
   readonly #sink: StreamSink<Draft<'LeaseKeepAliveResponse'>>;
   #waiting: bigint[] = [];

@@ -1,7 +1,7 @@
 import { UNFILTERED, type WatchFilter } from '../../../protocol/index.ts';
 import { decodeEvents, type KeyEvent } from '../../../registry/schema/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
-import type { NodeCalls, NodeWatch, WatchNews } from '../node/index.ts';
+import type { NodeCalls, NodeWatch, WatchUpdate } from '../node/index.ts';
 
 /** One key, or all from `key` to before `range_end`. */
 interface Keys {
@@ -43,7 +43,7 @@ function firstNews(
   filter: WatchFilter,
   revision: number,
   gone: AbortSignal,
-): Promise<WatchNews | undefined> {
+): Promise<WatchUpdate | undefined> {
   return new Promise((resolve, reject) => {
     const watches: NodeWatch[] = [];
     const stop = (): void => {
@@ -57,7 +57,7 @@ function firstNews(
     };
     for (const { key, range_end: end = NO_END } of keys) {
       const range = { ...keyRange(key, end), from: revision + 1, filter };
-      const news = (first: WatchNews): void => {
+      const news = (first: WatchUpdate): void => {
         if (first.type === 'watchStarted') return;
         resolve(first);
         stop();

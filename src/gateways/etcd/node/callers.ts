@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { HoldfastError, oneLine } from '../../../base/index.ts';
 import { etcdError } from '../api/index.ts';
 import type { Client, SharedByClients } from './client.ts';
-import type { Visit } from './etcd-node.ts';
+import type { AdmittedConnection } from './etcd-node.ts';
 import { NodeCalls } from './node-calls.ts';
 
 type Texts = Readonly<Record<string, string | readonly string[] | undefined>>;
@@ -19,7 +19,7 @@ const ENDED = Number.MAX_SAFE_INTEGER;
 
 /** The callers on one connection. Each call can carry the token of a different user. */
 export class Callers {
-  readonly #visit: Visit;
+  readonly #admitted: AdmittedConnection;
   readonly #common: SharedByClients & Pick<Client, 'address' | 'connection'>;
   /** By login; undefined for calls without a token. */
   readonly #clients = new Map<number | undefined, Client>();
@@ -27,12 +27,12 @@ export class Callers {
   #isClosed = false;
 
   constructor(
-    visit: Visit,
+    admitted: AdmittedConnection,
     { remoteAddress: address = 'unknown' }: Socket,
     common: SharedByClients,
   ) {
-    this.#visit = visit;
-    this.#common = { ...common, address, connection: visit.connection };
+    this.#admitted = admitted;
+    this.#common = { ...common, address, connection: admitted.connection };
   }
 
   /**
@@ -87,19 +87,19 @@ export class Callers {
   #add(login: number | undefined, headers: Texts): Client {
     if (this.#clients.size >= MAX_CLIENTS) this.#dropIdle();
     const software = softwareIn(headers);
-    const visit = this.#visit;
+    const admitted = this.#admitted;
     const { address, authors, node } = this.#common;
     // A user with a certificate is identified only by its connection.
-    const isNamed = login !== undefined || visit.isGuest;
-    const key = isNamed ? JSON.stringify([login, address, software]) : visit;
+    const isNamed = login !== undefined || admitted.isGuest;
+    const key = isNamed ? JSON.stringify([login, address, software]) : admitted;
     const author = authors.find(key, { name: software, host: address, pid: 0 });
     const caller = {
       author,
       get isGuest() {
-        return login === undefined && visit.isGuest;
+        return login === undefined && admitted.isGuest;
       },
     };
-    const open = visit.channelsFor(login, software);
+    const open = admitted.channelsFor(login, software);
     const newCalls = (): NodeCalls => new NodeCalls(open, node.status().id, caller);
     const client: Client = {
       ...this.#common,

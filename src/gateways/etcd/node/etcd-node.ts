@@ -5,7 +5,7 @@ import type { OpenChannel, StatusReport } from '../../../protocol/index.ts';
 import type {
   KeyRecord,
   LeaseId,
-  LoginWay,
+  LoginMethod,
   OutdatedWatch,
   RangeQuery,
   Resumption,
@@ -46,7 +46,7 @@ export interface EtcdNode {
   /** Opens a channel with the node's own permissions. */
   readonly openChannel: OpenChannel;
   /** Admits the client on a socket, or returns the reason for rejecting it. */
-  admit(socket: Socket): Visit | string;
+  admit(socket: Socket): AdmittedConnection | string;
 }
 
 type Steps<T> = Iterator<undefined, T, undefined>;
@@ -88,7 +88,7 @@ export interface EtcdLogins {
   /**
    * Resolves to the verifier that the cluster stores for a new password. Rejects with `overloaded`.
    */
-  hashPassword(password: string): Promise<LoginWay>;
+  hashPassword(password: string): Promise<LoginMethod>;
 }
 
 /** The time and memory budgets of a client's connection. */
@@ -100,7 +100,7 @@ export interface ClientConnection extends Pick<
 }
 
 /** A connection that was admitted. */
-export interface Visit {
+export interface AdmittedConnection {
   readonly connection: ClientConnection;
   /** The client has no certificate that identifies a user. */
   readonly isGuest: boolean;

@@ -9,16 +9,16 @@ export {
   type EtcdLogins,
   type EtcdNode,
   type RangeReader,
-  type Visit,
+  type AdmittedConnection,
 } from './etcd-node.ts';
 export { BootstrapWait } from './bootstrap-wait.ts';
 export { LeaderWatch } from './leader-watch.ts';
 export { LeaseNames } from './lease-names.ts';
 export {
   NodeCalls,
-  type BackupNews,
+  type BackupUpdate,
   type NodeWatch,
-  type WatchNews,
+  type WatchUpdate,
   type WatchReceiver,
 } from './node-calls.ts';
 export { Readiness } from './readiness.ts';

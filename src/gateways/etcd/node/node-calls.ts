@@ -49,19 +49,22 @@ type Read<Result> = (payload: Uint8Array) => Result;
 type ResponseOf<Type extends QueryResponse['type']> = Extract<QueryResponse, { type: Type }>;
 
 /** What the node sends on a watch. */
-export type WatchNews = Extract<Response, { type: 'watchStarted' | 'watchEvents' | 'watchEnded' }>;
+export type WatchUpdate = Extract<
+  Response,
+  { type: 'watchStarted' | 'watchEvents' | 'watchEnded' }
+>;
 
 export interface WatchReceiver {
-  news(news: WatchNews): void;
+  news(news: WatchUpdate): void;
   /** The watch was rejected, or the node is gone. Nothing follows. */
   failed(error: Error): void;
 }
 
 /** What the node sends on a backup, of which `ok` is the last. */
-export type BackupNews = Extract<Response, { type: 'backupStarted' | 'backupChunk' | 'ok' }>;
+export type BackupUpdate = Extract<Response, { type: 'backupStarted' | 'backupChunk' | 'ok' }>;
 
 export interface BackupReceiver {
-  news(news: BackupNews): void;
+  news(news: BackupUpdate): void;
   failed(error: Error): void;
 }
 

@@ -17,7 +17,7 @@ const TOO_LATE: Status = {
   message: 'context deadline exceeded',
 };
 
-const DEAF: CallHandler = {
+const NO_OP_HANDLER: CallHandler = {
   message: () => undefined,
   halfClosed: () => undefined,
   closed: () => undefined,
@@ -25,7 +25,7 @@ const DEAF: CallHandler = {
 
 export function reject(call: Call, status: Status): CallHandler {
   call.end(status);
-  return DEAF;
+  return NO_OP_HANDLER;
 }
 
 /** A call and its message format. */
@@ -42,7 +42,7 @@ export function later<T>(
 ): CallHandler {
   let isGivenUp = false;
   const begun = ready
-    .then((value) => (isGivenUp ? DEAF : begin(value)))
+    .then((value) => (isGivenUp ? NO_OP_HANDLER : begin(value)))
     .catch((error: unknown) => reject(call, statusOf(error)));
   return {
     message: async (message) => (await begun).message(message),

@@ -4,7 +4,7 @@ export {
   stream,
   unary,
   type Service,
-  type StreamInlet,
+  type StreamReceiver,
   type StreamMethod,
   type StreamSink,
   type UnaryMethod,

@@ -41,7 +41,7 @@ export interface StreamSink<Response> {
 }
 
 /** The incoming side of a stream. */
-export interface StreamInlet<Request> {
+export interface StreamReceiver<Request> {
   /** The next message waits for the promise. If it rejects, the stream ends. */
   message(request: Request): Promise<void> | void;
   halfClosed(): void;
@@ -58,13 +58,13 @@ export interface StreamMethod {
   readonly takesOneRequest?: true;
   /** There is one request and one response, which may take as long as the client waits. */
   readonly respondsOnce?: true;
-  open(client: Client, sink: StreamSink<object>): StreamInlet<unknown>;
+  open(client: Client, sink: StreamSink<object>): StreamReceiver<unknown>;
 }
 
 export function stream<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
-  open: (client: Client, sink: StreamSink<Draft<Response>>) => StreamInlet<Message<Request>>,
+  open: (client: Client, sink: StreamSink<Draft<Response>>) => StreamReceiver<Message<Request>>,
 ): StreamMethod {
   return { type: 'stream', request, response, open };
 }

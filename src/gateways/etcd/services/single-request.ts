@@ -2,7 +2,7 @@
 import { statusOf, type Draft, type Message, type MessageName } from '../api/index.ts';
 import { OK, StatusCode } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
-import { stream, type StreamInlet, type StreamMethod, type StreamSink } from './method.ts';
+import { stream, type StreamReceiver, type StreamMethod, type StreamSink } from './method.ts';
 
 /** Resolves once flow control has let the response pass, or the client is gone. */
 export type Send<Response> = (response: Response) => Promise<void>;
@@ -45,7 +45,7 @@ export function waiting<Request extends MessageName, Response extends MessageNam
   return { ...method, respondsOnce: true };
 }
 
-class OneRequest<Request, Response> implements StreamInlet<Request> {
+class OneRequest<Request, Response> implements StreamReceiver<Request> {
   readonly #sink: StreamSink<Response>;
   readonly #handler: (request: Request, send: Send<Response>, gone: AbortSignal) => Promise<void>;
   readonly #gone = new AbortController();

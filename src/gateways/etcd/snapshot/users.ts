@@ -11,7 +11,7 @@ import {
   type ImportedRole,
   type ImportedState,
   type ImportedUser,
-  type LoginWay,
+  type LoginMethod,
 } from '../../../registry/schema/index.ts';
 import { keysOfPassword, unknownUserHash, verifierOf } from '../../../wire/index.ts';
 import { rangeOf, verbsOf } from '../auth/permissions.ts';
@@ -83,7 +83,7 @@ export async function withLogins(
     createHmac('sha256', access.entropy).update(use).digest();
   const users: ImportedUser[] = [];
   for (const { name, roles } of access.users) {
-    const logins: LoginWay[] = [{ type: 'certificate', name: COMMON_NAME_PREFIX + name }];
+    const logins: LoginMethod[] = [{ type: 'certificate', name: COMMON_NAME_PREFIX + name }];
     const password = passwords.get(byteStringToUtf8(name));
     if (password !== undefined) {
       const hash = unknownUserHash(derived('salts'), name);

@@ -23,27 +23,30 @@ const UNPACED_BYTES = 4096;
 const [NO_PUT, NO_DELETE] = [0, 1];
 
 /** A watch's options: which events its client wants, and in which form. */
-export interface Wish extends Readonly<Record<KeyEvent['type'], boolean>> {
+export interface EventOptions extends Readonly<Record<KeyEvent['type'], boolean>> {
   readonly previous: boolean;
   readonly fragments: boolean;
   readonly format: MessageFormat;
 }
 
-const wishes = new Map<MessageFormat, Map<string, Wish>>();
-const made = new WeakMap<Uint8Array, Map<Wish, Batch>>();
+const optionsCache = new Map<MessageFormat, Map<string, EventOptions>>();
+const made = new WeakMap<Uint8Array, Map<EventOptions, Batch>>();
 
 /** Returns the same object for equal options, so that it can be a cache key. */
-export function wishOf(request: Message<'WatchCreateRequest'>, format: MessageFormat): Wish {
-  const wish = {
+export function eventOptionsOf(
+  request: Message<'WatchCreateRequest'>,
+  format: MessageFormat,
+): EventOptions {
+  const eventOptions = {
     put: !request.filters.includes(NO_PUT),
     delete: !request.filters.includes(NO_DELETE),
     previous: request.prev_kv,
     fragments: request.fragment,
   };
-  const key = Object.values(wish).join();
-  const known = wishes.get(format) ?? new Map<string, Wish>();
-  wishes.set(format, known);
-  if (!known.has(key)) known.set(key, { ...wish, format });
+  const key = Object.values(eventOptions).join();
+  const known = optionsCache.get(format) ?? new Map<string, EventOptions>();
+  optionsCache.set(format, known);
+  if (!known.has(key)) known.set(key, { ...eventOptions, format });
   return known.get(key)!;
 }
 
@@ -54,13 +57,13 @@ export function wishOf(request: Message<'WatchCreateRequest'>, format: MessageFo
 export function withBatch(
   client: Client,
   payload: Uint8Array,
-  wish: Wish,
+  eventOptions: EventOptions,
   to: { sendBatch(batch: Batch, payloadBytes: number): void },
 ): Promise<void> | undefined {
   let batches = made.get(payload);
   if (batches === undefined) made.set(payload, (batches = new Map()));
-  let batch = batches.get(wish);
-  if (batch === undefined) batches.set(wish, (batch = new Batch(payload, wish)));
+  let batch = batches.get(eventOptions);
+  if (batch === undefined) batches.set(eventOptions, (batch = new Batch(payload, eventOptions)));
   if (payload.length <= UNPACED_BYTES) {
     while (!batch.isFinished && batch.step(client));
     if (batch.isFinished) {
@@ -96,7 +99,7 @@ export class Batch {
   /** Everything up to this revision is in this batch or an earlier one. */
   revision = 0;
   isFinished = false;
-  readonly #wish: Wish;
+  readonly #eventOptions: EventOptions;
   readonly #parts: Iterator<RevisionEvents, void>;
   /** The decoded events that come next. */
   #events: readonly KeyEvent[] = [];
@@ -106,8 +109,8 @@ export class Batch {
   readonly #lists: Uint8Array[][] = [];
   #fragmentBytes = 0;
 
-  constructor(payload: Uint8Array, wish: Wish) {
-    this.#wish = wish;
+  constructor(payload: Uint8Array, eventOptions: EventOptions) {
+    this.#eventOptions = eventOptions;
     this.#parts = decodeEventsInParts(payload, EVENTS_PER_STEP);
   }
 
@@ -115,7 +118,8 @@ export class Batch {
   step(client: Client): boolean {
     if (this.isFinished) return true;
     if (this.#events.length === 0) this.#decode();
-    if (this.#wish.previous && !this.#isLookedUp && this.#events.some(lacksPrevious)) return false;
+    if (this.#eventOptions.previous && !this.#isLookedUp && this.#events.some(lacksPrevious))
+      return false;
     this.#encode(client);
     if (this.#isDecoded && this.#events.length === 0) this.#finish(client);
     return true;
@@ -138,7 +142,7 @@ export class Batch {
       if (part.done === true) break;
       this.revision = part.value.revision;
       seen += Math.max(1, part.value.events.length);
-      for (const event of part.value.events) if (this.#wish[event.type]) events.push(event);
+      for (const event of part.value.events) if (this.#eventOptions[event.type]) events.push(event);
     }
     this.#events = events;
     this.#isLookedUp = false;
@@ -146,7 +150,7 @@ export class Batch {
 
   /** Encodes the first of the decoded events, which all belong to one message. */
   #encode({ leases, node }: Client): void {
-    const { previous, fragments, format } = this.#wish;
+    const { previous, fragments, format } = this.#eventOptions;
     const events: Draft<'Event'>[] = [];
     // As in etcd, a compaction also removes the previous values for its own revision.
     const compacted = node.takeoverRevision();
@@ -170,7 +174,7 @@ export class Batch {
   }
 
   #finish({ headers }: Client): void {
-    const { format } = this.#wish;
+    const { format } = this.#eventOptions;
     const header = headers.at(this.revision);
     this.messages = this.#lists.splice(0).map((lists, i, all) => {
       const [first, ...rest] = format.joinLists(lists);

@@ -3,9 +3,9 @@ import { UNFILTERED, type WatchFilter } from '../../../protocol/index.ts';
 import { reasonOf, statusOf, type Draft, type Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
-import type { Client, NodeWatch, WatchNews, WatchReceiver } from '../node/index.ts';
+import type { Client, NodeWatch, WatchUpdate, WatchReceiver } from '../node/index.ts';
 import type { StreamSink } from '../services/index.ts';
-import { wishOf, withBatch, type Batch, type Wish } from './batches.ts';
+import { eventOptionsOf, withBatch, type Batch, type EventOptions } from './batches.ts';
 import { resumptionOf } from './resumption.ts';
 
 const CONFIRMED_SHARE = 1 / 4;
@@ -34,7 +34,7 @@ export class KeyWatch implements WatchReceiver {
   /** The pre-encoded watch id. */
   readonly #idPart: Uint8Array;
   readonly #range: KeyRange;
-  readonly #wish: Wish;
+  readonly #eventOptions: EventOptions;
   readonly #from: number;
   readonly #wantsProgress: boolean;
   /** Pending work. Later responses of the node wait until earlier events are encoded. */
@@ -63,7 +63,7 @@ export class KeyWatch implements WatchReceiver {
     this.#id = id;
     this.#idPart = owner.sink.part({ watch_id: id });
     this.#range = range;
-    this.#wish = wishOf(request, owner.sink.format);
+    this.#eventOptions = eventOptionsOf(request, owner.sink.format);
     this.#from = Math.max(0, request.start_revision);
     this.reportedUpTo = this.#from - 1;
     this.#wantsProgress = request.progress_notify;
@@ -93,7 +93,7 @@ export class KeyWatch implements WatchReceiver {
 
   #open(from: number): void {
     this.#asked = 0;
-    const request = { ...this.#range, from, filter: filterOf(this.#wish) };
+    const request = { ...this.#range, from, filter: filterOf(this.#eventOptions) };
     this.#watch = this.#owner.client.calls.watch(request, this);
   }
 
@@ -118,7 +118,7 @@ export class KeyWatch implements WatchReceiver {
     this.#wasQuiet = true;
   }
 
-  news(news: WatchNews): void {
+  news(news: WatchUpdate): void {
     this.#takeInOrder(news);
   }
 
@@ -126,7 +126,7 @@ export class KeyWatch implements WatchReceiver {
     this.#takeInOrder(error);
   }
 
-  #takeInOrder(news: WatchNews | Error): void {
+  #takeInOrder(news: WatchUpdate | Error): void {
     const done =
       this.#work === undefined ? this.#take(news) : this.#work.then(() => this.#take(news));
     if (done === undefined) return;
@@ -142,7 +142,7 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /** Returns a promise only for many events, or if some need a lookup. It never rejects. */
-  #take(news: WatchNews | Error): Promise<void> | undefined {
+  #take(news: WatchUpdate | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     if (news instanceof Error) return this.#failed(news);
     if (news.type === 'watchStarted') return this.#started(news.revision);
@@ -157,7 +157,7 @@ export class KeyWatch implements WatchReceiver {
   async #resume(oldestKept: number): Promise<void> {
     const from = Math.max(this.#from, this.sentUpTo + 1);
     try {
-      const watch = { ...this.#range, from, wantsPuts: this.#wish.put };
+      const watch = { ...this.#range, from, wantsPuts: this.#eventOptions.put };
       const resumption = await resumptionOf(this.#owner.client, watch);
       if (this.#isOver) return;
       if (resumption === undefined) return this.#lostUpTo(oldestKept);
@@ -187,7 +187,7 @@ export class KeyWatch implements WatchReceiver {
 
   #events(payload: Uint8Array): Promise<void> | undefined {
     const { client, sink } = this.#owner;
-    const sent = withBatch(client, payload, this.#wish, this);
+    const sent = withBatch(client, payload, this.#eventOptions, this);
     return sent?.catch((error: unknown) => sink.end(statusOf(error)));
   }
 
@@ -260,7 +260,7 @@ export class KeyWatch implements WatchReceiver {
 }
 
 /** Lets the node filter out the events that the client does not want. */
-function filterOf({ put, delete: deletes, previous }: Wish): WatchFilter {
+function filterOf({ put, delete: deletes, previous }: EventOptions): WatchFilter {
   const types = put === deletes ? 'all' : put ? 'put' : 'delete';
   return { ...UNFILTERED, types, previous };
 }

@@ -2,7 +2,7 @@
 import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
-import { stream, type Service, type StreamInlet, type StreamSink } from '../services/index.ts';
+import { stream, type Service, type StreamReceiver, type StreamSink } from '../services/index.ts';
 import { KeyWatch, type WatchOwner } from './key-watch.ts';
 
 /** How often idle watches with `progress_notify` receive the latest revision. */
@@ -14,7 +14,7 @@ export const WATCH: Service = {
   Watch: stream('WatchRequest', 'WatchResponse', (client, sink) => new Watches(client, sink)),
 };
 
-class Watches implements StreamInlet<Message<'WatchRequest'>>, WatchOwner {
+class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
   readonly client: Client;
   readonly sink: StreamSink<Draft<'WatchResponse'>>;
   readonly #watches = new Map<bigint, KeyWatch>();

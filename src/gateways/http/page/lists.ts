@@ -232,9 +232,9 @@ async function loadChanges({ at }: Route, after?: string): Promise<ListPage<Entr
 }
 
 /** Revision and position within it, such as `1204.0`. */
-export function changeId(changes: readonly ChangeView[], route: number): string {
-  const { revision } = changes[route]!;
-  return `${revision}.${route - changes.findIndex((change) => change.revision === revision)}`;
+export function changeId(changes: readonly ChangeView[], position: number): string {
+  const { revision } = changes[position]!;
+  return `${revision}.${position - changes.findIndex((change) => change.revision === revision)}`;
 }
 
 function changeEntry(change: ChangeView, id: string, isNear: boolean): Entry {

@@ -71,8 +71,8 @@ function powerCutsAfter(kill: Kill, restarted: readonly TraceEvent[]): PowerCut[
     const image = disk.afterPowerCut();
     if (keyOf(image) === keyOf(disk.afterKill())) continue;
     const lost = `with changes that were not synced in ${image.lost.join(', ')}`;
-    const limited = `power cut after ${mark.after} had resolved`;
-    const text = `${killed}; then restarted, and ${limited}, ${lost}`;
+    const powerCut = `power cut after ${mark.after} had resolved`;
+    const text = `${killed}; then restarted, and ${powerCut}, ${lost}`;
     cuts.push({ text, image, file: mark.file });
   }
   return cuts;
@@ -107,5 +107,5 @@ export async function survivesRestarts(
   }
   const traces = await traceOf(startChild(options, { type: 'restart' }, home), home);
   const cuts = traces.flatMap((events, number) => powerCutsAfter(kills[number]!, events));
-  await inBatches(cuts, (limited) => keepsContent(rig, limited));
+  await inBatches(cuts, (powerCut) => keepsContent(rig, powerCut));
 }

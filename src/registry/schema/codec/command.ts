@@ -36,7 +36,7 @@ import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
 import { machineMaintenanceForms } from './machine-maintenance.ts';
 import { memoryLimitForm } from './memory-limit.ts';
-import { behindLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
+import { offsetAfterLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
 import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
 import { tableForms } from './table.ts';
 import { treeForms } from './tree.ts';
@@ -297,7 +297,7 @@ export function decodeWithin(
   limits: RegistryLimits | undefined,
   loginOfBatch?: number,
 ): DecodedCommand | OversizedCommand {
-  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
   const login = loginOfBatch ?? loginBefore(bytes, start);
   const reader = openReader(bytes, 'command', NEWEST_VERSION, start);
   const header = readHeader(reader, login);
@@ -333,7 +333,7 @@ function readHeader(reader: ByteReader, login: number): CommandHeader {
 
 /** Decodes only the header of a command, as `decodeWithin` does; undefined if it is unreadable. */
 export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeader | undefined {
-  const start = loginOfBatch === undefined ? behindLogin(bytes) : 0;
+  const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
   try {
     const login = loginOfBatch ?? loginBefore(bytes, start);
     return readHeader(openReader(bytes, 'command', Infinity, start), login);
@@ -349,7 +349,7 @@ export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeade
  * it.
  */
 export function levelForCommand(bytes: Uint8Array): number {
-  const start = behindLogin(bytes);
+  const start = offsetAfterLogin(bytes);
   const level = levelOfVersion(bytes[start] ?? 0);
   return start === 0 ? level : Math.max(level, RIGHTS_LEVEL);
 }
@@ -369,7 +369,7 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
   if (tag === undefined || tag === LOGIN_TAG || bytes[0]! > NEWEST_VERSION) return 'refused';
   const form = formsByNumber[tag];
   if (form?.leaderOnly === true) return 'refused';
-  if (form === forms.joined && !isSoundBatch(bytes)) return 'refused';
+  if (form === forms.joined && !isValidBatch(bytes)) return 'refused';
   return form?.isLogged === true ? 'logged' : 'passed';
 }
 
@@ -377,7 +377,7 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
  * Whether a batch is valid. Nodes check only the level of the whole batch, so a command of a later
  * level inside it would stop the members that do not know that command.
  */
-function isSoundBatch(bytes: Uint8Array): boolean {
+function isValidBatch(bytes: Uint8Array): boolean {
   const mayJoin = (part: Uint8Array): boolean =>
     part.length <= MAX_PART_BYTES &&
     formsByNumber[ownTagOf(part) ?? 0]?.mayJoin === true &&
@@ -387,7 +387,8 @@ function isSoundBatch(bytes: Uint8Array): boolean {
 
 /** Whether a command of the log changes the roles of guests, other permissions, or neither. */
 export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefined {
-  const form = formsByNumber[afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) ?? 0];
+  const form =
+    formsByNumber[afterHeader(bytes, offsetAfterLogin(bytes), (reader) => reader.u8()) ?? 0];
   if (form === forms.setGuest) return 'guests';
   return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
 }
@@ -404,7 +405,7 @@ export function isReservedForLeader({ type }: RegistryCommand): boolean {
 
 /** The commands in a batch; undefined for other commands, and for unreadable bytes. */
 export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
-  const start = behindLogin(bytes);
+  const start = offsetAfterLogin(bytes);
   if (levelOfVersion(bytes[start] ?? 0) < BATCHING_LEVEL) return undefined;
   return afterHeader(bytes, start, (reader) =>
     reader.u8() === forms.joined.number ? readParts(reader) : undefined,
@@ -416,7 +417,7 @@ export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | unde
  * the same in every version.
  */
 export function hasHeader(bytes: Uint8Array): boolean {
-  return afterHeader(bytes, behindLogin(bytes), (reader) => reader.u8()) !== undefined;
+  return afterHeader(bytes, offsetAfterLogin(bytes), (reader) => reader.u8()) !== undefined;
 }
 
 /** The number of the command's type; undefined if its header cannot be read. */

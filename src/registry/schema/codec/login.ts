@@ -30,7 +30,7 @@ export function withLogin(login: number, command: Uint8Array): Uint8Array {
 }
 
 /** Where the client's own command begins; 0 if there is no login before it. */
-export function behindLogin(bytes: Uint8Array): number {
+export function offsetAfterLogin(bytes: Uint8Array): number {
   if (bytes[HEADER.length - 1] !== LOGIN_TAG || bytes[0] !== VERSION) return 0;
   if ((bytes[1]! | bytes[2]! | bytes[3]! | bytes[4]!) !== 0) return 0;
   let at = HEADER.length;
@@ -49,6 +49,6 @@ export function loginBefore(bytes: Uint8Array, start: number): number {
 
 /** The command as its client sent it. */
 export function withoutLogin(bytes: Uint8Array): Uint8Array {
-  const start = behindLogin(bytes);
+  const start = offsetAfterLogin(bytes);
   return start === 0 ? bytes : bytes.subarray(start);
 }

@@ -3,7 +3,7 @@ import type { Revision } from '../basics.ts';
 import type {
   Grant,
   Login,
-  LoginWay,
+  LoginMethod,
   NameKind,
   Power,
   Quota,
@@ -35,7 +35,7 @@ const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 const AUDITED = 1 << POWERS.length;
-const WAYS: readonly LoginWay['type'][] = ['password', 'token', 'certificate'];
+const WAYS: readonly LoginMethod['type'][] = ['password', 'token', 'certificate'];
 
 type FormOf<Type extends RightsCommand['type']> = CommandForm<
   Extract<RightsCommand, { readonly type: Type }>
@@ -155,7 +155,7 @@ function writeLogin(writer: ByteWriter, { id, user, endsAt, way }: Login): void 
   writeWay(writer.varint(id).varint(user).varint(endsAt), way);
 }
 
-function writeWay(writer: ByteWriter, way: LoginWay): void {
+function writeWay(writer: ByteWriter, way: LoginMethod): void {
   writer.u8(WAYS.indexOf(way.type));
   if (way.type === 'certificate') {
     writer.byteString(way.name);
@@ -174,7 +174,7 @@ function readLogin(reader: ByteReader): Login {
   return { id, user, endsAt, way: readWay(reader) };
 }
 
-function readWay(reader: ByteReader): LoginWay {
+function readWay(reader: ByteReader): LoginMethod {
   const type = oneOf(WAYS, reader.u8());
   if (type === 'certificate') return { type, name: reader.byteString() };
   if (type === 'token') return { type, stored: readCopy(reader), server: readCopy(reader) };
