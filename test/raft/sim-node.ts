@@ -36,7 +36,7 @@ export type Task =
   | { readonly type: 'stageChunk'; readonly chunk: SnapshotChunkRequest }
   | { readonly type: 'saveSnapshot'; readonly snapshot: StoredSnapshot };
 
-/** What a node needs of the world around it. */
+/** The simulated environment of a node. */
 export interface NodeHost {
   readonly oracle: Oracle;
   readonly chunkBytes: number;

@@ -1,6 +1,6 @@
-/** Finds the identifiers in a source file. */
+/** Finds the identifiers and the comments in a source file. */
 
-const COMMENT = String.raw`\/\/.*|\/\*[^]*?\*\/`;
+const COMMENT = String.raw`\/\/.*(?:\n *\/\/.*)*|\/\*[^]*?\*\/`;
 const STRING = String.raw`'(?:\\[^]|[^'\\\n])*'|"(?:\\[^]|[^"\\\n])*"`;
 /** A slash begins a regular expression only where no value precedes it. */
 const REGEX_START = String.raw`\/(?<=(?:[(,=:[!&|?>{;]|return)\s*\/)`;
@@ -11,7 +11,16 @@ const TEMPLATE_TEXT = /(?:\\[^]|[^`\\])*?(?:`|\$\{)/y;
 
 /** Returns the distinct identifiers and keywords, without those in comments and literals. */
 export function identifiersIn(text: string): Set<string> {
-  const names = new Set<string>();
+  return new Set(tokensIn(text).filter((token) => /^[A-Za-z_$]/.test(token)));
+}
+
+/** Returns the comments. Line comments that follow each other count as one. */
+export function commentsIn(text: string): string[] {
+  return tokensIn(text).filter((token) => /^\/[/*]/.test(token));
+}
+
+function tokensIn(text: string): string[] {
+  const tokens: string[] = [];
   const open: ('block' | 'placeholder')[] = [];
   TOKEN.lastIndex = 0;
   for (let match = TOKEN.exec(text); match !== null; match = TOKEN.exec(text)) {
@@ -22,7 +31,7 @@ export function identifiersIn(text: string): Set<string> {
       const part = TEMPLATE_TEXT.exec(text)?.[0] ?? '';
       TOKEN.lastIndex += part.length;
       if (part.endsWith('{')) open.push('placeholder');
-    } else if (/^[A-Za-z_$]/.test(token)) names.add(token);
+    } else tokens.push(token);
   }
-  return names;
+  return tokens;
 }

@@ -1,7 +1,8 @@
-/** Names use the standard terms of the field, so that a search for such a term finds the code. */
+/** Names and prose use the standard terms of the field, so that a search finds them. */
 import assert from 'node:assert/strict';
+import { readdirSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { identifiersIn } from './identifiers.ts';
+import { commentsIn, identifiersIn } from './identifiers.ts';
 import { sourceFiles } from './sources.ts';
 
 /** Each retired word with its inflections, and the word to use instead. */
@@ -25,6 +26,8 @@ const RETIRED: Readonly<Record<string, string>> = {
 /** Names with a retired word that stay, by the reason. */
 const KEPT_NAMES: Readonly<Record<string, string>> = {
   'public API': 'MachineAnswer applyUnanswered foundingPeers inForce refuseStore tells',
+  'alerts of sessions and quotas': 'HoldfastSessionsRefused HoldfastQuotaRefusals',
+  'alerts of clients and calls': 'HoldfastClientsRefused HoldfastCallsRefused',
   'tags and codes of protocols': 'treeRefused refusedStream',
   'situations in run records': 'copyRefused frameRefused olderCopyRefused foundedLate',
   'situations of the extra `founding`': 'foundingCut foundingDiskLost foundingRestart',
@@ -53,11 +56,27 @@ interface Text {
 const EXEMPT = /^test\/(compat\/|tidy\/retired-words)/;
 const files = sourceFiles().filter(({ path }) => !EXEMPT.test(path));
 
+/** These pages repeat the help texts of commands and metrics, and declarations. */
+const QUOTING = /^docs\/reference\/(api|cli|metrics)/;
+const pages = [
+  ...readdirSync('.'),
+  ...readdirSync('docs', { encoding: 'utf8', recursive: true }).map((path) => `docs/${path}`),
+].filter((path) => path.endsWith('.md') && !QUOTING.test(path));
+
+/** Returns the lines of a passage, without code, quoted messages and the targets of links. */
+function proseIn(path: string, passage: string): Text[] {
+  const prose = passage.replace(/```[^]*?```|`[^`]*`|"[^"]*"|\]\([^)]*\)/g, '');
+  return prose.split('\n').map((text) => ({ path, text }));
+}
+
 /** The kinds of text that are checked. Each entry becomes a test. */
 const TEXTS: Readonly<Record<string, () => readonly Text[]>> = {
   paths: () => files.map(({ path }) => ({ path, text: path })),
   identifiers: () =>
     files.flatMap(({ path, text }) => [...identifiersIn(text)].map((id) => ({ path, text: id }))),
+  comments: () =>
+    files.flatMap(({ path, text }) => commentsIn(text).flatMap((one) => proseIn(path, one))),
+  pages: () => pages.flatMap((path) => proseIn(path, readFileSync(path, 'utf8'))),
 };
 
 const kept = new Set(Object.values(KEPT_NAMES).flatMap((names) => names.split(' ')));
@@ -104,7 +123,8 @@ test('a retired word is found in every case style, but not within another word',
   }
 });
 
-test('identifiers are found in placeholders, but not in comments and literals', () => {
+test('identifiers are found in placeholders, and comments not in literals', () => {
   const source = "a(/['`]/, `x ${b({ c: `y ${d}` })} z`, 'w') / e / f; // v\n/* u */ g";
   assert.deepEqual([...identifiersIn(source)], ['a', 'b', 'c', 'd', 'e', 'f', 'g']);
+  assert.deepEqual(commentsIn(`'// t' ${source}`), ['// v', '/* u */']);
 });

@@ -39,7 +39,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
     return this.withIf(comparisons);
   }
 
-  // oxlint-disable-next-line unicorn/no-thenable -- the usual name; awaiting is refused
+  // oxlint-disable-next-line unicorn/no-thenable -- the usual name; awaiting is rejected
   then<More extends Operations>(...operations: More): BranchBuilder<[...Then, ...More], Else> {
     return this.withThen(operations);
   }
@@ -126,7 +126,7 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
     return new SentByCommit(this.#branches.withIf(comparisons), this.#commit);
   }
 
-  // oxlint-disable-next-line unicorn/no-thenable -- the usual name; awaiting is refused
+  // oxlint-disable-next-line unicorn/no-thenable -- the usual name; awaiting is rejected
   then<More extends Operations>(...operations: More): SentByCommit<[...Then, ...More], Else> {
     return new SentByCommit(this.#branches.withThen(operations), this.#commit);
   }
