@@ -68,6 +68,7 @@ const library = Object.values(manifest.exports)
     basename(entry.default, '.js'),
     built(entry.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, '$1.js')),
   ]);
+library.push(['with-gateways', built('src/with-gateways.js')]);
 const command = ['main', 'hang-up', 'library', 'library-hooks'].map((name) => [
   name,
   built(`src/cli/${name}.js`),

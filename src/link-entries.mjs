@@ -13,7 +13,12 @@ if (existsSync(new URL('main.js', bundle))) rmSync(bundle, { recursive: true });
 mkdirSync(bundle, { recursive: true });
 for (const entry of Object.values(manifest.exports)) {
   if (typeof entry === 'string') continue;
-  const text = `export * from '${entry.types.replace(/^\.\/dist(.*)\.d\.ts$/, '..$1.js')}';\n`;
-  const file = new URL(entry.default, root);
+  link(entry.default, entry.types.replace(/\.d\.ts$/, '.js'));
+  if (entry.require !== undefined) link(entry.require, entry.module);
+}
+
+function link(path, module) {
+  const text = `export * from '${module.replace('./dist', '..')}';\n`;
+  const file = new URL(path, root);
   if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
 }

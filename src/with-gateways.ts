@@ -1,9 +1,10 @@
 /**
- * What bundlers get for `holdfast`, through the condition `module` in `package.json`.
+ * The entry `holdfast` with the gateways imported statically. Two conditions in `package.json`
+ * choose it where `import()` would do harm:
+ * - `module`: a bundler writes a separate file for each `import()`, and `rollup --file` fails.
+ * - `require`: tsx compiles required modules to CommonJS, and `import()` would load second copies.
  *
- * A bundler writes a separate file for a module that is only loaded by `import()`, and
- * `rollup --file` fails. This entry also imports the gateways statically, so a program stays one
- * file. `sideEffects` in `package.json` lists it, or bundlers would drop the assignments.
+ * `sideEffects` in `package.json` lists this file, or bundlers would drop the assignments.
  */
 import { gateways } from './embed/gateways.ts';
 import * as etcd from './gateways/etcd/index.ts';

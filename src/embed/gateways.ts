@@ -9,7 +9,7 @@ interface GatewayLoaders {
   etcdSnapshot: () => Promise<typeof EtcdSnapshot>;
 }
 
-/** The entry for bundlers, `src/with-gateways.ts`, replaces each of these functions. */
+/** The entry for bundlers and `require`, `src/with-gateways.ts`, replaces these functions. */
 export const gateways: GatewayLoaders = {
   http: () => import('../gateways/http/index.ts'),
   etcd: () => import('../gateways/etcd/index.ts'),

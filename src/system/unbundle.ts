@@ -7,7 +7,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import Module from 'node:module';
 import { fileURLToPath } from 'node:url';
 
-type Entry = string | { readonly types: string; readonly default: string };
+type Entry = string | (Record<'types' | 'module' | 'default', string> & { require?: string });
 type Resolve = (specifier: string, context: object) => { readonly url: string };
 /** The URL of the module that replaces each entry of the bundle. */
 type Redirects = Readonly<Record<string, string>>;
@@ -40,7 +40,10 @@ function redirectsOf(root: URL): Redirects {
   const urlOf = (path: string): string => new URL(path, root).href;
   const entries = Object.values(exports).filter((entry) => typeof entry !== 'string');
   return Object.fromEntries(
-    entries.map((entry) => [urlOf(entry.default), urlOf(entry.types.replace(/\.d\.ts$/, '.js'))]),
+    entries.flatMap((entry) => [
+      [urlOf(entry.default), urlOf(entry.types.replace(/\.d\.ts$/, '.js'))],
+      ...(entry.require === undefined ? [] : [[urlOf(entry.require), urlOf(entry.module)]]),
+    ]),
   );
 }
 
