@@ -13,7 +13,10 @@ import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
 const NO_CERTIFICATES =
   'nodes need no certificate: whoever reaches their ports can act as one, and do everything';
 
-/** Why an untrusted client could act as a node; undefined if certificates identify nodes. */
+/**
+ * Returns a warning if an untrusted client could pose as a node; undefined if certificates identify
+ * the nodes.
+ */
 async function nodeWarning({ target }: ClientContext): Promise<string | undefined> {
   const found = await nodeStatuses(target);
   const statuses = found.flatMap(({ status }) => status ?? []);
@@ -26,8 +29,8 @@ function warn(text: string): void {
 }
 
 /**
- * While access is open, every client has all permissions. So the cluster would let any client close
- * it, even one that is locked out afterwards.
+ * Throws unless the caller is logged in as an admin. While access is open, the cluster would let
+ * any client close it, even a client that is locked out afterwards.
  */
 function checkAuthenticated({ user, login, roles }: Identity): void {
   const isAdmin = roles.some(({ powers }) => powers.includes('admin'));

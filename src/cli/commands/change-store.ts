@@ -55,7 +55,7 @@ ${examples('holdfast change-store --data data/a --to file')}`,
     });
 }
 
-/** Returns the former kind. */
+/** Converts the store while the data directory is locked, and returns the store's former kind. */
 async function changeStore({ data: shown }: ChangeStoreFlags, to: DurableKind) {
   const data = resolve(shown);
   if (storeKindsIn(data).length === 0) throw nothingToMove(`'${shown}' holds no store`);
@@ -72,7 +72,8 @@ async function changeLocked(
   to: DurableKind,
   stillLocked: StillLocked,
 ): Promise<DurableKind> {
-  // Finish the removal of an interrupted run. The other store was complete by then.
+  // An interrupted run may have left a partly deleted old store. Its new store was complete by
+  // then.
   await rm(join(data, FORMER), { recursive: true, force: true });
   const kinds = storeKindsIn(data);
   const from = kinds.find((kind) => kind !== to);
@@ -85,7 +86,10 @@ async function changeLocked(
   return from;
 }
 
-/** An earlier run was interrupted when both stores were complete. A node would start on neither. */
+/**
+ * Checks that both stores hold the same data. Two complete stores remain if an earlier run was
+ * interrupted before it removed the old one. A node does not start on such a directory.
+ */
 async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<void> {
   const contents: string[] = [];
   for (const store of [old, next]) {
@@ -99,8 +103,8 @@ async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<
 }
 
 /**
- * The new store appears in the data directory atomically. Until then the old one stays open, since
- * nodes of release 0.2.0 notice only that store's lock.
+ * Copies the old store into a new one, which appears in the data directory atomically. Until then
+ * the old store stays open, since nodes of release 0.2.0 respect only the store's own lock.
  */
 async function copyStore(
   old: LogStore,

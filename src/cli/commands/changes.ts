@@ -18,7 +18,7 @@ import { changesWithUsers, type OfUser } from '../session-users.ts';
 
 /** The default of `--limit`, in revisions. */
 const DEFAULT_LIMIT = 20;
-/** Revisions that are read at a time. */
+/** The most revisions read in one request. */
 const PAGE = 500;
 const FOLLOW_EVERY_MS = 500;
 
@@ -57,13 +57,17 @@ function revisionJson(one: MadeBy): Record<string, unknown> {
   return { revision, date, node, ...by, changes: changes.map(changeJson), omitted };
 }
 
-/** Revision, time, change, key, session, client, node, and the value or reason. */
+/**
+ * Returns a row for each change: revision, time, type, key, session, client, node, and the value or
+ * reason.
+ */
 function rowsOf(one: MadeBy): Row[] {
   const { revision, node, changes, omitted } = one;
   const date = dateText(one.date);
   const rows: Row[] = changes.map((change) => {
     const { type, cause, record, reason, token } = change;
-    // For a lock or an owned key, show its own session. Otherwise show the session that wrote.
+    // Show the session that holds the lock or owns the key, or else the session that made the
+    // write.
     const session = change.session ?? one.session;
     const how = cause === 'sessionEnded' ? 'session ended' : cause;
     const why = reason === '' ? (cause === 'request' ? '' : how) : `${how}: ${reason}`;

@@ -26,7 +26,7 @@ interface DevFlags {
   readonly port: string;
 }
 
-/** The flags with the kind of store that was chosen. */
+/** The flags, with `store` resolved to the given or the default kind. */
 interface RunFlags extends DevFlags {
   readonly store: string;
 }
@@ -75,7 +75,10 @@ export function addDevCommand(program: Command): void {
     });
 }
 
-/** Resolves when the cluster was asked to stop; with a reason if it could not continue. */
+/**
+ * Runs the nodes until a signal stops them. If a node fails right after its start, stops all nodes
+ * and resolves to the reason.
+ */
 async function runCluster(
   planned: readonly PlannedNode[],
   flags: RunFlags,
@@ -118,7 +121,10 @@ function storeOf({ store, data }: RunFlags): string {
   return store === 'memory' ? 'memory store: nothing is kept' : `${store} store in ${data}`;
 }
 
-/** Polls the status of all nodes, and prints once how to reach the cluster. */
+/**
+ * Polls all nodes for the status line, and prints how to connect once the cluster is ready. Returns
+ * a function that stops the polling.
+ */
 function showStatus(
   planned: readonly PlannedNode[],
   processes: readonly NodeProcess[],
@@ -150,7 +156,7 @@ function showStatus(
   };
   let asking: Promise<void> | undefined;
   const timer = setInterval(() => {
-    // The nodes cannot respond at first, or for a while after a failure, so the request is retried.
+    // Ignore errors, which are normal at startup and after a node failure. The next tick retries.
     asking ??= ask()
       .catch(() => undefined)
       .finally(() => (asking = undefined));

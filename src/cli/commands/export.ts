@@ -10,12 +10,12 @@ import { writeOut } from '../output.ts';
 
 const EXPORT_FORMATS: readonly ExportFormat[] = ['jsonl', 'tsv', 'csv', 'spreadsheet'];
 
-/** At level 1, keys of this form are lock queue entries, and `import` cannot put them. */
+/** At cluster level 1, keys of this form are lock queue entries, which `import` cannot put. */
 const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
 
 /**
- * Returns a check for keys of lock queues. It asks for the cluster's level once, at the first such
- * key.
+ * Returns a predicate for keys that are lock queue entries. It fetches the cluster level once, at
+ * the first key that has their form.
  */
 function isPlaceIn(target: ConnectOptions): (key: string) => Promise<boolean> {
   let level: number | undefined;

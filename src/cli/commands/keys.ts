@@ -16,7 +16,9 @@ import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
 import { printList, RECORDS, type ListLook } from '../print-list.ts';
 import { readStdin } from '../stdin.ts';
 
-/** Prints nothing on stdout, so that `$(holdfast get key)` is empty; the reason goes to stderr. */
+/**
+ * Returns the error for a missing key. It goes to stderr only, so `$(holdfast get key)` is empty.
+ */
 function notFound(key: string): ExitError {
   return rejected('not-found', `there is no key '${key}'`);
 }

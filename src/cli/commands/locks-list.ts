@@ -15,7 +15,7 @@ import { withUsers, type OfUser } from '../session-users.ts';
 /** Locks in each page of the list; the server may return fewer. */
 const PAGE = 500;
 
-/** A lock with what is known of its sessions. */
+/** A lock, with the details of its sessions where they are available. */
 interface ShownLock extends LockDetails {
   /** All queue entries, including waiters, if the lock was selected by its name. */
   readonly queue: readonly LockPlace[] | undefined;
@@ -24,7 +24,9 @@ interface ShownLock extends LockDetails {
 
 type Sessions = ReadonlyMap<number, SessionDetails & OfUser>;
 
-/** Time since a session entered a lock's queue, as of the time that is shown. */
+/**
+ * Returns the ms from a session's entry into a lock's queue until now, or until the time of `--at`.
+ */
 type AgeOf = (place: LockPlace) => number;
 
 function placeJson(place: LockPlace, sessions: Sessions, ageOf: AgeOf): Record<string, unknown> {
@@ -112,9 +114,11 @@ interface Wanted {
   readonly prefix: string | undefined;
   readonly limit: number;
   readonly revision: number;
-  /** Called once the sessions of a lock are needed. */
+  /** Loads the details of all sessions. It is called only when a lock needs them. */
   readonly sessions: () => Promise<Sessions>;
-  /** Whether the sessions of every lock are shown. */
+  /**
+   * Whether session details are shown for every lock, and not only for one selected by its name.
+   */
   readonly namesSessions: boolean;
 }
 
@@ -140,7 +144,9 @@ async function* readLocks(registry: Registry, wanted: Wanted): AsyncGenerator<Sh
   }
 }
 
-/** The sessions that hold or wait for locks. Empty for a user who may not see sessions. */
+/**
+ * Reads all sessions at `revision`, by id. The result is empty if the user may not list sessions.
+ */
 async function readSessions(registry: Registry, revision: number): Promise<Sessions> {
   const found = await registry.sessions({ revision }).catch(passOverDenied);
   const sessions = await withUsers(registry, found);

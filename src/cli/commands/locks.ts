@@ -112,7 +112,10 @@ ${examples(
 
 type WaitOptions = Pick<LockOptions, 'try' | 'wait' | 'timeout' | 'signal'> & HowOptions;
 
-/** Takes the lock with a session that outlives this process by `ttlMs`. */
+/**
+ * Takes the lock with a new session, and leaves it held when this process exits. The session
+ * expires `ttlMs` after the lock was acquired.
+ */
 async function lockAndLeave(
   registry: Registry,
   name: string,
@@ -135,7 +138,7 @@ async function lockAndLeave(
 
 function renewWhileWaiting(session: Session): () => void {
   const timer = setInterval(() => {
-    // If a renewal fails, the code that waits for the lock gets the error of the lost session.
+    // Ignore a failed renewal: if the session is lost, the pending `lock` call throws.
     session.keepAlive().catch(() => undefined);
   }, session.ttlMs / 3);
   return () => clearInterval(timer);

@@ -33,7 +33,10 @@ async function jsonArgument(what: string, argument: string): Promise<unknown> {
   }
 }
 
-/** Prints what a machine returned. The simple format has only `result`, for pipes. */
+/**
+ * Prints what a state machine returned. The simple format prints only `result`, for use in pipes,
+ * or the text `none` if there is no result.
+ */
 function printReturned(
   format: Format,
   returned: { readonly result: unknown; readonly revision: number },
@@ -120,10 +123,13 @@ const SETTLEMENTS = {
   discard: { done: 'discarded', help: 'delete dead letters' },
 } as const;
 
-/** With `--all`, the number of ids that are collected before they are sent. */
+/** With `--all`, the number of dead letter ids in each request. */
 const BATCH = 500;
 
-/** The list is paged by id, so a dead letter that fails again meanwhile is not processed twice. */
+/**
+ * Retries or discards all dead letters, and returns their number. The list is paged by id, so a
+ * dead letter that fails again meanwhile is not processed twice.
+ */
 async function settleAll(
   inspector: MachineInspector,
   action: keyof typeof SETTLEMENTS,

@@ -25,7 +25,7 @@ function lookOf<Item>(columns: readonly string[], row: (item: Item) => Row): Lis
   return { json: (item) => item, lines: rows, columns, rows };
 }
 
-/** A timer may be set to a time that no `Date` can hold. */
+/** Formats a time in ISO 8601, or as a number if a timer was set beyond the range of `Date`. */
 function dateText(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : (new Date(ms).toJSON() ?? String(ms));
 }

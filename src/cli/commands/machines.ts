@@ -1,4 +1,4 @@
-/** The command machine: the state machines of users beside the registry. */
+/** The command machine: manages the user-defined state machines that run beside the registry. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { Command } from 'commander';
 import type { ConnectOptions, StatusReport } from '../../client/index.ts';
@@ -15,18 +15,18 @@ import { addMachineLists } from './machine-lists.ts';
 
 type Machine = NonNullable<StatusReport['machines']>[number];
 
-/** A machine that is or was active. */
+/** A row of `machine list`: a state machine that is active or was dropped. */
 interface Listed extends Pick<Machine, 'name' | 'version' | 'bytes' | 'timers' | 'effects'> {
   readonly deadLetters: number;
   readonly oldestEffectMs: number;
-  /** The ids of the nodes that do not serve the machine, since their results differ. */
+  /** The ids of the nodes that have stopped serving the machine, since their results diverged. */
   readonly divergedOn: readonly string[];
   readonly dropped: boolean;
 }
 
 const ASK_AGAIN_MS = 100;
 
-/** The statuses of the nodes that respond. The first is that of the node that has applied most. */
+/** Returns the statuses of the nodes that respond, highest applied index first. */
 async function statusesOf(target: ConnectOptions): Promise<readonly StatusReport[]> {
   const statuses = await nodeStatuses(target);
   checkAnyResponded(statuses);
@@ -101,7 +101,7 @@ function addList(machine: Command): void {
 async function agreesToLose(target: ConnectOptions, name: string): Promise<boolean> {
   const { machines = [] } = (await statusesOf(target))[0]!;
   const machine = machines.find((one) => one.name === name && one.version > 0);
-  // The cluster will reject the command with the reason.
+  // There is nothing to confirm: the cluster will reject the drop, and report why.
   if (machine === undefined) return true;
   const { bytes, timers, effects } = machine;
   const held = [
@@ -120,7 +120,7 @@ function counted(count: number, one: string, many: string): string {
   return `${count} ${count === 1 ? one : many}`;
 }
 
-/** The members that cannot be started without the machine yet, each with the reason. */
+/** Returns a message for each member that may still need the dropped machine's code to restart. */
 async function needing(target: ConnectOptions, name: string): Promise<readonly string[]> {
   const { statusOf } = await import('../../client/index.ts');
   const members = membersIn(await statusOf(target));

@@ -1,4 +1,7 @@
-/** The command map: reads and writes named maps as they are stored, without opening them. */
+/**
+ * The command map: reads and writes the stored entries of named maps, without opening the maps as a
+ * program would.
+ */
 import type { Command } from 'commander';
 import { messageOf } from '../../base/index.ts';
 import type { MapDetails } from '../../client/index.ts';
@@ -93,9 +96,7 @@ function addGetAndEntries(map: Command): void {
     });
 }
 
-/**
- * By default programs read map values as JSON, so text that is not JSON would be useless to them.
- */
+/** Rejects a value that is not JSON, since programs parse map values as JSON by default. */
 function checkJson(text: string): void {
   try {
     JSON.parse(text);

@@ -1,6 +1,6 @@
 /**
- * The command member token: makes a token with which a node can join if its certificate does not
- * name it.
+ * The command member token: creates a join token, for a node whose certificate does not name the
+ * node.
  */
 import type { Command } from 'commander';
 import { clientTarget } from '../context.ts';

@@ -100,7 +100,7 @@ function show(survivors: readonly Survivor[], format: Format): void {
 
 interface Recovered {
   readonly survivor: Survivor;
-  /** Where the old directory is now. */
+  /** The path to which the old data directory was moved. */
   readonly kept: string;
 }
 
@@ -150,8 +150,9 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
 }
 
 /**
- * The old directory is moved away only when the new one is complete, so that a supervisor finds one
- * of them whenever it starts the node. Returns the new path of the old one.
+ * Replaces the data directory by a restore of its backup, and returns where the old directory was
+ * moved. It is moved only when the new one is complete, so that a supervisor that restarts the node
+ * finds a complete directory.
  */
 async function replaceData(
   flags: RecoverFlags,

@@ -91,7 +91,8 @@ export function addServeCommand(program: Command): void {
 }
 
 /**
- * A replica may hold data before it is ready, so it hands over even if it is stopped that early.
+ * Starts a replica, or resolves to the reason if it is stopped first. A replica may hold data
+ * before it is ready, so even a stop during its start hands the data over.
  */
 async function startReplica(
   config: Config,
@@ -125,7 +126,7 @@ async function startNode(
   const options = { ...startOptions(values), ...(await tlsOptions(values)), ...machines };
   const adminFile = values['admin-file'];
   const admin = adminFile === undefined ? undefined : await readAdmin(adminFile);
-  // Before the store creates its directory.
+  // Validate first, so that invalid options leave no data directory behind.
   checkOptions(options, given);
   const { Holdfast } = await import('../../index.ts');
   const start = async (): Promise<HoldfastNode> => {
@@ -138,7 +139,8 @@ async function startNode(
       ...(signal && { signal }),
     });
   };
-  // A command that changes the kind of store must not begin before the store is locked.
+  // Lock the directory until the store holds its own lock, so that `change-store` cannot begin in
+  // between.
   if (data !== undefined && kind !== 'memory') makeDirectory(data);
   const node =
     data === undefined || kind === 'memory' ? await start() : await whileLocked(data, start);
@@ -151,13 +153,14 @@ async function startNode(
 }
 
 /**
- * Exits at a second signal. A node with fixed peers loses nothing: at most it starts more slowly.
+ * Exits at once at a second signal. That is safe for a node with fixed peers: at worst its next
+ * start is slower.
  */
 function dieWhenAskedAgain(stopRequest: StopRequest): void {
   void stopRequest.askedAgain().then((signal) => {
     stopRequest.end();
     process.kill(process.pid, signal);
-    // The signal does not end process 1 of a container, or a process with another listener.
+    // Fallback: the signal does not end PID 1 of a container, or a process with another listener.
     return process.exit(exitCodeOfSignal(signal));
   });
 }
@@ -171,8 +174,8 @@ async function stopWhen({ asked }: StopRequest, node: HoldfastNode): Promise<voi
   }
   if (process.connected) process.disconnect();
   if (why instanceof HoldfastError) {
-    // Omit a write's outcome from the message, since it concerns the client. The exit code keeps
-    // it.
+    // Drop the error's `outcome`: "the write may or may not have happened" is advice for clients.
+    // The exit code still reflects the outcome.
     const cause = new HoldfastError(why.code, why.message, { cause: why });
     throw withExitCode(exitCodeOf(why), cause);
   }

@@ -22,7 +22,10 @@ function programOf({ client }: SessionDetails): readonly [string, string, string
   return [client.name, client.host, client.pid === 0 ? '-' : String(client.pid)];
 }
 
-/** `timeline` gives the dates at which sessions were opened; only tables show them. */
+/**
+ * Returns the layout of `session list`. `timeline` converts the time at which a session was opened
+ * to a date, which only the table format shows.
+ */
 function sessionsAt(
   moment: FoundMoment | undefined,
   timeline: Timeline | undefined,
@@ -37,14 +40,14 @@ function sessionsAt(
     rows: (session) => {
       const { id, ttlMs, label, openedAt, keys } = session;
       const opened = timeline && dateText(timeline.dateOf(openedAt));
-      // Even for a past time the result has the current key count, so hide it.
+      // Hide the key count with `--at`: the node returns the current count even for a past time.
       const owned = moment === undefined ? keys : undefined;
       return [[id, ttlMs, session.user, ...programOf(session), label, opened, owned]];
     },
   };
 }
 
-/** Nodes of releases before 0.2.0 have no timeline. */
+/** Fetches the timeline; undefined on failure, since nodes before release 0.2.0 have none. */
 function timelineOf(registry: Registry): Promise<Timeline | undefined> {
   return registry.timeline().catch(() => undefined);
 }
@@ -72,7 +75,7 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
   });
 }
 
-/** A session may end by itself after it was found. */
+/** Ignores `session-expired`, since a session may end between being listed and being closed. */
 function passOverEnded(error: unknown): void {
   if (!(error instanceof HoldfastError) || error.code !== 'session-expired') throw error;
 }

@@ -59,14 +59,18 @@ ${examples(
         const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
           client.backup({ signal, consistency: flags.local === true ? 'local' : 'linearizable' }),
         );
-        // Nothing else may be written into the backup. The progress on stderr has shown its size.
+        // A result line on stdout would corrupt the backup. The progress on stderr has shown the
+        // size.
         if (toStdout) return;
         printResult(format, { file, bytes }, `${file}: ${bytes} bytes`);
       });
     });
 }
 
-/** `saveBackup` for stdout, which may be a socket and then has no name. */
+/**
+ * Writes a backup to stdout, and returns its size in bytes. `saveBackup` needs a path, and stdout
+ * has none if it is a socket.
+ */
 async function sendToStdout(
   backup: AsyncIterable<Uint8Array>,
   onProgress: (bytes: number) => void,
@@ -81,8 +85,8 @@ async function sendToStdout(
 }
 
 /**
- * When asked to stop, it removes the part it has written, and exits like an interrupted process.
- * Without a file the backup goes to stdout.
+ * Saves a backup to `file`, or to stdout without one, and returns its size in bytes. SIGINT or
+ * SIGTERM aborts the save and removes the partial file.
  */
 async function saveInterruptibly(
   file: string | undefined,
@@ -261,7 +265,10 @@ function hasNewContent(error: unknown): boolean {
 
 const CONTENT_CODES: ReadonlySet<unknown> = new Set(['ENOTEMPTY', 'EEXIST']);
 
-/** A supervisor restarts a node whenever it exits, even if its directory is missing. */
+/**
+ * Returns the error for a node that recreated the data directory during the restore. That happens
+ * when a supervisor keeps restarting the node.
+ */
 function startedMeanwhile(data: string, kept: string | undefined): HoldfastError {
   const back = kept === undefined ? '' : `, move ${kept} back to its place`;
   const remedy = `stop the node and its supervisor, delete ${data}${back}, and try again`;

@@ -51,13 +51,16 @@ function statusJson(endpoint: StatusRow): Record<string, unknown> {
 interface ReplicaFields {
   readonly role: string;
   readonly zone: string | null;
-  /** As the leader sees it. */
+  /** The replica's state according to the leader, such as `filling` or `leaving`. */
   readonly state: string | null;
   readonly waitsFor: string | null;
   readonly otherCluster: string | null;
 }
 
-/** Undefined for a node with fixed peers. The leader knows a replica that does not respond. */
+/**
+ * Returns a row's replica fields; undefined for a node with fixed peers. For a replica that does
+ * not respond, they come from the leader's list.
+ */
 function replicaOf({ status, listed }: StatusRow): ReplicaFields | undefined {
   const { role, zone } = status?.replica ?? listed ?? {};
   if (role === undefined) return undefined;
@@ -70,13 +73,16 @@ function replicaOf({ status, listed }: StatusRow): ReplicaFields | undefined {
   };
 }
 
-/** Such as `voter` or `standby, filling`. */
+/** Returns the cells REPLICA, such as `voter` or `standby, filling`, and ZONE. */
 function replicaCells(row: StatusRow): (string | null)[] {
   const { role = null, zone = null, state = null } = replicaOf(row) ?? {};
   return [state === 'filling' || state === 'leaving' ? `${role}, ${state}` : role, zone];
 }
 
-/** Only the leader reports missing voters, so that the note appears in one row. */
+/**
+ * Returns a note if there are fewer voters than configured. Only the leader's row gets it, to avoid
+ * repetition.
+ */
 function votersNote({ role, replica, members }: StatusReport): string {
   const voters = members.filter((member) => member.role === 'voter').length;
   if (role !== 'leader' || replica === undefined || voters >= replica.wantedVoters) return '';
@@ -84,8 +90,8 @@ function votersNote({ role, replica, members }: StatusReport): string {
 }
 
 /**
- * The reason a node is unreachable; or its warnings, what an upgrade waits for, and which
- * certificates can join.
+ * Returns the column NOTE: why a node is unreachable, or else its warnings, what an upgrade waits
+ * for, and which certificates can join.
  */
 function noteOf({ status, error, loginError }: EndpointStatus): string | null {
   const notes =
@@ -113,7 +119,7 @@ function noteOf({ status, error, loginError }: EndpointStatus): string | null {
 
 type StateReport = NonNullable<NonNullable<EndpointStatus['status']>['state']>;
 
-/** From this share of the limit on, `status` warns. */
+/** `status` warns once the state uses this fraction of its memory limit. */
 const NEARLY_FULL = 0.8;
 
 function capacityNote(state: StateReport | undefined): string {
@@ -133,7 +139,7 @@ function stateText(state: StateReport | undefined): string | null {
   return `${used!.toFixed(1)}/${limit!.toFixed(0)} MiB`;
 }
 
-/** A node of an earlier release does not report readiness. */
+/** Formats the column READY; null for a node of an earlier release, which does not report it. */
 function readyText(ready: boolean | undefined): string | null {
   if (ready === undefined) return null;
   return ready ? 'yes' : 'no';
@@ -145,7 +151,7 @@ function upgradeNote(waitsFor = ''): string {
 
 type MachineReport = NonNullable<NonNullable<EndpointStatus['status']>['machines']>[number];
 
-/** The active machines, such as `orders 2, queue 1`. */
+/** Lists the active state machines with their versions, such as `orders 2, queue 1`. */
 function machinesText(machines: readonly MachineReport[] = []): string | null {
   const used = machines.filter(({ version }) => version > 0);
   return used.length === 0
@@ -153,14 +159,14 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
     : used.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
-/** For replicas these numbers have up to 16 digits, so only JSON has these columns. */
+/** Columns that the table omits for replicas, where they have up to 16 digits. JSON keeps them. */
 const WIDE: ReadonlySet<string> = new Set(['term', 'commit', 'snapshot', 'revision']);
 
 function statusTable(endpoints: readonly StatusRow[]): string {
   const hasReplicas = endpoints.some((row) => replicaOf(row) !== undefined);
   const roles = hasReplicas ? ['role', 'replica', 'zone'] : ['role'];
   const first = ['id', 'endpoint', ...roles, 'term', 'leader', 'commit', 'applied', 'snapshot'];
-  // Most clusters have none.
+  // Show the column MACHINES only if needed, since most clusters have no state machines.
   const hasMachines = endpoints.some(({ status }) => machinesText(status?.machines) !== null);
   const machines = hasMachines ? ['machines'] : [];
   const last = ['revision', 'store', 'release', 'level', 'state', ...machines, 'ready', 'note'];
@@ -200,7 +206,9 @@ function statusTable(endpoints: readonly StatusRow[]): string {
   );
 }
 
-/** Also prints the replicas' warnings in full, since the table would truncate their remedies. */
+/**
+ * Prints the table, and then the replicas' warnings in full on stderr, since a cell truncates them.
+ */
 function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));
   for (const { status } of rows) {
@@ -209,7 +217,10 @@ function printTable(rows: readonly StatusRow[]): void {
   }
 }
 
-/** A login only adds details to the status, so an unreadable one must not fail a health check. */
+/**
+ * Returns the connect options, without a login if the credentials cannot be read. A login only adds
+ * details to the status, so bad credentials must not fail a health check.
+ */
 async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
   const anonymous = await clientTarget(command);
   try {

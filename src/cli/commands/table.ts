@@ -20,7 +20,7 @@ import { printNotices } from './table-notices.ts';
 
 const TYPES = 'link, forward_link, backward_link or monitor';
 
-/** Finds an open table. It never opens one, so a mistyped name is rejected. */
+/** Returns an existing table. It never creates one, so a mistyped name is an error. */
 function opened(registry: Registry, name: string): Promise<Table> {
   return registry.table(name, { create: false });
 }
@@ -97,7 +97,7 @@ function connectFlag({ connect, peer }: StoreFlags): {
   if (connect === undefined || peer === undefined) {
     throw usageError('--connect and --peer go together: the type of the edge, and its session');
   }
-  // The client checks the type of the edge.
+  // The cast is safe: the client library validates the edge type.
   return { connect: { type: connect as EdgeType, peer: numberOption('--peer', peer) } };
 }
 

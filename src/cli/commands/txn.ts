@@ -64,7 +64,10 @@ function addTxn(program: Command): void {
 
 type Ops = readonly Operation<OpOutcome>[];
 
-/** Adds the statements in parts, since a call with 200,000 arguments exhausts the stack. */
+/**
+ * Builds the transaction. Statements are added in batches, since spreading 200,000 arguments into
+ * one call overflows the stack.
+ */
 function transactionOf(registry: Registry, script: TxnScript): Transaction<Ops, Ops> {
   let txn: Transaction<Ops, Ops> = registry.txn();
   for (const part of partsOf(script.comparisons)) txn = txn.if(...part);

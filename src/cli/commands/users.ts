@@ -19,8 +19,8 @@ import { newPasswordOf, secretIn } from '../secret-text.ts';
 import { checkNewName, checkNoPassword } from '../user-names.ts';
 
 /**
- * There is a global option of the same name, for the caller's own password. `separateOptions`
- * distinguishes them.
+ * Creates the option for the new password. Users type `--password-file`, which is also the global
+ * option for their own password, so `separateOptions` renames it before parsing.
  */
 function newPasswordFile(): Option {
   const text = 'file with the new password, - for standard input; without it the command asks';

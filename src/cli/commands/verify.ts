@@ -64,7 +64,7 @@ ${examples('holdfast verify', 'holdfast verify --quick -w json', 'holdfast verif
     });
 }
 
-/** The actions taken besides the comparison. */
+/** The ids of the nodes that this run has quarantined and repaired. */
 interface Done {
   readonly quarantined: string[];
   readonly repaired: string[];
@@ -142,7 +142,7 @@ async function verifyWithProgress(
     });
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'timeout') throw error;
-    // The replicas' state is unknown, so use the same exit code as for a failed comparison.
+    // The replicas' state is unknown, so exit with the same code as when a node was not compared.
     throw new ExitError(EXIT.unknown, `${error.message}, for example with --wait 5m`, error.code);
   } finally {
     progress.clear();
@@ -210,7 +210,7 @@ function recordJson({ modRevision, value }: ReplicaRecord): Record<string, unkno
   return { modRevision, value: base64, valueEncoding: 'base64' };
 }
 
-/** A key at one node: `revision 12: "good"`. */
+/** Formats one node's record of a key, such as `revision 12: "good"`. */
 function recordText(record: ReplicaRecord | undefined): string {
   if (record === undefined) return '-';
   const { modRevision, value } = record;
@@ -243,7 +243,7 @@ function print(format: Format, verification: Verification): void {
   }
 }
 
-/** Entries of state machines that differ, each with the members that agree. */
+/** Prints the state machine entries that differ, and which members hold each value. */
 function printMachines({ differences, hasMore, note }: MachineDifferences): void {
   for (const { text, groups } of differences) {
     printLine(printable(text));

@@ -78,7 +78,7 @@ function watchOptions(prefix: string | undefined, flags: Flags): WatchOptions {
   };
 }
 
-/** Prints items until `count` lines are out, or the watch ends. */
+/** Prints events and progress notifications until `count` lines are printed, or the watch ends. */
 async function printItems(
   watch: Watch<Item>,
   flags: Pick<Flags, 'from' | 'progress'>,
@@ -88,7 +88,8 @@ async function printItems(
   let printed = 0;
   if (flags.progress === true) {
     await printItem(format, { type: 'progress', ...(await watch.started) });
-    // With --from, events follow at once, and the first progress mark does not count.
+    // With --from, past events follow at once, so the initial progress line does not count toward
+    // --count.
     if (flags.from === undefined && ++printed >= count) return;
   }
   for await (const item of watch) {

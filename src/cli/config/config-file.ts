@@ -1,6 +1,6 @@
 /**
- * Reads the configuration file. JSON is YAML as well, so one parser reads both, and knows the line
- * of each value. Loading this file loads the parser, which most commands do not need.
+ * Reads the configuration file. JSON is valid YAML, so the YAML parser reads both, and gives the
+ * line of each value. Import this module lazily: most commands do not need the parser.
  */
 import { isAlias, isMap, isNode, isScalar, isSeq, LineCounter, parseDocument } from 'yaml';
 import type { Document } from 'yaml';
@@ -14,7 +14,10 @@ export async function fromFile(file: string, names: readonly string[]): Promise<
   return parseConfig(await readText(file, 'configuration file'), file, names);
 }
 
-/** The settings in the text of a file that is called `file`. */
+/**
+ * Parses the text of a configuration file. `file` names it in messages, and `names` lists the valid
+ * settings.
+ */
 export function parseConfig(text: string, file: string, names: readonly string[]): Settings {
   const lines = new LineCounter();
   const options = { lineCounter: lines, prettyErrors: false };
@@ -42,7 +45,7 @@ export function parseConfig(text: string, file: string, names: readonly string[]
   return settings;
 }
 
-/** Reads the parts of a document as text: `01` as an id is not the number 1. */
+/** Reads YAML scalars as their source text, so that the id `01` does not become the number 1. */
 class Reader {
   readonly #document: Document;
   readonly #lines: LineCounter;
@@ -73,7 +76,9 @@ class Reader {
     return text;
   }
 
-  /** Peers may be written as a table of ids and addresses, or as a list of `id=address`. */
+  /**
+   * Reads a setting's value. Peers may be a mapping of ids to addresses, or a list of `id=address`.
+   */
   valueOf(node: unknown, place: string): RawValue {
     if (isSeq(node)) return node.items.map((one) => this.textOf(one, place)).join(',');
     if (!isMap(node)) return this.textOf(node, place);
@@ -90,7 +95,10 @@ function plain(text: string): string {
   return text.replaceAll(/\r(?!\n)/g, '\n').replaceAll('\u00a0', ' ');
 }
 
-/** Matches strings and YAML comments, which may contain slashes, or captures a slash comment. */
+/**
+ * Captures `//` and block comments. It also matches strings and YAML comments, so that slashes
+ * inside them are skipped.
+ */
 const TOKENS = /"(?:[^"\\\n]|\\.)*"|(?<=^|\s)#.*|(?<=^|[\s,{}])(\/\/.*|\/\*[^]*?\*\/)/gm;
 
 /**

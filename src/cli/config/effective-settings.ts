@@ -20,6 +20,7 @@ export interface EffectiveSetting {
 }
 
 /**
+ * Validates the configuration, and returns every setting with its value and source.
  * @param tls the contents of the PEM files, if they are to be checked as well
  * @throws HoldfastError `invalid-argument` for conflicting values
  */
@@ -38,7 +39,7 @@ export function effectiveSettings(
       : { advertise: checked.address, peers: options.peers ?? {}, join: false }),
     ...Object.fromEntries(Object.entries(values).filter(([, value]) => value !== undefined)),
   };
-  // `verbose` is shown as the log level that it stands for.
+  // Omit `verbose`, which shows up as `log-level` debug.
   return SETTING_NAMES.filter((name) => name !== 'verbose').map((name) => {
     const origin = given.get(name);
     const value = isSecret(name) && origin !== undefined ? '(secret)' : (active[name] ?? null);

@@ -11,7 +11,7 @@ interface Flag {
   /** As in the help: `--listen <host:port>`. The setting's name is the flag's, without dashes. */
   readonly flag: string;
   readonly help: string;
-  /** Never printed. */
+  /** Whether the value must never be printed. */
   readonly isSecret?: boolean;
 }
 
@@ -23,7 +23,7 @@ export interface FlagValues {
   readonly peers?: Readonly<Record<string, string>> | undefined;
   readonly join?: boolean | undefined;
   readonly discover?: string | undefined;
-  /** A string is a date in ISO 8601. */
+  /** Whether replicas may bootstrap a new cluster, or until which date (ISO 8601). */
   readonly create?: boolean | string | undefined;
   readonly voters?: number | undefined;
   readonly zone?: string | undefined;
@@ -58,7 +58,7 @@ export interface FlagValues {
 
 export type FlagName = keyof FlagValues;
 
-/** In the order of the help. */
+/** All flags, in the order in which the help lists them. */
 const FLAGS: Readonly<Record<FlagName, Flag>> = {
   id: { flag: '--id <id>', help: 'name of this node, unique in the cluster' },
   listen: { flag: '--listen <host:port>', help: 'where peers and clients reach this node' },
@@ -190,7 +190,10 @@ export function isSecret(name: string): boolean {
   return Object.hasOwn(flags, name) && flags[name]?.isSecret === true;
 }
 
-/** Adds all flags of `serve`. None has a default, so that a value shows that the flag was given. */
+/**
+ * Adds all flags of `serve`. None has a default, which would look like a typed flag and override
+ * the environment and the file.
+ */
 export function withServeFlags(command: Command): Command {
   command.option('--config <file>', 'file with settings, in YAML or JSON; or set HOLDFAST_CONFIG');
   for (const name of FLAG_NAMES) {

@@ -11,9 +11,11 @@ import { fromEnvironment, fromFlags, type Given, type RawValue, type Settings } 
 
 export interface Config {
   readonly values: ConfigValues;
-  /** Where the values come from. Settings that are missing here have their default. */
+  /**
+   * The raw value and source of each setting that was given. All other settings have their default.
+   */
   readonly given: ReadonlyMap<string, Given>;
-  /** Lines for the log: what was found, but has no effect or may be a mistake. */
+  /** Warnings to log, about settings that have no effect or may be a mistake. */
   readonly notices: readonly string[];
 }
 
@@ -83,7 +85,10 @@ const CREATE_ADVICE =
   '. With true, a service that has lost all its stores begins empty. For data that matter, give ' +
   'a date shortly after the first deploy';
 
-/** A replica needs other settings than a node with fixed peers. */
+/**
+ * Checks the required settings: `create` for a replica, `id` and `listen` for a node with fixed
+ * peers. The latter must have no replica settings.
+ */
 function checkNeeded(given: Settings): void {
   const isReplica = given.has('discover');
   for (const name of isReplica ? ['create'] : ['id', 'listen']) {
@@ -113,7 +118,10 @@ function isOff({ value }: Given): boolean {
   return typeof value === 'string' && /^(?:false|no|off|0)$/i.test(value);
 }
 
-/** Lists of peers are text, except in a file, which may have a mapping. */
+/**
+ * Returns a setting's value for validation. `peers` and `route` become mappings if they were given
+ * as text. Every other setting must be a single value.
+ */
 function valueOf(name: string, { value, place }: Given): RawValue {
   const isList = name === 'peers' || name === 'route';
   if (!isList && typeof value !== 'string') {

@@ -66,7 +66,8 @@ const discover = text.superRefine((typed, context) => {
 });
 
 /**
- * A time needs a zone, so that it means the same in every replica. A plain date is midnight UTC.
+ * A date or time for `--create`. A time needs a time zone, so that it means the same in every
+ * replica. A plain date is midnight UTC.
  */
 const DATE = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
 
@@ -164,7 +165,7 @@ function rulesOf(table: Readonly<Record<string, Setting>>): Record<string, z.Zod
   );
 }
 
-// `maxCommandBytes` is a setting of the node, and the limit for its clients follows from it.
+// Omit the client limit `maxCommandBytes`, which is derived from the node setting of the same name.
 const { maxCommandBytes: _, ...clientLimits } = SETTING_TABLES.serviceLimits;
 
 const ofNode = rulesOf(SETTING_TABLES.settings);
@@ -177,7 +178,7 @@ export const configSchema: z.ZodType<ConfigValues> = z.object(shape);
 /** The names of all settings, as flags, `--set` and files write them. */
 export const SETTING_NAMES: readonly string[] = Object.keys(shape);
 
-/** The names of the settings in each nested option of the API. */
+/** The setting names that belong in each nested option of `Holdfast.start`. */
 export const GROUPS: Readonly<Record<'settings' | 'limits' | 'serviceLimits', readonly string[]>> =
   {
     settings: Object.keys(ofNode),

@@ -24,9 +24,9 @@ interface Flags extends Readonly<Record<string, unknown>> {
   readonly set?: readonly string[];
 }
 
-/** The settings that flags give, in the form in which the other sources write them. */
+/** Collects the settings from flags and `--set`, as text, like those of the other sources. */
 export function fromFlags(command: Command, names: readonly string[]): Settings {
-  // The program has the TLS options too, and parses them first.
+  // Include the global options: the TLS flags are also global, and the parser stores them there.
   const flags = command.optsWithGlobals<Flags>();
   const settings: Settings = new Map();
   for (const name of FLAG_NAMES) {
@@ -49,12 +49,18 @@ function isFlag(name: string): boolean {
   return (FLAG_NAMES as readonly string[]).includes(name);
 }
 
-/** Variables of other commands, and of this program's tests. */
+/**
+ * Matches `HOLDFAST_` variables that are not settings of `serve`, but belong to other commands or
+ * to tests.
+ */
 const OTHERS = new RegExp(
   '^HOLDFAST_(?:CONFIG|ENDPOINTS|USER(?:_TOKEN_FILE)?|PASSWORD_FILE|' +
     'LOCK_(?:NAME|SESSION|TOKEN|MARKS)|CONFORMANCE_LONG)$',
 );
-/** Kubernetes sets these in every pod when a service is called `holdfast` or `holdfast-...`. */
+/**
+ * Matches the variables that Kubernetes sets in every pod when a service is called `holdfast` or
+ * `holdfast-...`.
+ */
 const OF_SERVICES = /_(?:SERVICE_HOST|SERVICE_PORT(?:_\w+)?|PORT(?:_\d+_(?:TCP|UDP|SCTP)\w*)?)$/;
 
 /**
@@ -93,7 +99,10 @@ export function fromEnvironment(
   return settings;
 }
 
-/** The environment without what `serve` reads from it, for nodes that have all their settings. */
+/**
+ * Returns the environment without the settings of `serve`, for child nodes that get all their
+ * settings as flags.
+ */
 export function withoutSettings(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const others = Object.entries(environment).filter(
     ([variable]) =>

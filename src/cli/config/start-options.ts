@@ -19,7 +19,7 @@ import type { Given } from './sources.ts';
 /** All options except the store and those that concern the process itself. */
 export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'> | Omit<ReplicaOptions, 'store'>;
 
-/** Files are not read here: see `tlsOptions`. */
+/** Builds the start options except for TLS, whose files `tlsOptions` reads. */
 export function startOptions(values: ConfigValues): OptionsOfConfig {
   const { discover, advertise, 'skip-entry': skipped } = values;
   return {
@@ -63,7 +63,7 @@ function ofReplica(values: ConfigValues, discover: string): Omit<ReplicaOptions,
   };
 }
 
-/** `on` is the node's own port. */
+/** Builds the option `http`. The value `on` serves HTTP on the node's own port. */
 function httpOf(values: ConfigValues): boolean | Partial<HttpOptions> {
   const { http: place } = values;
   const page = values['http-page'] ? {} : { page: false };
@@ -75,7 +75,7 @@ function httpOf(values: ConfigValues): boolean | Partial<HttpOptions> {
     : { listen: withoutTls, tls: false, ...page };
 }
 
-/** The values of these settings that were given. */
+/** Returns those of the settings in `names` that have a value. */
 function pick(values: ConfigValues, names: readonly string[]): Record<string, number> {
   const given = Object.entries(values).filter(
     ([name, value]) => names.includes(name) && value !== undefined,
@@ -90,7 +90,10 @@ export function tlsFiles(values: ConfigValues): TlsFlags {
   return Object.fromEntries(files);
 }
 
-/** One setting for peers and clients: either the whole port uses TLS, or none of it. */
+/**
+ * Reads the PEM files and the join token, and builds the option `tls`. It applies to both peers and
+ * clients, which share one port.
+ */
 export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTls }> {
   const { 'peer-certificates': peerCertificates, 'token-file': tokenFile } = values;
   const { 'client-certificates': clientCertificates, 'tls-server-name': serverName } = values;
