@@ -18,10 +18,13 @@ const OTHERS = 0o077;
 const PAUSE_MS = 1_000;
 const ROOT = 'root';
 
-/** @throws ExitError if others may read the file, or if it is not a name and a password */
+/**
+ * Reads the user name and the password from the two lines of an admin file.
+ * @throws ExitError if the group or other users have access to the file, or if it has another form
+ */
 export async function readAdmin(file: string): Promise<Admin> {
   const text = await readText(file, 'admin file');
-  // Windows has other permissions, which Node.js does not show.
+  // Skipped on Windows, where Node.js does not report a file's real permissions.
   if (process.platform !== 'win32' && (statSync(file).mode & OTHERS) !== 0) {
     throw usageError(`others may use the admin file '${file}': run \`chmod 600\` on it first`);
   }
@@ -34,8 +37,9 @@ export async function readAdmin(file: string): Promise<Admin> {
 }
 
 /**
- * Gives the user all permissions and this password, as soon as the cluster accepts writes. A node
- * may do that, since the operator who starts it could also read its data.
+ * Gives the admin user all permissions and the file's password, and retries until the cluster
+ * accepts writes. This needs no login, since the operator who starts a node could also read its
+ * data.
  */
 export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<void> {
   let reason = '';

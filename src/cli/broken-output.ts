@@ -13,12 +13,12 @@ export function failOnClosedPipe(stream: NodeJS.WriteStream): void {
   wholes.add(stream);
 }
 
-/** The buffer limit for a slow reader of the log. Further lines are dropped. */
+/** The most bytes buffered for a slow reader of the log. Further lines are dropped. */
 const MAX_WAITING_BYTES = 1024 * 1024;
 
 /**
- * Ends the command when its output cannot be written: quietly if the reader has gone
- * (`holdfast list | head`), and otherwise with a line that says so.
+ * Ends the command when its output cannot be written: quietly if the pipe was closed (`holdfast
+ * list | head`), and otherwise with an error on stderr.
  */
 export function watchOutput(program: string, printsJson: () => boolean): void {
   const complain = (error: Error): void => {
@@ -44,8 +44,8 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
 const watched = new WeakSet<NodeJS.WriteStream>();
 
 /**
- * A process's log on its stdout. The process continues when the log's disk is full, and when the
- * reader has gone or stalls. As soon as the log is writable again, it reports how many lines were
+ * Writes a process's log to its stdout. Lines are dropped, and the process continues, when the disk
+ * is full or the reader has exited or stalls. The next successful write reports how many lines were
  * dropped.
  */
 export class LogOutput {

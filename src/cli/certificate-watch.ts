@@ -10,10 +10,12 @@ const LOOK_MS = 5_000;
 
 export type RenewedNode = Pick<HoldfastNode, 'certificateExpiresAt' | 'renewCertificates' | 'log'>;
 
-/** Polls until the process ends. `present` are the texts that the node was started with. */
+/**
+ * Polls the PEM files until the process ends. `present` holds their contents at the node's start.
+ */
 export function watchCertificates(node: RenewedNode, files: TlsFlags, present: PemTexts): void {
   const watch = new CertificateFiles(node, files, present);
-  // The next poll waits for the end of this one, since a network drive may take long.
+  // Schedule each poll after the previous one has finished, since a network drive may be slow.
   const plan = (): void => {
     setTimeout(() => void watch.look().finally(plan), LOOK_MS).unref();
   };
@@ -24,7 +26,7 @@ export class CertificateFiles {
   readonly #node: RenewedNode;
   readonly #files: TlsFlags;
   #present: PemTexts;
-  /** The error of the last poll. */
+  /** The error message of the last poll; '' if it succeeded. */
   #fault = '';
   #reported = '';
 
@@ -57,7 +59,10 @@ export class CertificateFiles {
     this.#node.log('info', `new connections use the new certificate, valid ${this.#end()}`);
   }
 
-  /** An error is reported only if it persists, since the files are rarely replaced all at once. */
+  /**
+   * Logs an error once, when two polls in a row have failed with it. A single failure is normal,
+   * since certificate and key are rarely replaced at the same moment.
+   */
   #failed(fault: string): void {
     if (fault === this.#fault && fault !== this.#reported) {
       this.#reported = fault;

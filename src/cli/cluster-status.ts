@@ -2,14 +2,16 @@ import type { ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../client/index.ts';
 import { EXIT, ExitError, rejected } from './exit.ts';
 
-/** The level that a node reports. Nodes of release 0.1.0 report none, and work at level 1. */
+/**
+ * Returns the cluster level in a status. Nodes of release 0.1.0 report none, and work at level 1.
+ */
 export function levelIn({ level }: StatusReport): number {
   return level?.level ?? 1;
 }
 
 /**
- * The status of the node that reports the highest level; the other nodes may not have applied it
- * yet.
+ * Returns the status with the highest cluster level, since some nodes may not have applied the
+ * latest raise of the level yet.
  */
 export async function newestStatus(target: ConnectOptions): Promise<StatusReport> {
   const endpoints = await nodeStatuses(withoutLogin(target));
@@ -19,12 +21,18 @@ export async function newestStatus(target: ConnectOptions): Promise<StatusReport
   throw rejected('connection-lost', 'no endpoint answered');
 }
 
-/** A spare runs no node, so it knows neither level nor machines, and has no diagnostics. */
+/**
+ * Whether the endpoint is a spare: a replica without data. A spare runs no node, so it reports no
+ * cluster level, state machines or diagnostics.
+ */
 export function isSpare({ status }: Pick<EndpointStatus, 'status'>): boolean {
   return status?.role === 'spare';
 }
 
-/** The statuses of the endpoints. If spares are among them, those of the members instead. */
+/**
+ * Returns the statuses of the endpoints. If any endpoint is a spare, returns the statuses of the
+ * cluster's members instead.
+ */
 export async function nodeStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const { statusOf } = await import('../client/index.ts');
   const statuses = await statusOf(target);
@@ -35,7 +43,10 @@ export async function nodeStatuses(target: ConnectOptions): Promise<readonly End
   throw rejected('no-leader', `${spare.id} is a replica that holds no data: ${spare.unhealthy}`);
 }
 
-/** The replicas as the leader sees them. Without a leader, only the members are known. */
+/**
+ * Returns the replica list from the status with the highest term, preferring the leader's. Without
+ * a leader, the list has only the members and no spares.
+ */
 export function replicasIn(statuses: readonly EndpointStatus[]): readonly ReplicaSummary[] {
   const reports = statuses.flatMap(({ status }) => (status?.replica === undefined ? [] : status));
   const [newest] = reports.toSorted(
@@ -51,8 +62,8 @@ export interface KnownNode {
 }
 
 /**
- * The members according to the most up-to-date node. A member's cluster address may be unreachable
- * from here, so a member that has responded keeps its endpoint.
+ * Returns the members according to the most up-to-date node. A member that has responded is listed
+ * with the endpoint that worked, since its cluster address may be unreachable from this machine.
  */
 export function membersIn(statuses: readonly EndpointStatus[]): readonly KnownNode[] {
   const reached = statuses.flatMap(({ status }) => status ?? []);
@@ -78,7 +89,7 @@ export function nodesIn(statuses: readonly EndpointStatus[]): readonly KnownNode
   return [...members, ...others];
 }
 
-/** The status of each endpoint, of which at least one has responded. */
+/** Requests the status of each endpoint, without logging in. Throws if no endpoint responds. */
 export async function reachedStatuses(target: ConnectOptions): Promise<readonly EndpointStatus[]> {
   const { statusOf } = await import('../client/index.ts');
   const statuses = await statusOf(withoutLogin(target));
@@ -87,7 +98,8 @@ export async function reachedStatuses(target: ConnectOptions): Promise<readonly 
 }
 
 /**
- * `missing` has a line for each member of a working cluster that is down or has failed a request.
+ * Throws `member-missing` unless `missing` is empty. `missing` has a message for each member that
+ * is down or has failed a request.
  */
 export function checkNoneMissing(missing: readonly string[]): void {
   if (missing.length === 0) return;
@@ -100,7 +112,10 @@ export function checkAnyResponded(statuses: readonly EndpointStatus[]): void {
   throw rejected('connection-lost', `no endpoint answered: ${reasons}`);
 }
 
-/** For a status that is only used to find nodes: a login would cost a password hash. */
+/**
+ * Removes the credentials from `target`. Status requests that only locate nodes need no login, and
+ * each login costs the node a password hash.
+ */
 export function withoutLogin(target: ConnectOptions): ConnectOptions {
   const { user: _user, password: _password, token: _token, ...anonymous } = target;
   return anonymous;

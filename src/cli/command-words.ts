@@ -1,6 +1,6 @@
 /**
- * Keeps the options of a command that `holdfast` runs apart from its own: in
- * `holdfast lock job node --version`, everything from `node` on belongs to the command.
+ * Prepares arguments for the parser. For example, in `holdfast lock job node --version`, everything
+ * from `node` on belongs to the child command, and is not an option of `holdfast`.
  */
 import type { Command, Option } from 'commander';
 import { oneLine } from '../base/index.ts';
@@ -26,10 +26,10 @@ export function separateCommand(program: Command, args: readonly string[]): read
 }
 
 /**
- * `user add` and `user password` have their own option `--password-file`, for the new password.
- * Before these words, and right after `--user NAME`, it is the global option, for the login.
- *
- * @throws ExitError if it is ambiguous
+ * Resolves the two meanings of `--password-file` in `user add` and `user password`. Before the
+ * subcommand, or right after `--user NAME`, it is the global option, for the caller's login.
+ * Elsewhere it holds the new password, and is renamed to `--new-password-file`.
+ * @throws ExitError if the meaning is ambiguous
  */
 export function separateOptions(program: Command, args: readonly string[]): readonly string[] {
   const group = nextWord(args, 0, program.options);
@@ -49,14 +49,13 @@ export function separateOptions(program: Command, args: readonly string[]): read
   return args.map((arg, at) => (own.has(at) ? arg.replace('--', '--new-') : arg));
 }
 
-/** Arguments that hold users' data. */
+/** Names of the positional arguments that hold a value to store or compare. */
 const VALUES: ReadonlySet<string> = new Set(['value', 'old', 'new']);
 
 /**
- * A key or value that begins with a dash is parsed as an option, and `put key --version` would even
- * succeed without storing anything.
- *
- * @throws ExitError with the remedy, if such a word appears where an argument is missing
+ * Detects a key or value that begins with a dash. It would be parsed as an option, and `put key
+ * --version` would even succeed without storing anything.
+ * @throws ExitError that suggests `--`, if such a word appears where an argument is missing
  */
 export function checkDashValue(program: Command, args: readonly string[]): void {
   const path = [program];
@@ -90,7 +89,7 @@ export function checkDashValue(program: Command, args: readonly string[]): void 
   throw usageError(`${rule}; ${remedy}; see ${name} --help`);
 }
 
-/** Negative numbers are arguments. */
+/** Whether a word looks like an option. A negative number does not. */
 function isDashed(word: string): boolean {
   return /^-./s.test(word) && !/^-(?:\d+|\d*\.\d+)(?:e[+-]?\d+)?$/.test(word);
 }
@@ -107,7 +106,7 @@ function isUnknown(word: string, before: string, options: readonly Option[]): bo
   );
 }
 
-/** Whether this is the option, alone or with its value. */
+/** Whether `arg` is `option`, alone or as `option=value`. */
 function isOption(arg: string, option: string): boolean {
   return arg === option || arg.startsWith(`${option}=`);
 }
@@ -122,7 +121,10 @@ function nextWord(args: readonly string[], from: number, options: readonly Optio
   return args.length;
 }
 
-/** `--ttl 5s` and `-w json` take the next word, `--ttl=5s` and `-wjson` do not. */
+/**
+ * Whether `arg` is an option whose value is the next word: `--ttl 5s` or `-w json`, but not
+ * `--ttl=5s` or `-wjson`.
+ */
 function takesNext(arg: string, options: readonly Option[]): boolean {
   return options.some(({ required, long, short }) => required && (arg === long || arg === short));
 }

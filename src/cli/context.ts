@@ -22,7 +22,9 @@ export interface TlsFlags {
 }
 
 export interface GlobalOptions {
-  /** With `discover`, the addresses that it listed at the start. */
+  /**
+   * The nodes' addresses. With `discover`, they are the result of a lookup at the command's start.
+   */
   readonly endpoints: readonly string[];
   readonly discover?: Discover;
   readonly format: Format;
@@ -101,7 +103,10 @@ async function globalOptions(command: Command, flags: GlobalFlags): Promise<Glob
   return { endpoints, format, timeoutMs };
 }
 
-/** In a node's container, the client commands fall back to the node's TLS variables. */
+/**
+ * Returns the PEM file names. Missing flags fall back to the variables that `serve` reads too, so
+ * that client commands work in a node's container.
+ */
 function clientFiles(flags: TlsFlags): TlsFlags {
   const tlsCa = flags.tlsCa ?? pathInVariable('HOLDFAST_TLS_CA');
   const tlsCert = flags.tlsCert ?? pathInVariable('HOLDFAST_TLS_CERT');
@@ -140,7 +145,7 @@ export interface SessionFlag {
   readonly session?: string;
 }
 
-/** The session of `--session`, for the options of a call. */
+/** Converts `--session` to the option `session` of a client call. */
 export function sessionFlag({ session }: SessionFlag): { session?: number } {
   return session === undefined ? {} : { session: numberOption('--session', session) };
 }
@@ -148,7 +153,7 @@ export function sessionFlag({ session }: SessionFlag): { session?: number } {
 export interface ClientContext {
   readonly client: HoldfastClient;
   readonly options: GlobalOptions;
-  /** For commands that open their own connections to single nodes. */
+  /** The connect options, for commands that open their own connections to single nodes. */
   readonly target: ConnectOptions;
 }
 
@@ -169,7 +174,7 @@ export async function withClient<T>(
   // Loading the client takes most of the start-up time, and help or usage errors do not need it.
   const { connect } = await import('../client/index.ts');
   const { discover } = options;
-  // A long-running command repeats the discovery when its nodes are gone.
+  // Pass `discover` on, so that a long-running command can find new nodes when its nodes are gone.
   const where =
     setup.leader === true ? { endpoints: await leaderOr(target) } : discover && { discover };
   const client = await connect({ ...target, ...where, exactlyOnce: setup.exactlyOnce ?? false });
@@ -191,19 +196,22 @@ async function leaderOr(target: ConnectOptions): Promise<readonly string[]> {
   return leader?.status?.role === 'leader' ? endpoints : target.endpoints;
 }
 
-/** For example `holdfast session list`. */
+/** Returns a command's full name, such as `holdfast session list`. */
 function nameOf(command: Command): string {
   const { parent } = command;
   return parent === null ? command.name() : `${nameOf(parent)} ${command.name()}`;
 }
 
-/** Like `clientTarget`, with the login. */
+/** Like `clientTarget`, but `target` includes the user's credentials. */
 export async function loginTarget(command: Command): ReturnType<typeof clientTarget> {
   const { options, target } = await clientTarget(command);
   return { options, target: { ...target, ...(await readLogin(command, target)) } };
 }
 
-/** The global options, and the part of them that `connect` needs to ask for a status. */
+/**
+ * Parses the global options. `target` holds the options for `connect`, without credentials, which
+ * is enough to request a status.
+ */
 export async function clientTarget(
   command: Command,
 ): Promise<{ readonly options: GlobalOptions; readonly target: ConnectOptions }> {

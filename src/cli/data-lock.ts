@@ -9,7 +9,10 @@ import { lockPath } from '../log-store/lock/path-lock.ts';
 
 const NAME = 'holdfast.lock';
 
-/** Windows cannot move a directory with an open file, and `recover` moves this one. */
+/**
+ * Returns the lock file's path. On Windows it lies beside the data directory, since `recover` moves
+ * the directory, and Windows cannot move one that has an open file.
+ */
 const ownerFileOf = (data: string): string =>
   process.platform === 'win32' ? `${resolve(data)}.lock` : join(data, NAME);
 
@@ -17,10 +20,9 @@ const ownerFileOf = (data: string): string =>
 export type StillLocked = () => void;
 
 /**
- * Runs `work` while no other command and no starting node uses the existing directory. Call its
- * argument before each step that cannot be undone.
- *
- * @throws HoldfastError `data-in-use` while another process uses it
+ * Runs `work` with the existing directory `data` locked against other commands and starting nodes.
+ * `work` must call `stillLocked` before each step that cannot be undone.
+ * @throws HoldfastError `data-in-use` while another process uses the directory
  */
 export async function whileLocked<T>(
   data: string,

@@ -14,7 +14,7 @@ export const EXIT = {
   usage: 2,
   /** The write may have been applied, or may still be. */
   unknown: 3,
-  /** The cluster works, and a member is missing. */
+  /** The cluster works, but a member is down or has failed a request. */
   incomplete: 4,
   /** The command to run under a lock exists, but is not executable. Shells use the same code. */
   notExecutable: 126,
@@ -50,18 +50,18 @@ export function rejected(code: string, message: string): ExitError {
   return new ExitError(EXIT.rejected, message, code);
 }
 
-/** The same error, to exit with another code. */
+/** Wraps an error so that the command ends with `exitCode`. */
 export function withExitCode(exitCode: number, error: HoldfastError): ExitError {
   return new ExitError(exitCode, error.message, error.code, { cause: error });
 }
 
-/** What `withExitCode` was given, or the error itself. */
+/** Unwraps an error made by `withExitCode`. Returns any other error unchanged. */
 function originalOf(error: unknown): unknown {
   const isWrapped = error instanceof ExitError && error.cause instanceof HoldfastError;
   return isWrapped ? error.cause : error;
 }
 
-/** The code of mistakes on the command line; only JSON output shows it. */
+/** The error code for a mistake on the command line. Only JSON output shows it. */
 const USAGE = 'usage';
 
 const USAGE_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
@@ -70,7 +70,7 @@ const USAGE_CODES: ReadonlySet<ErrorCode> = new Set<ErrorCode>([
   'too-large',
 ]);
 
-/** What to do next, where the message alone does not say it. */
+/** Advice appended to an error's message, by error code. */
 const ADVICE: Partial<Record<ErrorCode, string>> = {
   'no-quorum':
     'start the missing nodes, or wait until all have started; `holdfast status` shows them',
@@ -126,12 +126,12 @@ export function errorJson(thrown: unknown, exitCode: number): string | undefined
   return errorCodeJson(code === '' ? 'failed' : code, message, exitCode);
 }
 
-/** A mistake that the command-line parser found. */
+/** Formats an error of the command-line parser as JSON. */
 export function usageJson(message: string): string {
   return errorCodeJson(USAGE, message, EXIT.usage);
 }
 
-/** Formats an error that was not thrown by a command. */
+/** Formats an error code and a message as the JSON line for stderr. */
 export function errorCodeJson(code: string, message: string, exitCode: number): string {
   return printableJson(JSON.stringify({ error: { code, message, exitCode } }));
 }
@@ -152,7 +152,7 @@ function wordsOf(error: unknown): string {
     parts.push('the write may or may not have happened: read before you repeat it');
   }
   const advice = adviceFor(error);
-  // Some messages of the client end with the same advice.
+  // Do not repeat the advice if the client library's message already ends with it.
   if (advice !== undefined && !error.message.endsWith(advice)) parts.push(advice);
   return parts.map((part) => part.replace(/[\s.]+$/, '')).join('; ');
 }

@@ -29,7 +29,7 @@ function exported({ keyBytes, value, ttlMs }: RegistryRecord): Exported {
 
 const COLUMNS = ['key', 'value', 'keyEncoding', 'valueEncoding', 'ttlMs'] as const;
 
-/** The text before the first record. */
+/** Returns the header line of the CSV formats; '' for other formats. */
 export function exportHead(format: ExportFormat): string {
   if (format === 'csv') return `${COLUMNS.join(',')}\r\n`;
   // Without a byte order mark, Excel reads the file in the machine's code page.
@@ -49,7 +49,10 @@ export function exportLine(
   return `${cells.map(format === 'csv' ? csvCell : textCell).join(',')}\r\n`;
 }
 
-/** Key and value as they are, without the TTL; undefined for a line that `import` would misread. */
+/**
+ * Returns the line `key TAB value`, unescaped and without the TTL; undefined if `import` would
+ * misread it.
+ */
 function tsvLine(
   { key, value, keyEncoding, valueEncoding }: Exported,
   isFirst: boolean,
@@ -69,7 +72,8 @@ function csvCell(text: string): string {
 /** Characters that may end a cell, depending on the spreadsheet's locale. */
 const ANY_SEPARATOR = /([;\t\r\n])/;
 /**
- * The last four are the full-width forms of the others, which Japanese spreadsheets also accept.
+ * Matches text that a spreadsheet would run as a formula. The four escapes are the full-width forms
+ * of `=+-@`, which Japanese spreadsheets also accept.
  */
 const FORMULA = /^[\s"']*[=+\-@\uff1d\uff0b\uff0d\uff20]/;
 

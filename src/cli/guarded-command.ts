@@ -1,4 +1,7 @@
-/** Starts the guard process of a command, and keeps it informed until when the lock is held. */
+/**
+ * Starts the guard, a watchdog process for a command that runs under a lock (`lock-guard.ts`), and
+ * sends it the lock's deadline after each renewal.
+ */
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
@@ -11,13 +14,13 @@ export interface GuardOrder {
   readonly target: LockedProcesses;
   /** When the last successful renewal of the lock began. */
   readonly renewedAt: MachineMoment;
-  /** For how long after that the lock is certainly held. */
+  /** How long after `renewedAt` the lock is certainly held. */
   readonly heldForMs: number;
 }
 
 const GUARD = fileURLToPath(new URL('lock-guard.js', import.meta.url));
 const RENEWALS_PER_TTL = 6;
-/** Clocks run at slightly different rates. */
+/** The fraction of the TTL for which the lock counts as held. The rest allows for clock drift. */
 const SURE_SHARE = 0.95;
 
 export class CommandGuard {
@@ -38,7 +41,7 @@ export class CommandGuard {
 
   /** Resolves once the guard is ready. `openedAt` is when the request to open the session began. */
   static async start(session: Session, openedAt: MachineMoment): Promise<CommandGuard> {
-    // In its own process session, the guard gets none of the terminal's signals.
+    // Detached into its own POSIX session, the guard gets none of the terminal's signals.
     const guard = spawn(process.execPath, [GUARD], {
       detached: true,
       stdio: ['pipe', 'pipe', 'ignore'],
@@ -52,7 +55,7 @@ export class CommandGuard {
     return made;
   }
 
-  /** Whether the lock has certainly not ended yet, counting time in system suspend too. */
+  /** Whether the lock is certainly still held. Time in system suspend counts as elapsed. */
   get isHeld(): boolean {
     return elapsedMs(this.#renewedAt) < this.#heldForMs;
   }
@@ -67,11 +70,11 @@ export class CommandGuard {
    * cluster, because a release would skip the lock-delay.
    */
   lose(): void {
-    // Not part of `Session`: users have no reason to give a session up that way.
+    // `expire` is not part of the public `Session`, since users have no reason to call it.
     (this.#session as ClientSession).expire();
   }
 
-  /** The command has ended. */
+  /** Stops the renewals and the guard process. Call it when the command has ended. */
   end(): void {
     clearInterval(this.#timer);
     this.#process.kill('SIGKILL');
@@ -88,7 +91,7 @@ export class CommandGuard {
       this.#renewedAt = askedAt;
       this.#report();
     } catch {
-      // The next attempt may succeed. Until then the guard knows how long the lock is held.
+      // The next renewal may succeed. Until then the guard keeps the previous deadline.
     }
   }
 

@@ -1,6 +1,7 @@
 /**
- * Keeps every command running after `nohup` when the terminal ends. Node.js resets the signal when
- * it starts, so this is loaded before the rest of the program, which takes a moment.
+ * Ignores SIGHUP under `nohup`, so that a command survives the closing of its terminal. Node.js
+ * resets the signal at startup, so this module is loaded first: the rest of the program takes a
+ * moment to load.
  */
 import { ignoresHangUp } from './nohup.ts';
 

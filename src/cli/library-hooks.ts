@@ -1,7 +1,7 @@
 /** Hooks for Node.js's module loader, which resolve `holdfast` to the command's own copy. */
 let library = '';
 
-/** Takes the URL of `library.js`. The loader's thread cannot resolve it by itself. */
+/** Stores the URL of `library.js`, which the module loader's thread cannot resolve by itself. */
 export function initialize(url: string): void {
   library = url;
 }

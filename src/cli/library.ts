@@ -1,5 +1,5 @@
 /**
- * What `import 'holdfast'` gives to the file of `--machines`. The packaged command is a bundle, and
- * this is one of its entries, so that the file gets the classes that the command's node uses.
+ * The module that `import 'holdfast'` resolves to in a `--machines` file. The packaged command is a
+ * bundle with this module as an entry point, so the file gets the same classes as the running node.
  */
 export * from '../index.ts';

@@ -7,7 +7,7 @@ import { HoldfastError, type ErrorCode } from '../base/index.ts';
 import { durationOption, numberOption } from './context.ts';
 import { EXIT, usageError, withExitCode } from './exit.ts';
 
-/** `--try` and `--wait`, for the options of a call. */
+/** Converts `--try`, `--wait` and `--timeout` to the options of a lock call. */
 export function waitOptions(command: Command): { try?: true; wait?: number; timeout?: number } {
   const flags = command.optsWithGlobals<{ try?: boolean; wait?: string; timeout: string }>();
   if (flags.try === true && flags.wait !== undefined) {
@@ -15,7 +15,7 @@ export function waitOptions(command: Command): { try?: true; wait?: number; time
   }
   if (flags.try === true) return { try: true };
   if (flags.wait !== undefined) return { wait: durationOption('--wait', flags.wait) };
-  // The client warns if the wait lasts longer than a timeout that was given for this call.
+  // Pass an explicit `--timeout` on, so that the client warns if the wait for the lock exceeds it.
   const isGiven = command.getOptionValueSourceWithGlobals('timeout') === 'cli';
   return isGiven ? { timeout: durationOption('--timeout', flags.timeout) } : {};
 }
@@ -36,7 +36,10 @@ export function conflictCode(text: string | undefined): number {
   return code;
 }
 
-/** The error to exit with when waiting for a lock ended with `error`. */
+/**
+ * Gives `error` the exit code `exitCode` if it means that the lock was busy. Returns any other
+ * error unchanged.
+ */
 export function whenNotFree(error: unknown, exitCode: number): unknown {
   const isConflict = error instanceof HoldfastError && NOT_FREE.has(error.code);
   return isConflict ? withExitCode(exitCode, error) : error;

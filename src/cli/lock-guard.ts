@@ -12,7 +12,10 @@ const LOOK_MS = 50;
 
 let order: GuardOrder | undefined;
 
-/** A process that is just starting shows its marker in the environment only a moment later. */
+/**
+ * How long to keep searching for a command whose pid is unknown. A process that is just starting
+ * shows the marker in its environment only after a moment.
+ */
 const STARTING_MS = 1_000;
 
 function endCommand(): void {
@@ -24,14 +27,15 @@ function endCommand(): void {
   setTimeout(() => process.exit(), STARTING_MS);
 }
 
-// The guard must survive the signals that end the command and `holdfast`. It exits with its stdin.
+// The guard must survive the signals that end the command and `holdfast`. It exits when its stdin
+// closes.
 for (const signal of ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'])
   process.on(signal, () => undefined);
 createInterface({ input: process.stdin })
   .on('line', (line) => (order = JSON.parse(line)))
   .on('close', endCommand);
 setInterval(() => {
-  // Time in system suspend counts too.
+  // `elapsedMs` includes time in system suspend, during which the lock can expire.
   if (order !== undefined && elapsedMs(order.renewedAt) > order.heldForMs) endCommand();
 }, LOOK_MS);
 process.stdout.write('ready\n');

@@ -9,9 +9,10 @@ export interface LockedProcesses {
   /** A marker in the variable `HOLDFAST_LOCK_MARKS` of all the command's processes. */
   readonly mark: string;
   /**
-   * Undefined if the command has a process group of its own. On a terminal it has to share the
-   * group of `holdfast`. Then its processes are those of this terminal session that have the mark
-   * or descend from the command. Daemons have a session of their own.
+   * The POSIX session id of the terminal; undefined if the command has its own process group. On a
+   * terminal the command shares the group of `holdfast`, so its processes must be searched for:
+   * those in this session that have the marker or descend from the command. Daemons are not found,
+   * since they have their own session.
    */
   readonly terminalSession: string | undefined;
 }
@@ -27,7 +28,10 @@ interface Process {
   readonly isMarked: boolean;
 }
 
-/** Processes can start others while they are being killed, but not for ever. */
+/**
+ * The most scans for processes to signal. One scan is not enough, since processes can fork while
+ * they are being killed.
+ */
 const MAX_ROUNDS = 100;
 
 export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): void {
@@ -51,7 +55,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended already, or belongs to another user.
+    // The process has ended already, or belongs to another user.
   }
 }
 
@@ -85,7 +89,7 @@ interface Stat {
   readonly isZombie: boolean;
   readonly parent: number;
   readonly session: string;
-  /** Whether its process group gets what is typed at the terminal. */
+  /** Whether the process is in the terminal's foreground group, which receives Ctrl-C. */
   readonly isForeground: boolean;
 }
 

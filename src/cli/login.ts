@@ -47,8 +47,9 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
 }
 
 /**
- * Release 0.3.0 stored some passwords wrongly decoded, and these must keep working. For such an
- * input, a trial login finds out which decoding the cluster has stored.
+ * Returns the password to log in with. Release 0.3.0 stored some passwords wrongly decoded, and
+ * these must keep working. If the input could be affected, trial logins find the decoding that the
+ * cluster has stored.
  */
 async function storedForm(secret: Secret, target: ConnectOptions): Promise<string> {
   const { text, undecoded, origin } = secret;
@@ -61,7 +62,8 @@ async function storedForm(secret: Secret, target: ConnectOptions): Promise<strin
       if (password !== text || fault !== undefined) warnOfMisreading(origin);
       return password;
     }
-    // The command itself reports a cluster that cannot be reached.
+    // Leave other errors, such as an unreachable cluster, for the command's own connection to
+    // report.
     if (error.code !== 'not-logged-in') return text;
     rejection = error.message;
   }
@@ -88,7 +90,10 @@ function warnOfMisreading(origin: string): void {
   process.stderr.write(`warning: the password ${origin} ${rule}: ${remedy}\n`);
 }
 
-/** An empty variable counts as unset. An env file from Windows leaves a trailing CR. */
+/**
+ * Reads the login options from variables. An empty variable counts as unset. The trailing CR that a
+ * Windows env file leaves is removed.
+ */
 function fromEnvironment(): LoginFlags {
   const userTokenFile = pathInVariable('HOLDFAST_USER_TOKEN_FILE');
   if (userTokenFile !== undefined) return { userTokenFile };

@@ -14,7 +14,7 @@ export function withConsistency(command: Command): Command {
   return command.addOption(option.default('linearizable'));
 }
 
-/** Connects, and runs `body` with the calls of the machine. */
+/** Connects, and runs `body` with an inspector for the state machine `name`. */
 export async function withMachine(
   command: Command,
   name: string,

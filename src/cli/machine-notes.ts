@@ -4,7 +4,9 @@ import type { StatusReport } from '../client/index.ts';
 type MachineReport = NonNullable<StatusReport['machines']>[number];
 type Waiting = Pick<MachineReport, 'oldestEffectMs'>;
 
-/** The alert HoldfastEffectOld has the same threshold. */
+/**
+ * A pending effect is reported after this long. The alert HoldfastEffectOld has the same threshold.
+ */
 const OLD_EFFECT_MS = 15 * 60_000;
 
 export function isOld({ oldestEffectMs = 0 }: Waiting): boolean {

@@ -12,7 +12,7 @@ type Machines = NonNullable<RegistryNodeOptions['machines']>;
 /** What the file exports. */
 export interface MachinesFile {
   readonly machines: Machines;
-  /** Called once the node runs, to give it the handlers of effects. */
+  /** Called with the running node, to register the handlers of effects. */
   readonly start?: ((node: HoldfastNode) => unknown) | undefined;
 }
 
@@ -20,7 +20,9 @@ const FORM = 'write `export const machines = { orders }`, with what defineStateM
 /** How long timers and connections that the file has opened may delay the end of the process. */
 const LINGER_MS = 1_000;
 
-/** Whether the hooks of the module loader are registered, which precedes the first file. */
+/**
+ * Whether the module loader's hooks are registered. That happens before the first file is loaded.
+ */
 let isShared = false;
 
 /** @throws ExitError that says what is wrong with the file */
@@ -65,16 +67,22 @@ export async function startMachines({ start }: MachinesFile, node: HoldfastNode)
   }
 }
 
-/** Ends the process soon after its command, also if a file that was loaded holds it open. */
+/**
+ * Exits `LINGER_MS` after the command has finished, even if timers or connections of the
+ * `--machines` file keep the process alive.
+ */
 export function exitDespiteMachines(): void {
   if (isShared) setTimeout(() => process.exit(), LINGER_MS).unref();
 }
 
-/** This also serves a file that has no `node_modules` beside it, as in a container. */
+/**
+ * Makes `import 'holdfast'` resolve to this command's own copy of the library. That works even for
+ * a file without `node_modules` beside it, as in a container.
+ */
 async function shareLibrary(): Promise<void> {
   if (isShared) return;
   isShared = true;
-  // In the bundle, `import.meta.url` would lead to the modules that it was made of.
+  // Not `import.meta.url`: in the bundle, that points to the original, unbundled modules.
   const library = import.meta.resolve('./library.js');
   // Node.js 20 has only `register`, which later releases deprecate.
   const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };
@@ -87,7 +95,7 @@ async function shareLibrary(): Promise<void> {
   registerHooks({ resolve });
 }
 
-/** The error, and its location in the user's code or a way to find it. */
+/** Formats a load error with its line in the user's file, or with a way to find that line. */
 function describe(error: unknown, file: string): string {
   if (!(error instanceof Error)) return messageOf(error);
   const text = `${error.name}: ${error.message}`;

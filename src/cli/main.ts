@@ -4,6 +4,6 @@ import { createProgram } from './program.ts';
 import { runProgram } from './run-program.ts';
 
 process.exitCode = await runProgram(createProgram());
-// The IPC channel to `dev` would keep alive a node that failed to start.
+// An open IPC channel to `holdfast dev` would keep the process alive after a failed start.
 if (process.connected) process.disconnect();
 exitDespiteMachines();

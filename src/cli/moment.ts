@@ -11,18 +11,24 @@ export const AT = [
 ] as const;
 
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
-/** Times that name no seconds, or no fraction of a second. */
+/** Match times that are given to the minute, and below to the second. */
 const MINUTE = /(^|[T ])\d+:\d\dZ?$/;
 const SECOND = /:\d\d:\d\dZ?$/;
 const FULL_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
 
-/** A typed time is an interval: "03:12" lasts a minute, and "03:12:05" a second. */
+/**
+ * The interval that a time given with `--at` covers: "03:12" lasts a minute, and "03:12:05" a
+ * second.
+ */
 export interface Moment {
   readonly from: Date;
   readonly to: Date;
 }
 
-/** Reads a time of day as the last one before `now`. Throws a usage error for other text. */
+/**
+ * Parses the value of `--at`. A time of day means its latest occurrence up to `now`. Throws a usage
+ * error for invalid text or a future time.
+ */
 export function parseMoment(text: string, now: Date): Moment {
   const from = timeIn(text, now);
   if (from === undefined) {
@@ -59,16 +65,16 @@ function timeIn(text: string, now: Date): Date | undefined {
 
 const two = (number: number): string => String(number).padStart(2, '0');
 
-/** A date as a person reads it, without the day if that is `now`'s. */
+/** Formats a date in local time. The day is omitted if it is the same as that of `now`. */
 export function dateText(date: Date, now: Date = new Date()): string {
   const time = [date.getHours(), date.getMinutes(), date.getSeconds()].map(two).join(':');
   if (date.toDateString() === now.toDateString()) return time;
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${time}`;
 }
 
-/** An earlier moment that history still has. */
+/** A past interval whose revision has not been compacted yet. */
 export interface FoundMoment extends Moment {
-  /** The latest revision at its end. */
+  /** The latest revision at the end of the interval. */
   readonly revision: number;
   readonly timeline: Timeline;
 }
@@ -97,7 +103,10 @@ export async function findMoment(
   }
 }
 
-/** Says on stderr when the node cannot know the clients of sessions that had ended. */
+/**
+ * Warns on stderr if the node started after `moment`, since it does not know the clients of
+ * sessions that ended before its start.
+ */
 export function noteUnknown(moment: FoundMoment | undefined): void {
   if (moment === undefined || moment.revision > moment.timeline.knownAfter) return;
   const { knownAfter } = moment.timeline;

@@ -11,7 +11,9 @@ export interface NodeLogOptions {
 }
 
 export class NodeLog {
-  /** A replica has its id only once it has started. */
+  /**
+   * The node id in JSON lines. It is mutable, since a replica gets its id only during its start.
+   */
   node: string;
   readonly #options: NodeLogOptions;
   readonly #least: number;
@@ -26,12 +28,12 @@ export class NodeLog {
     this.#output = options.format === 'json' ? new LogOutput(output, note) : new LogOutput(output);
   }
 
-  /** Writes a line of the command, for the time before the node has a log. */
+  /** Logs a message of `serve` itself, filtered by log level. It is used before the node exists. */
   note(level: LogLevel, message: string): void {
     if (LOG_LEVELS.indexOf(level) >= this.#least) this.write(level, message);
   }
 
-  /** Writes a line of the node, which has already filtered by log level. */
+  /** Writes a line without checking the log level, since the node has filtered it already. */
   readonly write = (level: LogLevel, message: string): void => {
     if (this.#options.format === 'json') this.#output.line(this.#json(level, message));
     else this.#output.line(`${new Date().toISOString()} ${level} ${oneLine(message)}`);

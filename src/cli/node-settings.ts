@@ -3,7 +3,10 @@ import { usageError } from './exit.ts';
 
 type Settings = Record<string, number | boolean>;
 
-/** Parses pairs; the receiver checks names and ranges. `where` is the option that errors name. */
+/**
+ * Parses `name=value` pairs, without validating names or ranges. `where` is the option to name in
+ * errors.
+ */
 export function parseSettings(pairs: readonly string[], where = '--set'): Settings {
   const settings: Settings = {};
   for (const pair of pairs) {
@@ -20,7 +23,10 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
   return settings;
 }
 
-/** Many countries write a thousand as `1.000`. Returns undefined for an unambiguous number. */
+/**
+ * Returns an error message for a number such as `1.000`, which many countries read as a thousand;
+ * undefined for an unambiguous number.
+ */
 export function doubtAboutNumber(typed: string): string | undefined {
   const text = typed.trim();
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;

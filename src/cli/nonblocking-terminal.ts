@@ -7,7 +7,10 @@ import { Writable } from 'node:stream';
 
 const TRY_AGAIN_MS = 100;
 
-/** The terminal behind `stream`; `stream` itself if that is no terminal, or cannot be opened. */
+/**
+ * Returns a non-blocking writer to the terminal behind `stream`, or `stream` itself if it is not a
+ * terminal or cannot be reopened.
+ */
 export function nonblockingTerminal(
   stream: NodeJS.WriteStream & { readonly fd?: number },
 ): Writable {
@@ -17,9 +20,10 @@ export function nonblockingTerminal(
 }
 
 /**
- * Reopens the terminal, since the parent process shares the stream and may not expect it to be
- * non-blocking. `/dev/tty` is the wrong terminal if the output was redirected to another one. It is
- * the fallback for systems without `/proc`, and after `su`, when another user owns the terminal.
+ * Opens the terminal again in non-blocking mode. The inherited descriptor is left alone, since the
+ * parent process shares it. `/dev/tty` is the wrong terminal if the output was redirected to
+ * another one, so it is only the fallback: without `/proc`, and after `su`, when another user owns
+ * the terminal.
  */
 function opened(path: string): number | undefined {
   const { O_NOCTTY, O_NONBLOCK, O_WRONLY } = constants;
@@ -38,7 +42,8 @@ function writerTo(terminal: number): Writable {
       done();
     } catch (error) {
       const isBusy = error instanceof Error && 'code' in error && error.code === 'EAGAIN';
-      // A closed terminal accepts nothing more. Pending output does not keep the process alive.
+      // Retry on EAGAIN, without keeping the process alive. Any other error means that the terminal
+      // is closed, so drop the bytes.
       if (isBusy) setTimeout(write, TRY_AGAIN_MS, bytes.subarray(written), done).unref();
       else done();
     }

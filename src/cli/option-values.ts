@@ -2,7 +2,7 @@
 import { parseDuration, parseTtl } from '../client/values/arguments.ts';
 import { usageError } from './exit.ts';
 
-/** A duration from the command line, in ms, with the option's name in the error. */
+/** Parses a duration, and returns it in ms. `name` is the option to name in the error. */
 export function durationOption(name: string, text: string): number {
   return parsed(name, text, parseDuration, '365d');
 }

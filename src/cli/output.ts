@@ -46,7 +46,10 @@ export async function writeValue(value: Uint8Array): Promise<void> {
   process.stdout.write('\n');
 }
 
-/** Writes a value byte for byte, but escapes control characters for a terminal. */
+/**
+ * Writes a value byte for byte. Throws a usage error if stdout is a terminal and the value has
+ * control characters.
+ */
 export async function writeRaw(value: Uint8Array): Promise<void> {
   const text = Buffer.from(value).toString('utf8');
   if (process.stdout.isTTY && forTerminal(text) !== text) {
@@ -99,7 +102,10 @@ export function recordJson(record: RegistryRecord): Record<string, unknown> {
   };
 }
 
-/** The same for the metadata of a session or a lock queue entry. */
+/**
+ * Formats the metadata of a session or a lock queue entry for `-w json`: as text, or as base64 with
+ * `metadataEncoding`.
+ */
 export function metadataJson(metadata: Uint8Array): Record<string, string> {
   const text = valueText(metadata);
   if (text !== undefined) return { metadata: text };
@@ -122,7 +128,7 @@ export function valueAsText(value: Uint8Array): string {
   return valueText(value) ?? `<${value.length} bytes>`;
 }
 
-/** Like `valueAsText`, in one line. */
+/** Like `valueAsText`, but with control characters escaped, so that the result is one line. */
 export function valueForPeople(value: Uint8Array): string {
   return printable(valueAsText(value));
 }
@@ -147,7 +153,7 @@ export function* tableLines(
   columns: readonly string[],
   rows: readonly (readonly string[])[],
 ): Generator<string> {
-  // Passing each cell as an argument would exhaust the stack with many rows.
+  // Not `Math.max(...)`: spreading many rows into arguments would overflow the stack.
   const widths = columns.map((name, i) =>
     rows.reduce((widest, row) => Math.max(widest, row[i]?.length ?? 0), name.length),
   );

@@ -2,7 +2,10 @@
 import { usageError } from './exit.ts';
 import { readText } from './text-file.ts';
 
-/** No error quotes the file, since it holds secrets. @throws ExitError */
+/**
+ * Reads a JSON object that maps users to passwords.
+ * @throws ExitError that never quotes the file's content, since it holds secrets
+ */
 export async function readPasswordList(file: string): Promise<Record<string, string>> {
   const found = parsed(await readText(file, 'password file'));
   const isObject = typeof found === 'object' && found !== null && !Array.isArray(found);

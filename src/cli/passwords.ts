@@ -5,7 +5,7 @@ import { composed } from '../base/index.ts';
 import { ExitError, usageError } from './exit.ts';
 import { typedSecret, type Secret } from './secret-text.ts';
 
-/** What a shell reports of a program that ended by Ctrl-C. */
+/** The exit code that shells report for a program ended by Ctrl-C. */
 const INTERRUPTED = 130;
 
 /** Prompts for an existing password. */
@@ -22,7 +22,10 @@ export async function askNewPassword(user: string): Promise<Secret> {
   throw usageError('these two passwords differ: nothing was changed');
 }
 
-/** Asks on the terminal, on stderr, so that the output can go to a file. */
+/**
+ * Reads a line from the terminal without echo. The prompt goes to stderr, so that stdout can be
+ * redirected.
+ */
 async function ask(question: string): Promise<string> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) {
@@ -32,7 +35,7 @@ async function ask(question: string): Promise<string> {
   }
   const silence = new Writable({ write: (_chunk, _encoding, done) => done() });
   const terminal = createInterface({ input: stdin, output: silence, terminal: true });
-  // From now on the terminal does not echo the input.
+  // Prompt only now that echo is off, so that nothing typed after the prompt is shown.
   stderr.write(question);
   const input = new Promise<string>((resolve, reject) => {
     terminal.once('line', resolve);

@@ -9,10 +9,10 @@ type Warn = (text: string) => void;
 const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`);
 
 /**
- * Returns the intended path. If the literal path exists, it is used, with a warning.
- *
+ * Returns `path` expanded as a shell would have done it. If a file with the unexpanded name exists,
+ * returns that name instead, with a warning.
  * @param origin where the path comes from, such as `--data` or `node.yaml:7`
- * @throws ExitError if the intended path is unknown
+ * @throws ExitError if the path cannot be expanded
  */
 export function meantPath(origin: string, path: string, warn: Warn = toStderr): string {
   const doubt = doubtAbout(path);
@@ -41,9 +41,10 @@ export function takesPath(usage: string): boolean {
   return /<(?:files?|directory)(?:\.\.\.)?>$/.test(usage);
 }
 
-/** Replaces the paths in the options and arguments of a command that is about to run. */
+/** Applies `meantPath` to the path options and arguments of a command that is about to run. */
 export function resolvePaths(command: Command): void {
-  // Commands with a configuration file do this for all sources together, and log the warnings.
+  // For commands with `--config`, `loadConfig` expands the paths of all sources and collects the
+  // warnings.
   if (command.options.some(({ long }) => long === '--config')) return;
   for (let one: Command | null = command; one !== null; one = one.parent) {
     for (const option of one.options.filter(({ flags }) => takesPath(flags))) {

@@ -21,7 +21,10 @@ export function parsePeers(text: string, option = '--peers'): Record<string, str
   return peers;
 }
 
-/** A DNS name as it is, or `host:port,host:port` as a list. A host may be called `dns` or `srv`. */
+/**
+ * Parses `--discover`: `dns:...` and `srv:...` are returned unchanged, and addresses as a list. In
+ * `dns:7400` or `srv:7400`, the first part is a host name.
+ */
 export function parseDiscover(text: string): string | readonly string[] {
   return /^(?:dns|srv):(?!\d+(?:,|$))/.test(text) ? text : parseAddresses(text);
 }

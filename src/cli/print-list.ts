@@ -18,7 +18,10 @@ export interface ListLook<Item> {
   readonly json: (item: Item) => unknown;
   /** The separator between two items in JSON; a comma by default. */
   readonly separator?: string;
-  /** Lines of fields, which are escaped here, and which tabs separate. */
+  /**
+   * Returns an item's lines in the simple format. `printList` escapes the fields and joins them
+   * with tabs.
+   */
   readonly lines: (item: Item) => readonly Row[];
   readonly columns: readonly string[];
   readonly rows: (item: Item) => readonly Row[];
@@ -54,7 +57,7 @@ function lineText(fields: Row): string {
   return fields.map((field) => printable(String(field ?? '-'))).join('\t');
 }
 
-/** Records with their values. */
+/** The layout for a list of records with their values. */
 export const RECORDS: ListLook<RegistryRecord> = {
   json: recordJson,
   lines: ({ key, value }) => [[key, valueAsText(value)]],

@@ -4,7 +4,10 @@ import type { ConnectOptions, MemberStatus } from '../client/index.ts';
 import { replicasIn, withoutLogin } from './cluster-status.ts';
 import { printJson, printLine, printText, table, type Format } from './output.ts';
 
-/** Returns false, and prints nothing, for a cluster with fixed peers. */
+/**
+ * Prints the replicas and returns true. For a cluster with fixed peers, prints nothing and returns
+ * false.
+ */
 export async function listReplicas(
   target: ConnectOptions,
   members: readonly MemberStatus[],
@@ -29,7 +32,7 @@ export async function listReplicas(
   if (replicas.length > 0 && !statuses.some(({ status }) => status?.role === 'leader')) {
     process.stderr.write('warning: no leader responds: these are the members as last reported\n');
   }
-  // No leader has reported the replicas yet, or it has fixed peers.
+  // No leader has reported the replicas yet, or the leader is a node with fixed peers.
   if (replicas.length === 0) return false;
   const rows = replicas.map(({ id, address, role, zone, state }) => [
     id,

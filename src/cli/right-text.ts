@@ -7,7 +7,7 @@ type NameKind = GrantDetails['kind'];
 
 /** The name of the anonymous user in lists. Every client has its roles. */
 export const ANONYMOUS_LABEL = '(everybody)';
-/** What the powers of a role allow. */
+/** The description of each cluster-wide permission, for the column ON. */
 const POWERS: Readonly<Record<Power, string>> = {
   sessions: 'sessions and clients (to see them)',
   operate: 'the cluster (to operate it)',

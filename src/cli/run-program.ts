@@ -15,7 +15,7 @@ export interface RunOptions {
 
 /**
  * Runs the command that the arguments name, and resolves to the exit code. Every error is one line
- * on stderr: it begins with the program's name, or is JSON if results are.
+ * on stderr, which begins with the program's name, or is JSON with `-w json`.
  */
 export async function runProgram(program: Command, options: RunOptions = {}): Promise<number> {
   const { args = process.argv.slice(2), codeOf = exitCodeOf } = options;
@@ -57,7 +57,7 @@ function throwInsteadOfExit(command: Command): void {
   for (const child of command.commands) throwInsteadOfExit(child);
 }
 
-/** An error of Commander as one line that names the help to read. */
+/** Formats a Commander error as one line that ends with a pointer to `--help`. */
 function oneLine(text: string, command: string): string {
   const complaint = text
     .trim()

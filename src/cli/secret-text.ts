@@ -8,16 +8,22 @@ import { decodeText, readText } from './text-file.ts';
 
 export interface Secret {
   readonly text: string;
-  /** For messages, such as `in 'ada.txt'`. */
+  /** Where the secret came from, for messages, such as `in 'ada.txt'`. */
   readonly origin: string;
-  /** Release 0.3.0 kept byte order marks and UTF-16 from standard input: this is what it stored. */
+  /**
+   * The secret as release 0.3.0 read it, which kept byte order marks and did not decode UTF-16 from
+   * standard input. The cluster may have stored this form.
+   */
   readonly undecoded: string;
 }
 
 /** The bit of a file's mode that makes it world-readable. */
 const WORLD_READABLE = 0o004;
 
-/** The only line of a file, or of standard input for `-`. `what` names it, such as `password`. */
+/**
+ * Reads a one-line secret from a file, or from standard input for `-`. `what` names the secret in
+ * messages, such as `password`.
+ */
 export async function secretIn(file: string, what: string): Promise<Secret> {
   const piped = isStandard('stdin', file) ? await readStdin() : undefined;
   const source = piped === undefined ? `'${file}'` : 'standard input';
@@ -35,24 +41,32 @@ export async function secretIn(file: string, what: string): Promise<Secret> {
   return { text, origin: `in ${source}`, undecoded };
 }
 
-/** A password from the prompt, where it may have been pasted with its file's byte order mark. */
+/** Wraps a password from the prompt, and removes a byte order mark that was pasted with it. */
 export function typedSecret(typed: string): Secret {
   return { text: withoutMarks(typed), origin: 'from the terminal', undecoded: typed };
 }
 
-/** PowerShell adds a byte order mark of its own to that of a file that it pipes. */
+/**
+ * Removes all leading byte order marks. There can be two, since PowerShell adds its own when it
+ * pipes a file.
+ */
 function withoutMarks(text: string): string {
   return text.replace(/^\ufeff+/, '');
 }
 
-/** Windows has other permissions, which Node.js does not show. */
+/**
+ * Whether a file is world-readable. Always false on Windows, where Node.js does not report the real
+ * permissions.
+ */
 function isPublic(file: string): boolean {
   if (process.platform === 'win32') return false;
   const found = statSync(file, { throwIfNoEntry: false });
   return found?.isFile() === true && (found.mode & WORLD_READABLE) !== 0;
 }
 
-/** Explains why the bytes of a password are not the text that was meant; undefined if they are. */
+/**
+ * Returns an error message if a password seems to be in the wrong encoding; otherwise undefined.
+ */
 export function encodingFault({ text, origin }: Omit<Secret, 'undecoded'>): string | undefined {
   const fault = text.includes('\0') ? 'has zero bytes' : decodingFault(text);
   if (fault === undefined) return undefined;
@@ -60,8 +74,7 @@ export function encodingFault({ text, origin }: Omit<Secret, 'undecoded'>): stri
 }
 
 /**
- * Returns a password that is about to be set.
- *
+ * Validates a new password, and returns its text.
  * @throws ExitError if it was saved in an encoding that cannot be recognised
  */
 export function newPasswordOf(secret: Omit<Secret, 'undecoded'>): string {

@@ -5,7 +5,8 @@ import type { OfUser } from './session-users.ts';
 type Described = Pick<SessionDetails | KnownSession, 'client' | 'label'> & OfUser;
 
 /**
- * The client of a session, or else the label, with its user: `ada: worker.js on host-7 (pid 4711)`.
+ * Describes a session by its user and its client, or its label if the client is unknown: `ada:
+ * worker.js on host-7 (pid 4711)`.
  */
 export function clientText(session: Described | undefined): string | undefined {
   const { client, label, user } = session ?? {};

@@ -18,7 +18,8 @@ async function found(
   ask: () => Promise<readonly SessionOwner[]>,
 ): Promise<Users> {
   if (asked.length === 0) return new Map();
-  // This requires the power `sessions`, and nodes before release 0.3.0 have no users.
+  // Show no users on failure: the caller may lack the permission `sessions`, and nodes before
+  // release 0.3.0 have no users.
   const owners = await ask().catch(() => []);
   return new Map(owners.map(({ user }, i) => [asked[i]!, user === undefined ? {} : { user }]));
 }
@@ -32,7 +33,10 @@ export async function withUsers<Session extends { readonly id: number }>(
   return sessions.map((session) => ({ ...session, ...users.get(session.id) }));
 }
 
-/** Annotates changes with their authors: a session, or a user without one. */
+/**
+ * Adds user names to revisions: the owner of each session, and the author of each write made
+ * without a session.
+ */
 export async function changesWithUsers(
   registry: Registry,
   revisions: readonly RevisionChanges[],

@@ -1,9 +1,12 @@
-/** `-` for a file, and names such as /dev/stdout that lead to the same stream. */
+/** Handles file arguments that mean stdin or stdout: `-`, and paths such as /dev/stdout. */
 import { fstatSync, statSync } from 'node:fs';
 import { failOnClosedPipe } from './broken-output.ts';
 import { usageError } from './exit.ts';
 
-/** For binary output that is useless if incomplete. `what` names it, such as `a backup`. */
+/**
+ * Prepares stdout for binary output: rejects a terminal, and makes a closed pipe a failure. `what`
+ * names the output, such as `a backup`.
+ */
 export function expectBytesOnStdout(what: string): void {
   if (process.stdout.isTTY) {
     throw usageError(`${what} is no text for a terminal: send it to a file or a program`);

@@ -6,13 +6,16 @@ import { membersIn, replicasIn, withoutLogin, type KnownNode } from './cluster-s
 import { rejected } from './exit.ts';
 
 export interface StatusRow extends EndpointStatus {
-  /** For a node that does not respond, the id that other nodes list for its endpoint, if any. */
+  /** The node's id. If the node does not respond, the id that other nodes list for its endpoint. */
   readonly id: string | undefined;
   /** What the leader reports about this replica. */
   readonly listed?: ReplicaSummary | undefined;
 }
 
-/** A replica is not ready before its start is over. Nodes of earlier releases do not report it. */
+/**
+ * Whether a node is ready; false for a replica that is still starting. Undefined for nodes of
+ * earlier releases, which do not report readiness.
+ */
 export function isReady({ status }: EndpointStatus): boolean | undefined {
   return status === undefined || status.replica?.waitsFor ? false : status.ready;
 }
@@ -35,7 +38,8 @@ export async function settledRows(
 }
 
 /**
- * Returns the first rows with which `status` exits with 0, or throws `timeout`.
+ * Polls until every node is ready and a leader is known, and returns those rows. Throws `timeout`
+ * after `waitMs`.
  * @param noteOf says why a node is not ready
  */
 export async function readyRows(
@@ -50,7 +54,8 @@ export async function readyRows(
       return late.map((row) => `${row.id ?? row.endpoint}: ${noteOf(row) ?? 'no leader'}`);
     }
     if (!hasLeader(rows)) return ['no node knows a leader'];
-    // The leader may still report a member as missing that has just become ready.
+    // Also wait until the leader reports no member as missing, which can lag behind the member's
+    // readiness.
     return all ? missingIn(rows) : [];
   };
   const rows = await pollRows(target, all, waitMs, (now) => obstaclesIn(now).length === 0);
@@ -63,13 +68,15 @@ export function hasLeader(rows: readonly StatusRow[]): boolean {
   return rows.some(({ status }) => status !== undefined && status.leader !== '');
 }
 
-/** The members that do not take part, each with the reason. */
+/**
+ * Returns a message for each member that does not respond, or that the leader reports as missing.
+ */
 export function missingIn(rows: readonly StatusRow[]): string[] {
   const reported = rows.flatMap(({ status }) => status?.missing ?? []);
   const silent = rows
     .filter((row) => !isLostSpare(row))
     .flatMap(({ id, endpoint, status, error }) => {
-      // The leader names the same member.
+      // Avoid a second message for a member that the leader already reports as missing.
       const isReported = reported.some((text) => namesMemberAt(text, endpoint));
       const name = id === undefined ? endpoint : memberAt(id, endpoint);
       return status !== undefined || isReported ? [] : [`${name} does not answer: ${error}`];
@@ -104,7 +111,10 @@ async function pollRows(
   }
 }
 
-/** With `all` it looks for the members each time, since the named nodes may have been down. */
+/**
+ * Fetches one row for each endpoint, or with `all` for each member and replica. The members are
+ * looked up in every poll, since the given endpoints may have been down before.
+ */
 async function rowsOf(target: ConnectOptions, all: boolean): Promise<readonly StatusRow[]> {
   const named = await withStatusesOf(target.endpoints, [], target);
   const members = membersIn(named);
@@ -131,7 +141,7 @@ async function rowsOf(target: ConnectOptions, all: boolean): Promise<readonly St
   );
 }
 
-/** Adds the statuses of the endpoints that were not asked yet. */
+/** Returns `known`, plus the statuses of the `wanted` endpoints that it lacks. */
 async function withStatusesOf(
   wanted: readonly string[],
   known: readonly EndpointStatus[],

@@ -2,7 +2,10 @@
 import { ignoresHangUp } from './nohup.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
-/** One signal to a process group arrives twice if a parent such as npx forwards it. */
+/**
+ * Signals within this time count as one stop request. A signal to a process group arrives twice if
+ * a parent such as npx forwards it.
+ */
 const SAME_REQUEST_MS = 250;
 
 export interface StopRequest {
@@ -28,7 +31,7 @@ export function listenForStop(): StopRequest {
     if (performance.now() - askedAtMs > SAME_REQUEST_MS) resolveAgain?.(signal);
   };
   const disconnected = (): void => stop('its parent is gone');
-  // After `nohup` the end of the terminal is no reason to stop.
+  // Under `nohup`, ignore SIGHUP.
   const hangUp = ignoresHangUp() ? (): void => undefined : stop;
   for (const signal of SIGNALS) process.once(signal, stop);
   process.on('SIGHUP', hangUp);

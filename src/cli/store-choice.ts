@@ -26,9 +26,9 @@ export function parseStoreKind(text: string): StoreKind {
 }
 
 /**
- * The default kind of store: that of the existing data in the directory. A new store uses SQLite if
- * its driver works, and otherwise the file store, which needs no driver. npm 12 and pnpm install
- * the driver without building it.
+ * Returns the default kind of store: that of the existing data in the directory. A new store uses
+ * SQLite if its driver works, and otherwise the file store, which needs no driver. The driver is
+ * tried out, since npm 12 and pnpm install it without building it.
  */
 export function usualStoreKind(directory: string | undefined): DurableKind {
   const [found] = directory === undefined ? [] : storeKindsIn(directory);
@@ -56,7 +56,8 @@ export function checkHasData(flags: {
   readonly store: StoreKind;
   readonly data?: string | undefined;
 }): void {
-  // `--data "$UNSET"` is the working directory, which counts only if a node has used it before.
+  // An empty `--data`, as from an unset shell variable, means the working directory. Accept that
+  // only if it already holds a store.
   const isGiven = flags.data === '' ? storeKindsIn('').length > 0 : flags.data !== undefined;
   if (isGiven || flags.store === 'memory') return;
   const rule = `--data is needed with --store ${flags.store}`;
@@ -89,7 +90,10 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
   return await storeIn(kind, directory);
 }
 
-/** The store of this kind, whatever else the directory holds. */
+/**
+ * Returns the store of this kind in `directory`. Unlike `createStore`, it allows other stores
+ * there.
+ */
 export async function storeIn(kind: DurableKind, directory: string): Promise<LogStore> {
   const path = join(directory, STORE_NAMES[kind]);
   if (kind === 'file') {
@@ -108,8 +112,8 @@ export async function storeIn(kind: DurableKind, directory: string): Promise<Log
 }
 
 /**
- * Throws if a driver does not load. Node 20 reports the error again, with a stack trace, when an
- * `import` meets it.
+ * Throws if a driver fails to load. It uses `require`, since after a failed `import` Node 20
+ * reports the error a second time, with a stack trace.
  */
 function tryDriver(driver: string): void {
   try {
@@ -120,7 +124,10 @@ function tryDriver(driver: string): void {
   }
 }
 
-/** The drivers are optional packages, so the one needed may be missing. */
+/**
+ * Awaits the import of a store adapter, and explains a missing or broken driver. The drivers are
+ * optional packages.
+ */
 async function withDriver<T>(kind: StoreKind, driver: string, adapter: Promise<T>): Promise<T> {
   try {
     return await adapter;

@@ -8,7 +8,7 @@ import type { StoreBackup } from '../index.ts';
 export interface Survivor extends StoreBackup {
   /** The directory as the user named it. */
   readonly data: string;
-  /** The backup of it that was made. */
+  /** The path of the backup that was made of the directory. */
   readonly file: string;
 }
 

@@ -4,14 +4,17 @@ import { messageOf } from '../base/index.ts';
 import { ExitError, usageError } from './exit.ts';
 import { utf8Chunks } from './import/input-text.ts';
 
-/** @throws ExitError that names the file; `what` says what it is for */
+/**
+ * Reads a text file. `what` names its purpose in errors, such as `PEM file`.
+ * @throws ExitError that names the file
+ */
 export function readText(file: string, what: string): Promise<string> {
   return decodeText(createReadStream(file), `the ${what} '${file}'`);
 }
 
 /**
- * Bytes that are not UTF-8 become U+FFFD, since they do no harm in a comment.
- *
+ * Decodes UTF-8 or UTF-16 input. Invalid UTF-8 becomes U+FFFD instead of an error, since it is
+ * harmless inside a file's comments.
  * @throws ExitError that names `source`
  */
 export async function decodeText(

@@ -16,13 +16,15 @@ const CLOSE_MS = 500;
 
 function ignoreSignal(): void {}
 
-/** After `nohup` the end of the terminal is no reason to stop. */
+/** Returns the signals that ask the process to stop. Under `nohup`, SIGHUP is not one of them. */
 function stopSignals(): readonly NodeJS.Signals[] {
   return ignoresHangUp() ? STOP_SIGNALS.filter((signal) => signal !== 'SIGHUP') : STOP_SIGNALS;
 }
 
 export interface Interruptible {
-  /** Aborts when the process is asked to stop, which leaves the lock's queue. */
+  /**
+   * Aborts when the process is asked to stop. A lock call with this signal then leaves the queue.
+   */
   readonly signal: AbortSignal;
   /** The error to exit with, if the process was asked to stop. */
   interruption(): ExitError | undefined;
@@ -30,7 +32,10 @@ export interface Interruptible {
   end(): void;
 }
 
-/** @param what the awaited event, for the message "interrupted by SIGINT before ..." */
+/**
+ * Turns stop signals into an `AbortSignal`, until `end` is called.
+ * @param what the awaited event, for the message "interrupted by SIGINT before ..."
+ */
 export function interruptible(what: string): Interruptible {
   const controller = new AbortController();
   let interruption: ExitError | undefined;
@@ -57,7 +62,10 @@ export function commandKilled(error: unknown): ExitError | undefined {
   return error.cause instanceof ExitError ? error.cause : undefined;
 }
 
-/** Opens a session with a guard, which kills the command before another session gets the lock. */
+/**
+ * Runs `body` with a new session and its guard, a watchdog process that kills the command before
+ * another session can get the lock.
+ */
 export async function withGuard<T>(
   registry: Registry,
   { ttl, label, signal }: { ttl: number; label: string; signal: AbortSignal },
@@ -80,8 +88,9 @@ export async function withGuard<T>(
 }
 
 /**
- * Runs the command. On a terminal it shares the process group of `holdfast`, so that it can ask for
- * passwords, and gets Ctrl-C and Ctrl-Z; elsewhere it has a group of its own.
+ * Runs the command, and resolves to its exit code. On a terminal the command shares the process
+ * group of `holdfast`, so that it can prompt for passwords, and gets Ctrl-C and Ctrl-Z. Elsewhere
+ * it has its own group.
  */
 export function runUnderLock(
   held: HeldLock,
@@ -108,7 +117,8 @@ export function runUnderLock(
       ? [...IGNORING, file, ...args]
       : [file, ...args];
     const env = lockEnvironment(held, mark);
-    // The guard has to know the marker before there is a process that it may have to kill.
+    // Send the marker to the guard before the spawn, so that it can find the command even if this
+    // process dies right afterwards.
     guard.protect(target);
     const child = spawn(program, rest, { stdio: 'inherit', detached: !onTerminal, env });
     target = { ...target, pid: child.pid };
@@ -132,7 +142,10 @@ export function runUnderLock(
   });
 }
 
-/** Node resets ignored signals in the programs that it starts. */
+/**
+ * A shell wrapper that starts the command with SIGHUP ignored. It is needed under `nohup`, since
+ * Node.js resets ignored signals in child processes.
+ */
 const IGNORING = ['sh', '-c', `trap '' HUP; exec "$@"`, 'sh'];
 
 /** Whether this process has a controlling terminal, which programs use for prompts. */
@@ -157,7 +170,7 @@ function forwardSignals(
 ): () => void {
   const kill = (): void => signalCommand('SIGKILL');
   const forward = (signal: NodeJS.Signals): void => {
-    // The terminal has sent these to the command as well.
+    // Do not forward Ctrl-C and Ctrl-\, which the terminal has already sent to the command.
     const isTyped = signal === 'SIGINT' || signal === 'SIGQUIT';
     if (onTerminal && isTyped && statOf('self')?.isForeground !== false) return;
     signalCommand(signal);

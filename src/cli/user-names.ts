@@ -3,11 +3,10 @@ import { decodingFault } from '../base/index.ts';
 import { usageError } from './exit.ts';
 
 /**
- * Rejects what may be `NAME:PASSWORD`, as `etcdctl` takes it. Call it unless another option says
- * where the password comes from.
- *
- * @param options the options that make the colon a part of the name
- * @throws ExitError without the password
+ * Rejects a user name with a colon, which may be `NAME:PASSWORD` in the style of `etcdctl`. Skip
+ * this check if another option says where the password comes from.
+ * @param options the options that make the colon a part of the name, for the message
+ * @throws ExitError whose message omits the password
  */
 export function checkNoPassword(user: string, options: string): void {
   const colon = user.indexOf(':');
@@ -17,7 +16,10 @@ export function checkNoPassword(user: string, options: string): void {
   throw usageError(`a password is never an argument: ${remedy} or in a file. ${other}`);
 }
 
-/** @throws ExitError for a new name that cannot be typed, such as a line of a CRLF file */
+/**
+ * Validates the name of a new user or role.
+ * @throws ExitError for a name that cannot be typed, such as one with the CR of a CRLF file
+ */
 export function checkNewName(what: 'user' | 'role', name: string): void {
   const isPadded = /^\s|\s$|\p{Cc}/u.test(name);
   const fault = decodingFault(name) ?? (isPadded && 'has a control character or a space around it');

@@ -7,7 +7,7 @@ export interface PackedFile {
 }
 
 const BLOCK_BYTES = 512;
-/** The format's length limits for the names of a file and of its folder. */
+/** The `ustar` limit on the length of a file name. */
 const MAX_NAME_BYTES = 100;
 const CHECKSUM_AT = 148;
 
@@ -21,7 +21,7 @@ export function packed(folder: string, files: readonly PackedFile[], time: numbe
   return gzipSync(Buffer.concat([...blocks, Buffer.alloc(2 * BLOCK_BYTES)]));
 }
 
-/** One block of the format `ustar`: numbers are octal, and end with a zero byte. */
+/** Builds a file's `ustar` header block. Its numbers are octal, and end with a zero byte. */
 function header(folder: string, name: string, size: number, time: number): Buffer {
   if (Buffer.byteLength(name) > MAX_NAME_BYTES) throw new RangeError(`${name} is too long`);
   const block = Buffer.alloc(BLOCK_BYTES);

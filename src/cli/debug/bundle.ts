@@ -6,7 +6,7 @@ import { isSpare, nodesIn, type KnownNode } from '../cluster-status.ts';
 import type { PackedFile } from './archive.ts';
 
 export interface BundledNode extends KnownNode {
-  /** What is missing, with the reason; '' when the node has returned everything. */
+  /** Why some diagnostics are missing; '' when the node has returned all of them. */
   readonly problem: string;
 }
 
@@ -15,7 +15,10 @@ interface Bundle {
   readonly files: readonly PackedFile[];
 }
 
-/** `statuses` are the responses that the endpoints have already given. */
+/**
+ * Collects the diagnostics of all nodes in parallel. The nodes are taken from `statuses`, the
+ * earlier responses of the endpoints.
+ */
 export async function collectBundle(
   target: ConnectOptions,
   statuses: readonly EndpointStatus[],
@@ -43,7 +46,9 @@ export async function collectBundle(
   return { nodes, files: [{ name: 'README.txt', content: readme(nodes) }, ...files] };
 }
 
-/** Profiling distorts the node's load, so it comes after the metrics. */
+/**
+ * Fetches one node's diagnostics. Profiling distorts the node's load, so it runs after the metrics.
+ */
 async function diagnosed(
   here: ConnectOptions,
   durationMs: number,

@@ -3,8 +3,9 @@ import { createServer } from 'node:net';
 import { rejected } from '../exit.ts';
 
 /**
- * A node that cannot listen exits at once. But by then the process that owns its port, most likely
- * a node of another development cluster, may have responded in its stead.
+ * Throws `address-in-use` if a port is taken. Waiting for the node to fail is not enough: meanwhile
+ * the port's owner, most likely another development cluster, could respond and make this cluster
+ * look ready.
  */
 export async function checkPortsFree(endpoints: readonly string[]): Promise<void> {
   for (const endpoint of endpoints) {

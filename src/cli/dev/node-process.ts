@@ -43,10 +43,12 @@ export class NodeProcess {
   start(): void {
     const { args, print } = this.#options;
     this.#startedAt = performance.now();
-    // The IPC channel closes however this process ends, which makes the node stop.
+    // The node stops when the IPC channel closes, so it never outlives this process, even after a
+    // kill.
     const child = spawn(process.execPath, ['--enable-source-maps', MAIN, 'serve', ...args], {
       stdio: ['ignore', 'pipe', 'pipe', 'ipc'],
-      // Ctrl-C goes to all processes of the terminal's group; only this process may act on it.
+      // Use a separate process group, so that Ctrl-C reaches only `dev`, which then stops the
+      // nodes.
       detached: true,
       env: withoutSettings(process.env),
     });

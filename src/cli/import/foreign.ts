@@ -6,12 +6,15 @@ export type JsonObject = Readonly<Record<string, unknown>>;
 const BASE64 = 'base64';
 /** The fields of a record in `consul kv export`. */
 const EXPORTED: ReadonlySet<string> = new Set(['key', 'flags', 'value', 'namespace', 'partition']);
-/** Consul's HTTP API has these beside `Key` and `Value`. */
+/** The fields that Consul's HTTP API returns beside `Key` and `Value`. */
 const OF_CONSUL_API = ['Flags', 'LockIndex', 'CreateIndex', 'ModifyIndex'];
-/** etcd has these beside `key` and `value`. */
+/** The fields that etcd returns beside `key` and `value`. */
 const OF_ETCD = ['create_revision', 'mod_revision'];
 const FOREIGN = new Set([...OF_CONSUL_API, ...OF_ETCD].map((name) => name.toLowerCase()));
-/** etcd's libraries write these, but so do other programs. Only etcd has its keys in base64. */
+/**
+ * Field names that etcd's client libraries write, but other programs do too. They indicate etcd
+ * only if the key is base64 as well.
+ */
 const ALSO_OF_ETCD = /^(?:createRevision|modRevision|version|lease)$/i;
 
 const REMEDY = 'if its value is text, add "valueEncoding":""';
@@ -21,7 +24,7 @@ export function etcdRecords(object: JsonObject): Parsed[] | undefined {
   const { header, kvs } = object;
   if ('key' in object) return undefined;
   if (Array.isArray(kvs)) return kvs.map((one) => etcdRecord(Object(one)));
-  // An empty range has no list.
+  // etcd omits `kvs` from the response for an empty range.
   return typeof header === 'object' && 'revision' in Object(header) && kvs === undefined
     ? []
     : undefined;
@@ -39,7 +42,10 @@ export function foreignRecord(object: JsonObject): Parsed | undefined {
   return consulRecord(object['key'], object['value']);
 }
 
-/** Flags have 64 bits, so tools that pass them on may write them as text, or drop them. */
+/**
+ * Whether a value can be Consul's `flags`. They have 64 bits, so tools may write them as a string
+ * or as null.
+ */
 function areFlags(flags: unknown): boolean {
   if (typeof flags === 'string') return /^\d*$/.test(flags);
   return typeof flags === 'number' || flags === null;

@@ -13,7 +13,10 @@ interface PlainLines {
   readonly type: 'lines';
   readonly trailingTabs: TrailingTabs;
   readonly preamble: Preamble;
-  /** The first line with quotes that are kept, although a spreadsheet may have added them. */
+  /**
+   * The number of the first line whose quotes are kept in the value, although a spreadsheet may
+   * have added them. It causes a warning.
+   */
   readonly doubtfulLine?: number;
 }
 
@@ -26,13 +29,14 @@ const TAB = '\t';
 const DELIMITERS = [TAB, ',', ';'] as const;
 /** The maximum number of title and note lines above a header. */
 const HEADER_WITHIN_LINES = 20;
-/** Rows that have to agree on a separator. */
+/** The number of leading rows that must have two columns for a separator to be chosen. */
 const ROWS_COMPARED = 20;
 const TWO_COLUMNS: Columns = { key: 0, value: 1 };
 
 /**
- * A header line with `key` and `value` marks a table of any separator. Without one, lines with a
- * TAB are `key TAB value`, in which quotes belong to the text unless only a spreadsheet can have
+ * Detects the format from `head`, the input's beginning; `isAll` says that nothing follows. A
+ * header line with `key` and `value` marks a table of any separator. Without one, lines with a TAB
+ * are `key TAB value`, and their quotes belong to the text unless only a spreadsheet can have
  * written them.
  */
 export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFormat {
@@ -81,8 +85,8 @@ function tabbedLines(lines: readonly string[]): PlainLines {
 }
 
 /**
- * `"a, b"` is a cell with a comma, or the JSON text of a value. JSON is unlikely where other values
- * are not JSON.
+ * Finds the first value such as `"a, b"`, which may be a quoted spreadsheet cell or a JSON string.
+ * It is reported only if some other value is not JSON, which makes a JSON string unlikely.
  */
 function doubtIn(lines: readonly string[]): Pick<PlainLines, 'doubtfulLine'> {
   const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1).trimEnd());
@@ -103,9 +107,12 @@ function plainTable(delimiter: string, lines: readonly string[], skipLines: numb
   return { type: 'table', delimiter, ...layout, preamble };
 }
 
-/** Whether this line of `key TAB value` is read as it is. The first line can also be a title. */
+/**
+ * Whether `import` would read this `key TAB value` line back unchanged. A first line could also be
+ * mistaken for a title.
+ */
 export function isPlainLine(line: string, isFirst: boolean): boolean {
-  // A quote at the end of a key could close one of an earlier line.
+  // A quote at the end of a key could be read as closing a quote from an earlier line.
   if (/^\{|^[^\t]*"\t|^[^\t]*\t.*\t$/s.test(line) || isSetting(line)) return false;
   const isTitle = isFirst && preambleOf([line, 'a\tb'], TAB).size > 0;
   return !isTitle && formatOf(line, true, undefined).type === 'lines';
@@ -167,8 +174,8 @@ function hasTwoColumns(text: string, delimiter: string): boolean {
 }
 
 /**
- * Whether a spreadsheet put cells between quotes. It also quotes keys, doubles the quotes within a
- * cell and keeps its line ends; `"one"` alone may be the JSON text of a value.
+ * Whether a spreadsheet has quoted the cells. The signs are a quoted key, doubled quotes in a cell,
+ * or a cell that spans lines. A quoted value such as `"one"` is no sign, since it may be JSON.
  */
 function hasQuotedCells(text: string): boolean {
   for (let at = 0; at < text.length; at = lineEnd(text, at) + 1) {
@@ -178,7 +185,7 @@ function hasQuotedCells(text: string): boolean {
     if (!line.includes(TAB)) continue;
     const value = quotedCell(text, at + line.indexOf(TAB) + 1);
     if (value === undefined) continue;
-    // Each line of `key TAB value` has a TAB, so a line without one belongs to the cell before.
+    // Every `key TAB value` line has a TAB, so a line without one continues the quoted cell above.
     const [, second] = value.split('\n', 2);
     if (second === undefined ? value.includes('""') : !second.includes(TAB)) return true;
   }
@@ -190,7 +197,7 @@ function lineEnd(text: string, from: number): number {
   return at < 0 ? text.length : at;
 }
 
-/** The text between the quotes of the cell that begins here; undefined if it is not quoted. */
+/** Returns the text between the quotes of the cell at `start`; undefined if it is not quoted. */
 function quotedCell(text: string, start: number): string | undefined {
   if (text[start] !== '"') return undefined;
   for (let at = text.indexOf('"', start + 1); at >= 0; at = text.indexOf('"', at + 1)) {

@@ -5,7 +5,7 @@ import { bad, type Numbered } from './record.ts';
 const ASSIGNMENT = /^(?!\s*(?:#|\/\/))[^\t,;=]+=/;
 /** A line of YAML. */
 const MAPPING = /^\s*(?:- )?[\p{L}\d_./-]+:\s/u;
-/** What people call the two columns, beside `key` and `value`. */
+/** Common headings for the key column, and below for the value column. */
 const KEY_HEADING =
   /^(?:keys?|name|setting|variable|parameter|property|path|schlüssel|clé|clave)$/i;
 const VALUE_HEADING = /^(?:values?|val|content|wert|valeur|valor)$/i;
@@ -15,18 +15,21 @@ export const NO_SETTINGS: string =
   'import does not read settings such as NAME=value (.env, INI, YAML), whose rules for quotes ' +
   `differ: write lines of key TAB value, or JSON. If this is a table, begin it with ${HEADER}`;
 
-/** Whether a line sets a variable. One with a TAB is a record, unless a comment follows that. */
+/**
+ * Whether a line looks like `NAME=value` or YAML. A line with a TAB is a record instead, unless the
+ * TAB only separates an assignment from a `#` comment.
+ */
 export function isSetting(line: string): boolean {
   const isRecord = line.includes('\t') && !/^[^\t]*=[^\t]*\t\s*#\s/.test(line);
   return !isRecord && (ASSIGNMENT.test(line) || MAPPING.test(line));
 }
 
-/** Whether a line says nothing about the format. */
+/** Whether format detection skips this line: a comment, an INI section or YAML's `---`. */
 export function isComment(line: string): boolean {
   return /^\s*(?:[#;!]|\/\/|\[[\w. "-]+\]\s*$|---\s*$)/.test(line) && !line.includes('\t');
 }
 
-/** Explains a line without a TAB in an input that is read as `key TAB value`. */
+/** Returns the error message for a line without a TAB in `key TAB value` input. */
 export function whyNoRecord(line: string): string {
   if (isSetting(line)) return NO_SETTINGS;
   if (line.startsWith('```')) return 'this is a fence of Markdown: remove it';
@@ -39,8 +42,9 @@ export function whyNoRecord(line: string): string {
 export type Preamble = ReadonlyMap<number, string>;
 
 /**
- * A spreadsheet saves a title as a row with an empty value. It differs from a key by its spelling,
- * or by an empty row below it.
+ * Finds leading lines that may be titles or column headings. A spreadsheet saves a title as a row
+ * with an empty value. Such a row counts as a title, not a key, if it is spelt like one or has an
+ * empty row below it.
  */
 export function preambleOf(lines: readonly string[], delimiter: string): Preamble {
   const rows = lines.map((line) => line.split(delimiter).map(unquoted));
@@ -74,7 +78,7 @@ function isTitle(text: string): boolean {
   return /\s|:$|^\p{Lu}\p{Ll}+$/u.test(text);
 }
 
-/** Rejects the rows of the preamble. */
+/** Marks the records on the preamble's lines as bad, and passes all other records on. */
 export async function* withoutPreamble(
   records: AsyncIterable<Numbered>,
   preamble: Preamble,
@@ -85,7 +89,10 @@ export async function* withoutPreamble(
   }
 }
 
-/** Why the first cell of a table without a header may be no key; undefined if it is one. */
+/**
+ * Returns an error message if a row's first cell, in a table without a header, looks like a setting
+ * or a comment instead of a key.
+ */
 export function doubtAboutKey(key: string, delimiter: string): string | undefined {
   if (delimiter !== '\t' && isSetting(key)) return NO_SETTINGS;
   if (!key.startsWith('#')) return undefined;

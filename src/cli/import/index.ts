@@ -11,7 +11,7 @@ import { tableRecords } from './table.ts';
 export interface ReadOptions {
   readonly encoding?: string;
   readonly quotes?: Quotes;
-  /** Called when the input is ambiguous. */
+  /** Called with a warning when the input is ambiguous. */
   readonly onDoubt?: (text: string) => void;
 }
 
@@ -35,7 +35,9 @@ export async function* readRecords(
   }
 }
 
-/** JSON that spans lines, such as the array that `holdfast list -w json` prints. */
+/**
+ * Buffers and parses JSON that spans lines, such as the array that `holdfast list -w json` prints.
+ */
 async function* wholeRecords(chunks: AsyncIterable<Buffer>): AsyncGenerator<Numbered> {
   const all: Buffer[] = [];
   for await (const chunk of chunks) all.push(chunk);

@@ -8,17 +8,16 @@ const UTF16_BE = 'utf-16be';
 /** Bytes needed to recognise a byte order mark, UTF-16 without one, or a binary file. */
 const SIGNATURE_BYTES = 20;
 
-/** What windows-1252 has at 0x80 to 0x9f; the five bytes that it leaves free stay as they are. */
+/** The characters of windows-1252 for 0x80 to 0x9f. Its five unassigned bytes map to themselves. */
 const WINDOWS_1252 = '€\x81‚ƒ„…†‡ˆ‰Š‹Œ\x8dŽ\x8f\x90‘’“”•–—˜™š›œ\x9džŸ';
 
 type Decode = (chunk: Uint8Array | undefined) => string;
 
 /**
- * Yields the input as UTF-8 without a byte order mark. The mark decides how the input is read;
- * without one `encoding` does, which is UTF-8 by default. UTF-8 is passed on unchecked, so that
- * each record can be checked by itself.
- *
- * @throws ExitError for an encoding that does not exist, or that the bytes do not follow
+ * Yields the input as UTF-8 without a byte order mark. A byte order mark overrides `encoding`,
+ * whose default is UTF-8. UTF-8 input is not validated here, so that an invalid byte fails only its
+ * own record.
+ * @throws ExitError for an unknown encoding, or for bytes that are invalid in the encoding
  */
 export async function* utf8Chunks(
   input: AsyncIterable<Buffer> | Iterable<Buffer>,
@@ -92,19 +91,24 @@ function fromWindows1252(chunk: Uint8Array | undefined): string {
 }
 
 export interface Peeked {
-  /** The first part of the chunks. */
+  /** The first bytes of the input. */
   readonly head: Buffer;
-  /** Whether the head is everything. */
+  /** Whether `head` is the whole input. */
   readonly isAll: boolean;
   /** All chunks, those of the head included. */
   readonly chunks: AsyncIterable<Buffer>;
 }
 
 const HEAD_BYTES = 65_536;
-/** A producer that writes lines slowly must not have to fill the whole head first. */
+/**
+ * The longest wait for `HEAD_BYTES` of input, so that a slow producer does not stall the import.
+ */
 const HEAD_WAIT_MS = 500;
 
-/** Reads the first part of the chunks, as much as arrives within a short time. */
+/**
+ * Reads the beginning of the input without consuming it: `HEAD_BYTES`, or what arrives within
+ * `HEAD_WAIT_MS`.
+ */
 export async function peek(source: AsyncGenerator<Buffer>): Promise<Peeked> {
   const taken: Buffer[] = [];
   let bytes = 0;
@@ -127,7 +131,7 @@ export async function peek(source: AsyncGenerator<Buffer>): Promise<Peeked> {
     next = source.next();
   }
   clearTimeout(timer);
-  // An error of the last requested chunk is thrown where that chunk is read.
+  // Prevent an unhandled rejection. `chunks` throws the error when it awaits `next`.
   next.catch(() => undefined);
   const chunks = async function* (): AsyncGenerator<Buffer> {
     yield* taken;

@@ -14,7 +14,7 @@ export function jsonTextRecords(text: string): Numbered[] {
   const damaged = pieces.find((piece) => !isJson(piece.text));
   if (damaged !== undefined) return [{ line: damaged.line, parsed: bad(notJson(damaged.text)) }];
   const reader = new JsonRecords();
-  // Only now is it known whether a later record is one of Consul or etcd.
+  // Scan all records first: a later Consul or etcd record means that earlier values may be base64.
   for (const piece of pieces) reader.notice(piece.text);
   return pieces.flatMap(({ line, text: json }) =>
     reader.read(json).map((parsed) => ({ line, parsed })),
@@ -35,7 +35,7 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Invalid JSON becomes a piece, too. An array that is not closed adds an empty piece. */
+/** Splits the text into pieces without validating them. An unclosed array adds an empty piece. */
 function piecesOf(text: string): Piece[] {
   const pieces: Piece[] = [];
   let line = 1;

@@ -1,4 +1,6 @@
-/** JSON objects with `key` and `value`, with numbers exactly as they are written. */
+/**
+ * Parses JSON objects with `key` and `value` into records, without rounding the numbers in values.
+ */
 import {
   etcdRecords,
   foreignRecord,
@@ -11,15 +13,18 @@ import { bad, recordOf, type Parsed } from './record.ts';
 
 /** Strings and numbers of a JSON text. */
 const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
-/** A number with fewer digits survives as a JavaScript number. */
+/** A JavaScript number holds up to this many decimal digits without rounding. */
 const SAFE_DIGITS = 15;
 
 /** Reads the JSON texts of one input. */
 export class JsonRecords {
-  /** Whether the input has a record of Consul or etcd, so that others may be base64 as well. */
+  /**
+   * Whether a Consul or etcd record was seen, in which case other records may have base64 values
+   * too.
+   */
   #hasForeign = false;
 
-  /** Looks at a valid JSON text before it is read. */
+  /** Notes whether a valid JSON text is a Consul or etcd record. Call it ahead of `read`. */
   notice(text: string): void {
     this.#hasForeign ||= foreignRecord(Object(JSON.parse(text))) !== undefined;
   }
@@ -40,7 +45,10 @@ export class JsonRecords {
     });
   }
 
-  /** Detects the shape on `object`, since large numbers are strings in `exact`. */
+  /**
+   * Converts one object to a record. `exact` is the same object with its large numbers as marked
+   * strings, so it is used only for the value.
+   */
   #recordOf(object: JsonObject, exact: JsonObject, restore: Restore): Parsed {
     const foreign = foreignRecord(object);
     this.#hasForeign ||= foreign !== undefined;
@@ -71,7 +79,7 @@ function isRounded(token: string): boolean {
   return isOutOfRange || token.length > SAFE_DIGITS;
 }
 
-/** Puts the numbers back into a JSON text. */
+/** Turns the marked strings of `withExactNumbers` in a JSON text back into numbers. */
 type Restore = (json: string) => string;
 
 const unchanged: Restore = (json) => json;

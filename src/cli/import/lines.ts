@@ -6,8 +6,8 @@ import { bad, NOT_UTF8, textOf, type Numbered, type Parsed } from './record.ts';
 const LF = 0x0a;
 
 /**
- * What to do with TABs at the end of a line: a spreadsheet writes them into every line for its
- * empty columns, and in single lines they are hard to see.
+ * What to do with TABs at the end of a line. If every line has them, they are a spreadsheet's empty
+ * columns. If only some lines do, they may be an invisible mistake.
  */
 export type TrailingTabs = 'remove' | 'reject' | 'keep';
 

@@ -5,7 +5,7 @@ import { usageError, type ExitError } from '../exit.ts';
 const UNPACK = 'the input is compressed: unpack it first';
 const WORKBOOK = 'the input is a workbook or an archive: save the sheet as CSV, or unpack it first';
 
-/** The magic bytes of such files, each with advice for the user. */
+/** The magic bytes of common binary formats, each with advice for the user. */
 const SIGNATURES: readonly (readonly [string, string])[] = [
   ['\x1f\x8b', `${UNPACK}, as in \`gunzip -c FILE | holdfast import -\``],
   ['\x28\xb5\x2f\xfd', `${UNPACK}, as in \`zstd -dc FILE | holdfast import -\``],

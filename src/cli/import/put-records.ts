@@ -16,7 +16,7 @@ export interface ImportTotals {
   stopped: boolean;
 }
 
-/** Errors of a put that has retried until its timeout while the cluster was unavailable. */
+/** The error codes with which a put fails while the cluster is unavailable. */
 const CLUSTER_AWAY: ReadonlySet<string> = new Set([
   'no-quorum',
   'no-leader',

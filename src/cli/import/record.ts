@@ -4,7 +4,7 @@ import { isUtf8 } from 'node:buffer';
 export interface ImportRecord {
   readonly key: Uint8Array | string;
   readonly value: Uint8Array | string;
-  /** The time that the key had left when it was exported. */
+  /** The key's remaining TTL when it was exported. */
   readonly ttlMs?: number;
 }
 

@@ -12,7 +12,7 @@ import {
   type Parsed,
 } from './record.ts';
 
-/** Where the columns of a table are; those that a table lacks are undefined. */
+/** The index of each column; undefined for a column that the table lacks. */
 export type Columns = Readonly<Record<'key' | 'value', number>> &
   Readonly<Partial<Record<keyof Fields, number>>>;
 
@@ -23,7 +23,7 @@ export interface TableFormat {
   /** The cells of the header line. Rows may have at most as many cells, or two without a header. */
   readonly header: readonly string[] | undefined;
   readonly preamble: Preamble;
-  /** The lines up to the header. */
+  /** The number of leading lines to skip, including the header. */
   readonly skipLines: number;
   /** Whether a space follows each separator. */
   readonly spaced: boolean;
@@ -52,7 +52,8 @@ export async function* tableRecords(
   const unread: string[] = [];
   parser.on('skip', (error: CsvError | undefined) => unread.push(reasonOf(error)));
   const fed = feed(chunks, parser);
-  // The error is thrown below, after the rows before it were yielded.
+  // Prevent an unhandled rejection. `await fed` throws the error after the earlier rows were
+  // yielded.
   fed.catch(() => undefined);
   let line = 0;
   for await (const row of parser as AsyncIterable<Row>) {
