@@ -4,7 +4,10 @@ import type { ActiveMachines } from './schema/machine-types.ts';
 
 export const NONE_ACTIVE: ActiveMachines = { versions: new Map(), mayGrow: true };
 
-/** Each part ends with a zero byte, which no name contains. Equal inputs give the same text. */
+/**
+ * Encodes `mayGrow` and the machine versions as fields that each end with a zero byte, which no
+ * name contains. The fields are sorted, so equal inputs give the same text.
+ */
 export function activeText({ versions, mayGrow }: ActiveMachines): ByteString {
   const parts = Array.from(versions, ([name, version]) => `${version} ${name}\0`);
   return `${mayGrow ? 'growing' : 'full'}\0${parts.toSorted().join('')}`;

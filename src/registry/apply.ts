@@ -44,7 +44,10 @@ import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/types.ts';
 import { NO_SESSION } from './schema/basics.ts';
 
-/** More changes than one command makes under the default limits, so that cleanup catches up. */
+/**
+ * How many compacted changes are freed before each command while much garbage is waiting. It is
+ * more than one command makes under the default limits, so that cleanup catches up.
+ */
 const CLEANED_WHEN_SHORT = 4096;
 
 /**
@@ -122,7 +125,7 @@ function admit(
   if (verdict.type === 'refused')
     return registryError(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
-    // Clients of release 0.3 repeat a write if the message names this limit.
+    // The message names `maxWindowBytes` because clients of release 0.3 then retry the write.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
     return registryError(
       'overloaded',
@@ -150,7 +153,10 @@ function permitted(
   return denial ?? checkMemoryGrowth(context.state, command) ?? execute(context, command);
 }
 
-/** Depends only on the request and the permissions, so a denial reveals no stored data. */
+/**
+ * Returns an error if the login lacks a permission for the command. The check depends only on the
+ * request and the permissions, so a denial reveals no stored data.
+ */
 function authorizeCommand(
   { state, login = GUEST }: ExecutionContext,
   command: RegistryCommand,
@@ -177,7 +183,7 @@ function keepResult(
   return result;
 }
 
-/** `acting` is the session that the header names, if it is open. */
+/** Validates a command's header. `acting` is the session that the header names, if it is open. */
 function checkHeader(
   state: RegistryState,
   header: CommandHeader,
@@ -277,9 +283,9 @@ function execute(context: ExecutionContext, command: RegistryCommand): Progress 
 }
 
 /**
- * No command makes the registry throw. An exception is therefore local to this replica, such as a
- * lack of memory or a bug that left its state incomplete. It becomes an `internal` error, which
- * stops the node. Errors that call for a newer program are passed on unchanged.
+ * Converts an exception from applying a command into an `internal` error, which stops the node. No
+ * command makes the registry throw, so the cause is local to this replica: a lack of memory, or a
+ * bug that left its state incomplete. Errors that call for a newer program are returned unchanged.
  */
 export function notApplied(error: unknown): Error {
   if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;

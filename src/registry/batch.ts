@@ -5,16 +5,16 @@ import type { Steps } from './steps.ts';
 /** During a slow batch, the node can handle messages after each group of this many commands. */
 const COMMANDS_PER_STEP = 16;
 /**
- * Results beyond this size are omitted, and clients retry those commands. This keeps the response
- * within one message and within memory, although each result may be as large as a transaction can
- * read.
+ * Once a batch's results reach this size, further results are omitted, and clients retry those
+ * commands. A single result may be as large as a transaction can read, so without this limit the
+ * response could exceed the message size or the memory.
  */
 const MAX_RESULTS_BYTES = 8 * MIB;
 
 /**
- * Applies commands in order, and returns their results. When `hasCapacity` is false, `apply`
- * returns only errors, and other results are empty. `wasCostly` is called after each command, and
- * ends the current step if it returns true.
+ * Applies commands in order, and returns their results. After `MAX_RESULTS_BYTES`, `apply` gets
+ * `hasCapacity: false`, and must return an empty result unless the command failed. `wasCostly` is
+ * called after each command, and ends the current step if it returns true.
  */
 export function* applyEach(
   commands: readonly Uint8Array[],

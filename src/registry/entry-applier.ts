@@ -24,7 +24,10 @@ export class EntryApplier {
   readonly #state: RegistryState;
   readonly #pool: ResultPool;
   readonly #leases: SessionLeases;
-  /** What readers see while an entry is unfinished; undefined when none is. */
+  /**
+   * The revision and counts from before the unfinished log entry, which readers see until it
+   * finishes. Undefined between entries.
+   */
   #before: { readonly revision: Revision; readonly counts: RegistryCounts } | undefined;
 
   constructor(state: RegistryState, pool: ResultPool, leases: SessionLeases) {
@@ -94,7 +97,7 @@ export class EntryApplier {
     const apply = (command: Uint8Array, hasCapacity: boolean): Uint8Array | Steps<Uint8Array> => {
       const skipped = skipIfNamed(state, context, ++part, command, login);
       const read = skipped ?? parsePart(state, command, login);
-      // However short the command is, the machine may parse the longest value for it.
+      // A machine command ends the step: even a short one may parse a value of the maximum size.
       isOfMachine = 'command' in read && read.command?.type === 'machine';
       return this.#applyOne(read, context, isNeeded, hasCapacity);
     };
@@ -119,7 +122,10 @@ export class EntryApplier {
     return applied;
   }
 
-  /** `before`: the revision before the command. */
+  /**
+   * Starts the lease of a new session, and encodes the result if `isNeeded`. `before` is the
+   * revision before the command.
+   */
   #applied(
     decoded: ParsedCommand,
     before: Revision,
@@ -132,7 +138,8 @@ export class EntryApplier {
     if (!isNeeded) return NO_RESULT;
     if (result.type === 'txn') return this.#encodedTxn(decoded, result);
     const isPut = 'command' in decoded && decoded.command?.type === 'put';
-    // A cached result is encoded in full: its sequence number may have been another command's.
+    // Only a fresh put gets the short encoding. A cached result is encoded in full, because it may
+    // belong to another command that had the same sequence number.
     const isNew = result.type === 'key' && result.revision > before;
     const write = isPut && isNew ? writePutResult : writeResult;
     return this.#pool.encode<RegistryResult>(
@@ -145,7 +152,7 @@ export class EntryApplier {
     decoded: ParsedCommand,
     full: Extract<RegistryResult, { type: 'txn' }>,
   ): Uint8Array | Steps<Uint8Array> {
-    // A command with a sequence number may get a cached result.
+    // A command with a sequence number may get a cached result, so its result is never shortened.
     const isNew = 'command' in decoded && decoded.header.sequence === 0;
     const command = isNew && this.#state.level >= SHORT_TXN_LEVEL ? decoded.command : undefined;
     const result = command?.type === 'txn' ? shortTxnResult(command, full) : full;

@@ -23,7 +23,9 @@ export interface ExecutionContext {
   readonly index: number;
   /** Whether the session caches the result for retries. */
   readonly keepsResult?: boolean;
-  /** If a machine's timer runs the command, the memory that the timer's record took. */
+  /**
+   * Set if a machine's timer runs the command: the bytes of memory that the timer's record took.
+   */
   readonly timerBytes?: number;
   /** The timer that runs the command, if any. */
   readonly timer?: Caller;

@@ -19,7 +19,7 @@ import type { MvccStore } from './store/mvcc-store.ts';
 /** A change that a machine makes to a key. */
 export type KeyChange = Extract<TxnOp, { readonly type: 'put' | 'delete' }>;
 
-/** The origin of a command. `due` is the date for which it was set, in ms since 1970. */
+/** The origin of a machine command. `due` is a timer's or schedule's due date, in ms since 1970. */
 export type Caller =
   /** `user` is undefined for a client that has not logged in. */
   | { readonly type: 'client'; readonly user: string | undefined }
@@ -33,12 +33,12 @@ export const OWN_PROGRAM: Caller = Object.freeze({ type: 'node' });
 
 /** The context of the command that a machine executes. It is the same on every replica. */
 export interface MachineCall {
-  /** Unique among machine commands, and increasing. */
+  /** The command's index: unique among machine commands, and increasing. */
   readonly index: number;
   readonly term: number;
   /** Cluster time in ms. */
   readonly time: number;
-  /** In ms since 1970; see `RegistryState.date`. */
+  /** The command's date in ms since 1970; see `RegistryState.date`. */
   readonly date: number;
   readonly caller: Caller;
   /** The active version of the machine. */
@@ -48,8 +48,8 @@ export interface MachineCall {
   /** The acting session; 0 for none. */
   readonly session: SessionId;
   /**
-   * Reads a key, including machines' changes in this command, whose revision is still 0. The record
-   * is valid until the call ends.
+   * Reads a key, including changes that machines made earlier in this command; those have revision
+   * 0. The record is valid until the call ends.
    */
   find(key: ByteString): KeyView;
   /** Changes a key when the command commits. Throws `RejectedCall` if the change is not allowed. */
@@ -67,13 +67,13 @@ export interface MachineCall {
   at(date: number, body: Uint8Array): ByteString;
   /** Sets or replaces a timer that repeats. Its id is `scheduleId(name)`. */
   schedule(name: ByteString, rule: ScheduleRule, body: Uint8Array): void;
-  /** Returns false if the timer does not exist, or no longer exists. */
+  /** Cancels a timer. Returns false if it does not exist, or no longer exists. */
   cancel(timer: ByteString): boolean;
   /** Stores an effect that failed permanently. Returns false if there are too many dead letters. */
   addDeadLetter(id: ByteString, letter: TimerRecord): boolean;
   /** Removes a dead letter and returns it; undefined if there is none with this id. */
   takeDeadLetter(id: ByteString): TimerRecord | undefined;
-  /** Sets the timer of a dead letter again. */
+  /** Turns a dead letter back into a timer. */
   restoreTimer(id: ByteString, letter: TimerRecord): void;
 }
 
@@ -96,7 +96,7 @@ export function throwIfRejected(rejection: RegistryError | undefined): void {
 export interface HostedMachine {
   /** The newest version that this program knows. */
   readonly version: number;
-  /** The approximate size of its part of a snapshot. It depends on the state alone. */
+  /** The machine's approximate size in a snapshot, in bytes. It depends only on the state. */
   readonly bytes: number;
   /**
    * An upper estimate of the heap that its state takes, including uncommitted changes. It is an
@@ -126,7 +126,7 @@ export interface HostedMachine {
   /** For the leader: a schedule's first run after the date `after`. Throws if there is none. */
   nextRun?(cron: string, timeZone: string, after: number): number;
   commit(): void;
-  /** Also called after a command that threw, and when no command is pending. */
+  /** Discards pending changes. Also called after a command that threw, and when none is pending. */
   rollBack(): void;
   query(body: Uint8Array): Uint8Array;
   /**
@@ -142,7 +142,10 @@ export interface HostedMachine {
 
 /** Reads a machine's part of a snapshot, without changing the machine's current state. */
 export interface MachineReader {
-  /** Pieces keep the boundaries with which they were written. A piece may be overwritten later. */
+  /**
+   * Reads the next piece, with the boundaries that `capture` gave it. The caller may reuse its
+   * bytes.
+   */
   push(piece: Uint8Array): void;
   /**
    * Throws if anything is missing. The returned function installs the state that was read, or the
@@ -163,7 +166,7 @@ export interface HostedVersions {
   readonly dropped: ReadonlySet<ByteString>;
 }
 
-/** What a machine holds on one replica. */
+/** The size and backlog of one machine on one replica. */
 export interface MachineSize {
   readonly name: ByteString;
   readonly bytes: number;
@@ -192,7 +195,7 @@ export interface HostedObserver {
    * On the leader: the machines' date is `ms` ahead of the leader's clock, and does not advance.
    */
   dateIsAhead(ms: number): void;
-  /** See `MachineDigests`. */
+  /** The machine's results differ from the leader's at this log index; see `MachineDigests`. */
   diverged(machine: ByteString, index: number): void;
   accepted(machine: ByteString): void;
   /** A snapshot was read that has properties which this program does not know. */
@@ -263,7 +266,7 @@ export class HostedMachines {
     return { known: this.#newest, inForce: versions, dropped: this.#dropped };
   }
 
-  /** A new object after each change of the active machines. */
+  /** The known, active and dropped machines. The object is replaced whenever they change. */
   get versions(): HostedVersions {
     return this.#versions;
   }
@@ -319,7 +322,10 @@ export class HostedMachines {
     }
   }
 
-  /** For `verify`, the entries of all machines: `asks` of the machine `orders` is `orders.asks`. */
+  /**
+   * The state entries of all machines, for `verify`. Properties get their machine's name as a
+   * prefix: `asks` of the machine `orders` becomes `orders.asks`.
+   */
   entries(): Iterable<StateEntry> {
     return namedEntries(this.#used.map(([name, hosted]) => [name, hosted.entries()]));
   }

@@ -12,9 +12,9 @@ export function checkBatchLogin(rights: Rights, read: ParsedCommand): ParsedComm
 }
 
 /**
- * Also rejects a login whose user does not own the acting session: to other users, a session
- * appears to have ended. This check precedes the lookup of cached results, which contain data. Its
- * error is never cached, because the client logs in again and retries the command.
+ * Rejects a login that has ended, or whose user does not own the acting session: to other users, a
+ * session appears to have ended. This runs before the lookup of cached results, which would reveal
+ * data. Its error is never cached, because the client logs in again and retries the command.
  */
 export function checkLogin(
   rights: Rights,
@@ -24,7 +24,8 @@ export function checkLogin(
   const rejection = checkLoggedIn(rights, login);
   if (rejection !== undefined || session === undefined) return rejection;
   if (rights.isOpen || login === NODE || session.owner === rights.userOf(login)) return undefined;
-  // The client may have opened the session before this login. It then opens a new one by itself.
+  // The client may have opened the session before this login. `session-expired` makes it open a new
+  // session automatically.
   const why = 'it was opened by another user, or before this client had logged in';
   return registryError(
     'session-expired',

@@ -9,7 +9,7 @@
 import type { ByteString } from './schema/basics.ts';
 import type { EntryDigests } from './schema/machine-types.ts';
 
-/** With this many digests that no leader has appended, a replica drops the older half. */
+/** The most digests per machine that await comparison. At this limit the older half is dropped. */
 const MAX_UNCHECKED = 100_000;
 
 interface Unchecked {
@@ -19,10 +19,10 @@ interface Unchecked {
 
 export class MachineDigests {
   readonly #unchecked = new Map<ByteString, Unchecked>();
-  /** The first log index that differed, by machine. Snapshots store it with the diverged state. */
+  /** For each diverged machine, the first log index that differed. Stored in snapshots. */
   diverged: ReadonlyMap<ByteString, number> = new Map();
 
-  /** Adds the digest of one command to that of its entry. */
+  /** Mixes a command's digest into the digest of its log entry. */
   note(machine: ByteString, index: number, digest: number): void {
     if (this.diverged.has(machine)) return;
     let own = this.#unchecked.get(machine);
@@ -51,8 +51,8 @@ export class MachineDigests {
   }
 
   /**
-   * Compares the leader's digests with those of this replica, which has none for the entries in its
-   * snapshot. Returns the first log index that differs.
+   * Compares the leader's digests with this replica's, and returns the first log index that
+   * differs. Entries that this replica got through a snapshot have no digest, and are skipped.
    */
   check({ machine, indexes, digests }: EntryDigests): number | undefined {
     const own = this.#unchecked.get(machine);

@@ -10,7 +10,10 @@ import type { StateMemory } from './store/state-memory.ts';
 
 /** Machines stop growing at this share of the limit. Keys and timers may use the rest. */
 export const MACHINES_SHARE = 0.9;
-/** Sessions may exceed the limit, because a client needs one before it can delete anything. */
+/**
+ * Sessions can be opened up to this share of the limit. It is above 1 because a client needs a
+ * session before it can delete anything.
+ */
 export const SESSIONS_SHARE = 1.1;
 /** History that takes at most this share of the limit is never compacted for lack of memory. */
 export const SMALL_HISTORY_SHARE = 0.05;
@@ -18,7 +21,10 @@ export const SMALL_HISTORY_SHARE = 0.05;
 const RESULTS_SHARE = 0.1;
 /** A result of up to this size is cached however little memory is left. */
 const SMALL_RESULT_BYTES = 2 * KIB;
-/** Above this share of the limit, compacted history is cleaned up without waiting for watches. */
+/**
+ * When compacted history that is not freed yet exceeds this share of the limit, it is freed without
+ * waiting for watches.
+ */
 const GARBAGE_SHARE = 0.1;
 /** History may exceed its own limits while the state takes less than this share of the limit. */
 const SPARE_SHARE = 0.7;
@@ -29,7 +35,9 @@ interface MeasuredState {
 }
 
 export class MemoryBudget {
-  /** Part of the replicated state. Undefined until a leader has set one. */
+  /**
+   * The memory limit, which is part of the replicated state. Undefined until a leader has set it.
+   */
   limit: MemoryLimit | undefined = undefined;
   readonly #state: MeasuredState;
 
@@ -54,8 +62,9 @@ export class MemoryBudget {
   }
 
   /**
-   * Whether a session may have cached results of several writes. Large results of idle sessions may
-   * use up `freeResultBytes`, which must not slow down the clients that are deleting data.
+   * Whether a session may have several unacknowledged writes. The threshold is above that of
+   * `freeResultBytes`, so that large cached results of idle sessions do not slow down the clients
+   * that are deleting data.
    */
   get admitsConcurrentWrites(): boolean {
     return this.freeBytes(SESSIONS_SHARE + RESULTS_SHARE) > 0 || this.#freeResultReserve > 0;
@@ -85,8 +94,8 @@ export class MemoryBudget {
   }
 
   /**
-   * Whether much compacted history is not cleaned up yet. That differs between replicas, so no
-   * result may depend on it.
+   * Whether compacted history that is not freed yet exceeds `GARBAGE_SHARE`. This differs between
+   * replicas, so no command result may depend on it.
    */
   get hasMuchGarbage(): boolean {
     const { memory } = this.#state.store;

@@ -11,15 +11,19 @@ export interface RegistryContext {
   readonly term: number;
   /** Cluster time in ms. */
   readonly time: number;
-  /** See `EntryParts` of the node. Absent: nothing is skipped. */
+  /**
+   * Reports which parts of the entry an operator has marked to skip; see the node's `EntryParts`.
+   */
   readonly parts?: { begin(part: number | string): string | undefined } | undefined;
 }
 
-/** A revision with very many changes. */
+/** A revision with so many changes that a watch reads it in parts. */
 export interface LargeRevision {
   readonly revision: Revision;
   readonly parts: Iterator<RevisionEvents>;
-  /** To be called when no more parts are read. Until then the revision stays in history. */
+  /**
+   * Releases the revision, which stays pinned in history until then. Call it after the last read.
+   */
   readonly end: () => void;
 }
 

@@ -13,8 +13,8 @@ import { registryError } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
 
 /**
- * A command that is rejected without being decoded. Its header still counts: a retry gets the
- * cached result, which may be a success from before a limit was lowered.
+ * A command that is rejected without decoding its body. Its header is still used to deduplicate: a
+ * retry gets the cached result, which may be a success from before a limit was lowered.
  */
 export interface RejectedCommand {
   readonly header: CommandHeader;
@@ -22,13 +22,16 @@ export interface RejectedCommand {
   readonly rejection: RegistryError;
 }
 
-/** A bare `RegistryError` means that the bytes are not a valid command. */
+/**
+ * The result of `parseCommand`. A bare `RegistryError` means that the bytes are no valid command.
+ */
 export type ParsedCommand = DecodedCommand | RejectedCommand | RegistryError;
 
 /**
- * At level 1, commands of later levels are rejected exactly as by release 0.1.0, which continues
- * without them. Throws `NewerFormatError` for a command that only a newer release can read: a
- * replica that skipped it would diverge from the replicas that execute it.
+ * Decodes a command, or returns why it is rejected. At level 1, commands of later levels are
+ * rejected exactly as release 0.1.0 rejects them. Throws `NewerFormatError` for a command that only
+ * a newer release can read: a replica that skipped it would diverge from the replicas that execute
+ * it.
  */
 export function parseCommand(
   { level, limits }: RegistryState,
@@ -45,7 +48,7 @@ export function parseCommand(
     return 'command' in read ? read : { header: read.header, rejection: tooManyItems(read) };
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    // Without a readable header it is not a newer release's command either.
+    // Bytes without a readable header are just malformed: every release uses the same header.
     if (error instanceof NewerFormatError && hasHeader(bytes)) throw error;
     return registryError('invalid-command', `the command cannot be read: ${error.message}`);
   }

@@ -22,8 +22,8 @@ export class ResultPool {
     const hasGrown = writer.length > SLAB_BYTES;
     if (hasGrown) this.#writer = new ByteWriter(SLAB_BYTES);
     else writer.truncate(from);
-    // An output that outgrew the slab can keep its buffer if it was alone in there: the buffer
-    // is then little larger than the output.
+    // If the output outgrew the slab and is alone in its buffer, no copy is needed: the buffer is
+    // little larger than the output.
     return hasGrown && from === 0 ? written : written.slice();
   }
 }

@@ -7,7 +7,7 @@ export interface OpenSessions {
   isOpen(session: SessionId): boolean;
 }
 
-/** The parts of the state that the required permissions of a few requests depend on. */
+/** The state lookups that determine which permissions some requests require. */
 export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */

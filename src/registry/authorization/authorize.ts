@@ -109,7 +109,7 @@ function givenBy(right: string, kind: NameKind = 'keys'): string {
   return `an admin gives this right with \`holdfast role grant ROLE ${right}${of}\``;
 }
 
-/** The first segment of a path, which is the prefix that a team is usually granted. */
+/** Returns the first path segment of a name, which a denial suggests as the prefix to grant. */
 function prefixOf(name: ByteString): string {
   return /^[\w.:-]+\//.exec(name)?.[0] ?? 'PREFIX';
 }

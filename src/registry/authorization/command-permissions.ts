@@ -23,8 +23,8 @@ import {
 import { readKey, readRange } from './raw-key-permissions.ts';
 
 /**
- * The acting session must also belong to the user. That is checked earlier, before cached results
- * are looked up.
+ * Returns the permissions that a command requires. The acting session must also belong to the user,
+ * but `admit` checks that earlier, before it looks up cached results.
  */
 // oxlint-disable-next-line max-lines-per-function -- one case for each command
 export function permissionsForCommand(
@@ -47,7 +47,7 @@ export function permissionsForCommand(
     case 'txn':
       return permissionsForTxn(command, now);
     case 'machine':
-      // The machine's own code decides which keys it changes.
+      // No key permissions are required: the machine's own code decides which keys it changes.
       return [named('machines', 'write', command.machine)];
     case 'closeSession':
       return [own(command.session)];
@@ -126,9 +126,9 @@ function writeAndRead(key: ByteString): Requirements {
 }
 
 /**
- * A failed unlock names the current holder. So unless the session has this place in the queue, the
- * caller needs permission to see the lock. During the lock-delay a place has outlived its session,
- * and belongs to no user.
+ * The error of a failed unlock names the lock holder. So unless the session is in the queue with
+ * this token, the caller needs permission to see the lock. During a lock-delay the queue entry has
+ * outlived its session and belongs to no user, so only an operator may remove it.
  */
 function permissionsForUnlock(command: CommandOf<'unlock'>, now: AuthorizationState): Requirements {
   const { name, session } = command;
@@ -205,7 +205,10 @@ function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Re
   return [{ type: 'either', anyOf: [named('keys', 'read', start), lock] }];
 }
 
-/** A put that keeps the value returns it, so it reads the key. The session will own the key. */
+/**
+ * A put without a value returns the existing value, so it also requires read permission. The
+ * lease's session will own the key, so that session must belong to the user.
+ */
 function permissionsForLeasePut(put: LeasePut, now: AuthorizationState): Requirements {
   const { key, value, lease, isSession } = put;
   const required = value === undefined ? writeAndRead(key) : [named('keys', 'write', key)];

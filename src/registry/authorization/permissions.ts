@@ -20,7 +20,10 @@ export function named(kind: NameKind, verb: Verb, name: ByteString): RequiredPer
   return { type: 'names', kind, verb, start: name, end: `${name}\0` };
 }
 
-/** Covers the client keys and locks in a range. Reserved keys, which sort first, are excluded. */
+/**
+ * Requires `verb` on the client keys and locks in a range. Reserved keys, which sort first, are
+ * excluded.
+ */
 export function keysIn(verb: Verb, { start, end }: KeyRange): readonly RequiredPermission[] {
   if (end !== undefined && (end <= start || end <= FIRST_CLIENT_KEY)) return NOTHING;
   const first = start < FIRST_CLIENT_KEY ? FIRST_CLIENT_KEY : start;
@@ -37,7 +40,7 @@ export function seeLocks(range: KeyRange): Requirements {
   return anyOf.length === 0 ? NOTHING : [{ type: 'either', anyOf }];
 }
 
-/** The session must belong to the user. Operators may use any session. */
+/** Requires that the session belongs to the user. Operators may use any session. */
 export function own(session: SessionId): RequiredPermission {
   return { type: 'session', session };
 }

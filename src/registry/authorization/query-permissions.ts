@@ -20,7 +20,10 @@ import {
 import { READ_ALL, readKey, readRange } from './raw-key-permissions.ts';
 import type { AuthorizationState } from './authorization-state.ts';
 
-/** The current permissions also apply to reads of earlier revisions. */
+/**
+ * Returns the permissions that a query requires. Reads of earlier revisions are checked against the
+ * current permissions too.
+ */
 export function permissionsForQuery(query: RegistryQuery, now: AuthorizationState): Requirements {
   switch (query.type) {
     case 'get':
@@ -49,7 +52,7 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
     }
     case 'session': {
       const session = query.session === 0 ? now.sessionWith(query.lease) : query.session;
-      // The response contains key names. Operators can also see those in hash trees.
+      // The response has key names, which operators can also see in hash trees.
       return session === undefined ? NOTHING : [own(session)];
     }
     case 'pastSessions':
@@ -78,6 +81,7 @@ function permissionsForMachineQuery({ machine, body: [kind] }: MachineQuery): Re
   // Encoding a command is the first step of proposing it.
   if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
   const read = named('machines', 'read', machine);
-  // The machine's `query` may be written to hide parts of the state from its readers.
+  // Reading the raw state requires `operate`, because the machine's `query` may hide parts of the
+  // state from ordinary readers.
   return kind === QueryKind.state ? [read, ...OPERATE] : [read];
 }

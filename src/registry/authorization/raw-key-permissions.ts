@@ -42,7 +42,10 @@ export function readKey(key: ByteString, now: OpenSessions): Requirements {
   return readRange({ start: key, end: `${key}\0` }, now);
 }
 
-/** A range that includes reserved keys, but is not within one kind, requires `READ_ALL`. */
+/**
+ * Returns the permissions to read a range. A range that includes reserved keys, but is not within
+ * one kind of reserved key, requires `READ_ALL`.
+ */
 export function readRange(range: KeyRange, now: OpenSessions): Requirements {
   const { start, end } = range;
   if (end !== undefined && end <= start) return NOTHING;
@@ -76,7 +79,10 @@ function lastName(bound: ByteString): ByteString {
   return bound.endsWith('\x01') ? `${bound.slice(0, -1)}\0` : bound;
 }
 
-/** The notices of an ended session exist only in history, and belong to no user. */
+/**
+ * Returns the permission to read a range within one open session's notices; undefined otherwise.
+ * The notices of an ended session exist only in history, and belong to no user.
+ */
 function noticesIn(
   start: ByteString,
   end: ByteString,

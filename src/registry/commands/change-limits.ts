@@ -5,10 +5,10 @@ import { registryError } from '../limit-checks.ts';
 import type { RegistryResult } from '../schema/types.ts';
 
 /**
- * Activates the limits that have changed in the nodes' options. Stored data that exceeds them is
- * kept. The other limits keep their values, which operators may have changed. This matters because
- * a leader proposes its options again before it has applied its whole log, and proposes new ones
- * after the cluster's level has risen.
+ * Applies only the limits that differ from the previously configured ones. The other limits keep
+ * their values, so that changes made by operators survive when a leader proposes its options again.
+ * A leader does so before it has applied its whole log, and after the cluster's level has risen.
+ * Stored data that exceeds a new limit is kept.
  */
 function setLimits(
   { state }: ExecutionContext,
@@ -28,7 +28,7 @@ function changesBetween(before: RegistryLimits, after: RegistryLimits): Partial<
   return Object.fromEntries(changed.map((name) => [name, after[name]]));
 }
 
-/** Stored data that exceeds a lowered limit is kept. */
+/** Applies a command that changes limits. Stored data that exceeds a lowered limit is kept. */
 export function changeLimits(
   context: ExecutionContext,
   command: CommandOf<'setLimits' | 'setMemoryLimit' | 'changeLimits'>,

@@ -4,7 +4,10 @@ import { registryError } from '../limit-checks.ts';
 import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 
-/** Kubernetes compacts every 5 minutes. After a one-off compaction, the limits must resume. */
+/**
+ * How long a client that compacts with `takesOver` manages history instead of the automatic limits.
+ * Kubernetes compacts every 5 minutes. After a one-off compaction, the limits must resume.
+ */
 const TAKEOVER_MS = 3_600_000;
 
 export function compact(
@@ -19,7 +22,8 @@ export function compact(
       `revision ${revision} is yet to come: the latest is ${store.revision}`,
     );
   }
-  // A client that manages history must not notice the cluster's automatic compactions.
+  // With `takesOver`, compare with the last such compaction only, so that automatic compactions
+  // never cause a `compacted` error for the client that manages history.
   const reached = takesOver ? compaction.takeover.revision : compaction.compactRevision;
   if (revision <= reached) {
     return registryError('compacted', `history is compacted to revision ${reached} already`);
@@ -27,8 +31,8 @@ export function compact(
   if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
   const last = (takesOver ? revision - 1 : revision) as Revision;
   return after(compactTo(compaction, last), () => {
-    // The leader's own commands have no node name. Only its compactions are hidden from idle
-    // watches.
+    // An empty node name means that the leader proposed this compaction. Idle watches survive
+    // those, but must notice a client's compaction.
     if (node !== '') compaction.deletes.forgetUpTo(last);
     return { type: 'done', revision: store.revision };
   });

@@ -11,7 +11,10 @@ import {
 } from '../schema/timer-record.ts';
 import { MachineRecordChanges } from './machine-records.ts';
 
-/** The dead letter changes of one command. `MAX_BATCH` changes are allowed for any `maxTxnOps`. */
+/**
+ * Buffers one command's changes to dead letters. A command may make `MAX_BATCH` changes even if
+ * `maxTxnOps` is lower.
+ */
 export class DeadLetters {
   readonly #context: ExecutionContext;
   readonly #records: MachineRecordChanges;
@@ -27,8 +30,8 @@ export class DeadLetters {
   }
 
   /**
-   * Returns false if the machine has `maxMachineTimers` dead letters. No dead letter is ever
-   * dropped to make space: the caller keeps the work, and tries again later.
+   * Adds a dead letter. Returns false if the machine already has `maxMachineTimers` of them. Old
+   * ones are never evicted: the caller keeps the failed timer or effect, and retries later.
    */
   add(machine: ByteString, id: ByteString, { header, body }: TimerRecord): boolean {
     const { limits, date } = this.#context.state;

@@ -54,8 +54,9 @@ export class EndingSessions {
   }
 
   /**
-   * Must run before any session ends. A lock that a session gets only because another session ends
-   * was never reported to its client, so it needs no delay.
+   * Marks the locks that the session holds and that have a lock-delay. Must run before any queued
+   * session ends: a lock that this session gets only because another session ends was never
+   * reported to its client, so it needs no delay.
    */
   #delayPlaces(session: Session): void {
     for (const entry of session.keys) {

@@ -12,7 +12,7 @@ import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 
 /**
  * At most this many keys expire in one revision. More are spread over several revisions, so that a
- * watch never has to send an oversized one.
+ * watch never has to send an oversized revision.
  */
 const MAX_PER_REVISION = 1024;
 /**
@@ -23,8 +23,8 @@ const MAX_PER_REVISION = 1024;
 const MAX_BEFORE_COMMAND = 16;
 
 /**
- * Commands that depend on no key. The end of a session deletes the session's keys, expired or not.
- * A machine names its keys only while it runs; see `expireNamed`.
+ * Commands that name no key that would have to be expired first. The end of a session deletes the
+ * session's keys, expired or not. A machine names its keys only while it runs; see `expireNamed`.
  */
 const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'tick',
@@ -56,9 +56,10 @@ const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
 ]);
 
 /**
- * Deletes the oldest expired keys, then the expired keys that the command names. The command does
- * not depend on the remaining ones, though the end of a session may delete some of them with its
- * own cause. For a timer, `fire` also executes the timer's command, in separate revisions.
+ * Deletes the oldest expired keys, then the expired keys that the command names. Other expired keys
+ * may remain, since the command does not depend on them; the end of a session may then delete some
+ * with the cause `sessionEnded`. Expired timers go to `fire`, which executes their commands in
+ * separate revisions.
  */
 export function* expireDue(
   state: RegistryState,
@@ -112,9 +113,9 @@ function* dueOf(store: MvccStore, name: ByteString): Generator<KeyEntry> {
 }
 
 /**
- * Deletes a key and its lock's queue entries if they have expired. This is for a command that names
- * the key only during execution, and it must not have changed them yet. Timers remain until
- * `expireDue` fires them.
+ * Deletes a key and its lock's queue entries if they have expired. Used for machine commands, whose
+ * keys are known only during execution. Call it before the command changes the key. Timers remain
+ * until `expireDue` fires them.
  */
 export function expireNamed(state: RegistryState, name: ByteString): void {
   const { store } = state;

@@ -9,7 +9,10 @@ import type { RegistryState } from '../state.ts';
 export const RECORD_BYTES = 800;
 const LOCK_BYTES = 2400;
 const SESSION_BYTES = 1200;
-/** The share of the limit that is reserved for sessions in a full state, and the size of each. */
+/**
+ * The share of the memory limit that is reserved for sessions in a full state, and the bytes
+ * counted for each such session.
+ */
 const SESSION_RESERVE = 0.02;
 const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
 
@@ -26,8 +29,9 @@ export function checkMemoryGrowth(
 }
 
 /**
- * Whether the command opens one of the few sessions that are admitted even when the state is far
- * over its limit, as when it grew before level 4. Without a session no client could shrink it.
+ * Whether the command opens a session that fits in `SESSION_RESERVE`. Such a session is admitted
+ * even when the state is far over its limit, as when it grew before level 4: clients need a session
+ * to delete data.
  */
 export function fitsSessionReserve(
   state: RegistryState,

@@ -8,8 +8,9 @@ import type { RegistryResult } from '../schema/types.ts';
 import { NO_SESSION } from '../schema/basics.ts';
 
 /**
- * The hash tree lock is a record that its holder's session owns. Like any other key, it is removed
- * when the session ends or its TTL expires. Its value is the log index that all trees must reflect.
+ * Locks, updates or releases the hash trees. The lock is a record that the holder's session owns.
+ * Like any other key, it is removed when the session ends or its TTL expires. Its value is the log
+ * index that all trees must reflect.
  */
 export function changeTree(context: ExecutionContext, command: TreeCommand): RegistryResult {
   if (context.session === 0) {

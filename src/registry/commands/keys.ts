@@ -77,7 +77,7 @@ export function remove(context: ExecutionContext, command: CommandOf<'delete'>):
   return { type: 'key', revision: state.commit(), view };
 }
 
-/** Removes a key's TTL. Without a TTL, or without the key, this succeeds and changes nothing. */
+/** Removes a key's TTL. If the key is absent or has no TTL, this succeeds and changes nothing. */
 export function persist(context: ExecutionContext, command: CommandOf<'persist'>): RegistryResult {
   const { state, node } = context;
   const { key } = command;

@@ -39,7 +39,10 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   return { type: 'lock', revision: state.commit(), token, held };
 }
 
-/** Returns an error if the terms conflict with the session's own queue entry, or with another. */
+/**
+ * Returns an error if the requested terms (mode, permits, lock-delay, limit) conflict with the
+ * session's own entry in the lock's queue, or with the first entry.
+ */
 export function conflictOf(
   context: ExecutionContext,
   name: ByteString,

@@ -9,7 +9,10 @@ import { GUEST } from '../store/rights.ts';
 
 type Logins = ReadonlyMap<number, Login>;
 
-/** Adds the end date and the parent to a new login. A child never outlasts its parent. */
+/**
+ * Adds the end date and the parent to a new login. A token that was created with another token has
+ * that one as its parent, and never outlasts it.
+ */
 export function withTerms(
   { state, login: creator = GUEST }: ExecutionContext,
   login: Login,
@@ -31,7 +34,10 @@ function earlier(a = 0, b = 0): number {
   return a === 0 || b === 0 ? a + b : Math.min(a, b);
 }
 
-/** Removes the descendants of logins that are gone. Parents come before their children. */
+/**
+ * Removes the logins whose parent is gone. One pass suffices, because parents precede their
+ * children in the map.
+ */
 export function withoutOrphans(logins: Logins): Logins {
   const left = new Map(logins);
   for (const { id, parent } of logins.values()) {
@@ -45,7 +51,10 @@ export function rightsChangedAt({ store }: RegistryState): number {
   return store.find(RIGHTS_KEY)?.live?.time ?? 0;
 }
 
-/** Gives each login from level 3 its latest possible end date, identically on all replicas. */
+/**
+ * Converts logins from level 3, which lack an end date: each gets the latest date at which it could
+ * end. All replicas compute the same dates.
+ */
 export function storeEndDates(state: RegistryState): void {
   const changedAt = rightsChangedAt(state);
   const logins = new Map(state.rights.records.logins);

@@ -12,8 +12,9 @@ import { putDated, readTimer } from './timer-firing.ts';
 const TOLERANCE_MS = 60_000;
 
 /**
- * The operator's clock must confirm the leader's. Otherwise a leader whose clock is far behind
- * would make schedules repeat all their runs since that date.
+ * Sets the machines' date back to the leader's clock, if the operator's clock agrees with it.
+ * Without that check, a leader whose clock is far behind would make schedules repeat all their runs
+ * since that date.
  */
 export function resetMachineDate(
   { state }: ExecutionContext,
@@ -40,7 +41,10 @@ function* resetTimers(state: RegistryState): Steps<void> {
   }
 }
 
-/** A timer that still waits for the date that its machine set is left unchanged. */
+/**
+ * Reschedules a timer that was planned or postponed while the clock was ahead. A timer that still
+ * waits for the date that its machine set is left unchanged.
+ */
 function resetTimer(state: RegistryState, entry: KeyEntry): void {
   const now = state.leaderClock;
   const timer = readTimer(state, entry);

@@ -15,8 +15,8 @@ import { useMachines } from './machine-versions.ts';
 import { checkActive } from './machines.ts';
 
 /**
- * The machine's name can never be reused. Otherwise the log could refer to two machines by one
- * name, and a lagging replica would need the code of both.
+ * Drops a machine. Its name can never be reused: otherwise the log could refer to two machines by
+ * one name, and a lagging replica would need the code of both.
  */
 export function dropMachine(
   context: ExecutionContext,
@@ -32,7 +32,9 @@ function prefixesOf(machine: ByteString): readonly ByteString[] {
   return [eventsKey, timerKey, datedTimerKey, deadLetterKey].map((keyOf) => keyOf(machine, ''));
 }
 
-/** Ordinary keys that the machine has written are kept. */
+/**
+ * Removes the machine's state, events, timers and dead letters. Ordinary keys that it wrote stay.
+ */
 function* drop({ state, node }: ExecutionContext, machine: ByteString): Steps<void> {
   const { machines, store } = state;
   // Written first, because history listings show only the first changes of a very large revision.

@@ -20,14 +20,14 @@ export class MachineEventBuffer {
   readonly #lists = new Map<ByteString, ByteString>();
   /** For each machine, the record key of every event, in the order of emission. */
   readonly #orders = new Map<ByteString, ByteString[]>();
-  /** The size of all records. */
+  /** The total size of the buffered records, in bytes. */
   #bytes = 0;
 
   constructor(context: ExecutionContext) {
     this.#context = context;
   }
 
-  /** Throws `RejectedCall` for a topic or events that are too long. */
+  /** Buffers an event. Throws `RejectedCall` if the topic or the buffered events are too long. */
   emit(machine: ByteString, topic: ByteString, event: ByteString): void {
     const { limits } = this.#context.state;
     const key = eventsKey(machine, topic);
@@ -54,7 +54,7 @@ export class MachineEventBuffer {
     else order.push(key);
   }
 
-  /** How much the topics' records grow in memory. */
+  /** The bytes of memory that writing the buffered records would add. */
   get addedBytes(): number {
     let bytes = 0;
     for (const [key, list] of this.#records()) {
@@ -65,8 +65,9 @@ export class MachineEventBuffer {
   }
 
   /**
-   * The event list of each topic, ordered by first event. If a machine returned to an earlier
-   * topic, an additional list holds the topic number of each of its events.
+   * Returns the records to write: one event list per topic, ordered by first event. If a machine
+   * interleaved topics, an extra record lists the topic number of each event, to preserve the
+   * order.
    */
   #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
     if (this.#lists.size < 2 || this.#context.state.level < CALENDAR_LEVEL) return this.#lists;
@@ -81,7 +82,10 @@ export class MachineEventBuffer {
     return records;
   }
 
-  /** An existing topic is always allowed: its record is replaced, and history compacts itself. */
+  /**
+   * Rejects a new topic while the state may not grow. An existing topic is always allowed: its
+   * record is replaced, and compaction frees the old versions.
+   */
   #checkNewTopic(key: ByteString): RegistryError | undefined {
     const isKnown = this.#context.state.store.find(key)?.live !== undefined;
     return isKnown || mayGrow(this.#context) ? undefined : growthError('the number of its topics');

@@ -13,8 +13,9 @@ export function mayGrow({ state, timerBytes }: ExecutionContext): boolean {
 
 /**
  * Whether the state stays within the memory limit, given its machines' uncommitted changes and
- * `addedBytes` of new records. Timers may use the whole limit, so that they can free memory. So may
- * failure reports of effects, which cannot be retried or discarded until they are dead letters.
+ * `addedBytes` of new records. Ordinary commands may use `MACHINES_SHARE` of the limit. Timers may
+ * use all of it, so that they can free memory. So may a report of failed effects (`isFailure`),
+ * since an effect cannot be retried or discarded until it is a dead letter.
  */
 export function fitsInMemory(
   context: ExecutionContext,
@@ -25,7 +26,7 @@ export function fitsInMemory(
   return addedBytes <= context.state.budget.freeBytes(share);
 }
 
-/** The approximate memory of a record; 0 for an absent one. */
+/** Estimates a record's memory in bytes; 0 if `valueLength` is undefined (no record). */
 export function bytesOfRecord(key: ByteString, valueLength: number | undefined): number {
   return valueLength === undefined ? 0 : RECORD_BYTES + key.length + valueLength;
 }

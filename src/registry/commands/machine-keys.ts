@@ -21,12 +21,12 @@ type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
 export class MachineKeyChanges {
   readonly #context: ExecutionContext;
   readonly #changes = new Map<ByteString, KeyChange>();
-  /** The items of `#changes` that are not in the store yet. */
+  /** Iterates over the changes that `keep` has not yet written to the store. */
   readonly #left: Iterator<KeyChange> = this.#changes.values();
   #kept = 0;
   /** Bytes of the keys and values in `#changes`. */
   #bytes = 0;
-  /** How much the changes grow the keys in memory. */
+  /** The bytes of memory that the buffered changes would add. */
   addedBytes = 0;
 
   constructor(context: ExecutionContext) {
@@ -73,7 +73,7 @@ export class MachineKeyChanges {
     return ttlMs === 0 ? undefined : this.#context.state.store.time + ttlMs;
   }
 
-  /** The record that follows `before`. Its revisions are not known yet. */
+  /** Builds the record that would replace `before`. Revisions that are not known yet are 0. */
   protected follower(draft: Draft, before: KeyRecord | undefined): KeyRecord {
     const { key, value, session, expiresAt } = draft;
     return {
@@ -118,7 +118,10 @@ export class MachineKeyChanges {
     }
   }
 
-  /** Bounds a revision, which a watch sends at once. A single value has its own limit. */
+  /**
+   * Limits the number and total size of one command's key changes, because a watch sends a whole
+   * revision at once. A single change is bounded by the value limit instead.
+   */
   #checkSize(count: number, bytes: number): RegistryError | undefined {
     const { maxTxnOps, maxTxnReadBytes } = this.#context.state.limits;
     if (count > maxTxnOps) {
@@ -149,7 +152,7 @@ export class MachineKeyChanges {
     return this.#changes;
   }
 
-  /** Applies the first `count` changes, as part of the pending revision. */
+  /** Writes the buffered changes up to number `count` to the store, in the pending revision. */
   keep(count: number = this.count): void {
     for (; this.#kept < count; this.#kept++) this.#make(this.#left.next().value);
   }

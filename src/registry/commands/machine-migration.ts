@@ -18,7 +18,10 @@ export function tryMigration(state: RegistryState, machine: ByteString, to: numb
   return isDone;
 }
 
-/** Size limits do not apply to a migration, since it has no caller that could react to them. */
+/**
+ * Migrates a machine and activates its new version. Size limits do not apply, since a migration has
+ * no caller that could react to a rejection.
+ */
 export function migrateMachine(
   context: ExecutionContext,
   { machine, version }: CommandOf<'migrateMachine'>,

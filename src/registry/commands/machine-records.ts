@@ -13,7 +13,7 @@ export interface NewRecord {
   readonly expiresAt: number | undefined;
 }
 
-/** Changes of reserved records of one kind. */
+/** Buffers changes to one kind of reserved record: timers or dead letters. */
 export class MachineRecordChanges {
   readonly #context: ExecutionContext;
   readonly #counts: RecordCounts;
@@ -21,7 +21,7 @@ export class MachineRecordChanges {
   readonly #removed = new Set<ByteString>();
   /** The net change in each machine's record count. */
   readonly #countChanges = new Map<ByteString, number>();
-  /** How much the changes grow the records in memory. */
+  /** The bytes of memory that the buffered changes would add. */
   addedBytes = 0;
 
   constructor(context: ExecutionContext, counts: RecordCounts) {
@@ -33,7 +33,7 @@ export class MachineRecordChanges {
     return this.#counts.of(machine) + (this.#countChanges.get(machine) ?? 0);
   }
 
-  /** The value is valid until the store changes. */
+  /** Returns a record, including buffered changes. Its value is valid until the store changes. */
   find(key: ByteString): NewRecord | undefined {
     return this.#put.get(key) ?? (this.#removed.has(key) ? undefined : this.#stored(key));
   }
@@ -43,7 +43,8 @@ export class MachineRecordChanges {
   }
 
   /**
-   * Throws `RejectedCall` if one more change is too many, since a watch sends a revision at once.
+   * Throws `RejectedCall` if one more change would exceed `maxTxnOps`. The limit keeps the revision
+   * small, since a watch sends a whole revision at once.
    * @param allowed this many changes are accepted however low `maxTxnOps` is
    */
   checkChangeCount(allowed = 0): void {
@@ -59,7 +60,7 @@ export class MachineRecordChanges {
     this.#put.set(key, record);
   }
 
-  /** Returns whether there was such a record. For `allowed` see `checkChangeCount`. */
+  /** Removes a record, and returns whether it existed. For `allowed` see `checkChangeCount`. */
   remove(key: ByteString, allowed = 0): boolean {
     if (this.find(key) === undefined) return false;
     if (!this.#put.has(key)) this.checkChangeCount(allowed);

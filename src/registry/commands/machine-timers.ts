@@ -31,7 +31,7 @@ export class MachineTimerChanges {
     this.#records = new MachineRecordChanges(context, context.state.store.timers);
   }
 
-  /** How much the changes grow the timers in memory. */
+  /** The bytes of memory that the buffered timer changes would add. */
   get addedBytes(): number {
     return this.#records.addedBytes;
   }
@@ -75,7 +75,7 @@ export class MachineTimerChanges {
     }
   }
 
-  /** Sets the timer of a dead letter again, unless a schedule has been set under its id since. */
+  /** Turns a dead letter back into a timer, unless a schedule with its id has been set since. */
   restore(machine: ByteString, id: ByteString, { header, body }: TimerRecord): void {
     const key = datedTimerKey(machine, id);
     if (this.#records.find(key) !== undefined) return;
@@ -84,7 +84,7 @@ export class MachineTimerChanges {
     this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt }, MAX_BATCH);
   }
 
-  /** Returns false if the timer has fired or was cancelled before. */
+  /** Cancels a timer. Returns false if it has already fired or been cancelled. */
   cancel(machine: ByteString, id: ByteString): boolean {
     const records = this.#records;
     return records.remove(timerKey(machine, id)) || records.remove(datedTimerKey(machine, id));
@@ -116,7 +116,7 @@ export class MachineTimerChanges {
     }
     records.checkChangeCount(allowedChanges);
     const addedBytes = records.addedBytes + bytesOfRecord(key, record.value.length);
-    // The timers of one command could take more than all memory before the command ends.
+    // Check now: one command could set enough timers to exhaust memory before its final check.
     if (addedBytes > limits.maxValueBytes && !fitsInMemory(this.#context, addedBytes)) {
       throw new RejectedCall(growthError('the number of its timers'));
     }

@@ -9,9 +9,10 @@ import { checkName, registryError, show } from '../limit-checks.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
- * Versions never decrease and dropped machines stay dropped, because a leader may propose this
- * before it has applied its whole log. For the same reason, versions that `migrateMachine` must
- * activate are skipped. Throws a `WrongProgramError` if this program lacks an activated version.
+ * Activates machine versions. A leader may propose this before it has applied its whole log, so the
+ * command can be stale. Therefore versions never decrease, dropped machines stay dropped, and
+ * versions that need `migrateMachine` are skipped. Throws a `WrongProgramError` if this program
+ * lacks an activated version.
  */
 export function setMachines(
   { state }: ExecutionContext,

@@ -28,7 +28,7 @@ import { MachineKeyChanges, lengthOf } from './machine-keys.ts';
 import { type LengthChange, checkQuota } from './quotas.ts';
 import { MachineTimerChanges } from './machine-timers.ts';
 
-/** Errors are cached for retries, so the message that a machine throws is truncated to this. */
+/** The maximum length of a machine's error message. It is bounded because sessions cache errors. */
 const MAX_MESSAGE_CHARS = 1000;
 
 /** What a rejected command adds to the digest of its log entry. Its changes are rolled back. */
@@ -43,8 +43,9 @@ interface ActiveMachine {
 }
 
 /**
- * The only function that decides whether a machine exists, and in which version. It relies on the
- * record of active machines, never on the program, which may differ between replicas.
+ * Returns an active machine with its version, or an error. Only this function decides whether a
+ * machine exists. It relies on the replicated record of active machines, never on the program,
+ * which may differ between replicas.
  */
 function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | RegistryError {
   const { machines } = state;
@@ -91,7 +92,10 @@ export class OpenMachines {
     this.#heapBefore = context.state.machines.heapBytes;
   }
 
-  /** The log index, or the next unused number when several commands have shared a log entry. */
+  /**
+   * Returns a unique index for a machine command: the log index, or the next unused number when
+   * several commands have shared a log entry.
+   */
   nextIndex(): number {
     this.#lastIndex = Math.max(this.#context.index, this.#lastIndex + 1);
     return this.#lastIndex;
@@ -197,7 +201,10 @@ export function noteDigest(
   state.machines.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
 }
 
-/** Returns a rejection if this replica does not serve the machine. It is never replicated. */
+/**
+ * Returns a rejection if this replica's machine has diverged from the leader's. The rejection is
+ * local to this replica, and never the result of a log entry.
+ */
 export function checkNotDiverged(
   { machines }: RegistryState,
   machine: ByteString,
@@ -234,8 +241,8 @@ function sizeFault(
 }
 
 /**
- * Converts a machine's exception to an error result. Throws if other replicas may not have had the
- * same exception, which stops this replica.
+ * Converts a machine's exception to an error result. If the exception may be nondeterministic, so
+ * that other replicas may not have had it, throws instead, which stops this replica.
  */
 export function rejectionOf(machine: ByteString, error: unknown): RegistryError {
   if (error instanceof RejectedCall) {
@@ -249,7 +256,7 @@ export function rejectionOf(machine: ByteString, error: unknown): RegistryError 
   return registryError('invalid-command', `${show(machine)} threw: ${shown(error)}`);
 }
 
-/** Checks quotas and the memory for the result. Neither applies to a timer's command. */
+/** Checks quotas, and that there is memory to cache the result. A timer's command is exempt. */
 function checkOutcome(
   context: ExecutionContext,
   open: OpenMachines,

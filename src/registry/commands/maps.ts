@@ -152,9 +152,10 @@ export function openerLeft(
 }
 
 /**
- * Removes the map, its entries and its openers as part of the pending revision. The mark is removed
- * first, so that a watching client learns at once that the whole map is dropped. The end of a
- * session cannot be rejected, so each put bounds this work by checking `maxMapEntries`.
+ * Removes the map, its entries and its openers as part of the pending revision. The map's marker
+ * record is removed first, so that a watching client learns at once that the whole map is dropped.
+ * This may run at the end of a session, which cannot be rejected, so `mapPut` bounds the work in
+ * advance with `maxMapEntries`.
  */
 function* drop(
   state: RegistryState,

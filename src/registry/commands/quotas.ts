@@ -18,7 +18,7 @@ export interface LengthChange {
  * do not change.
  */
 export function* countKeys(store: MvccStore, prefix: ByteString): Steps<void> {
-  // Reserved keys sort first.
+  // For the empty prefix, skip the reserved keys, which begin with a zero byte.
   let items = store.chunkFrom(prefix === '' ? '\x01' : prefix);
   while (items.length > 0) {
     let [keys, bytes] = [0, 0];
@@ -91,7 +91,10 @@ function growthBy(store: MvccStore, key: ByteString, length: number | undefined)
   return { keys, bytes: keys * key.length + (length ?? 0) - (before ?? 0) };
 }
 
-/** If usage exceeds a lowered quota, changes that do not increase the usage are still allowed. */
+/**
+ * Returns an error if the growth would exceed the quota. Changes that do not increase the usage are
+ * always allowed, even above a lowered quota.
+ */
 function checkQuotaGrowth(
   { quota, keys, bytes }: QuotaTally,
   growth: Growth,

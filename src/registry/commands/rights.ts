@@ -20,13 +20,16 @@ import { GUEST, type Rights, ROOT } from '../store/rights.ts';
 import { withoutOrphans, withTerms } from './login-expiry.ts';
 import { countKeys } from './quotas.ts';
 
-/** These lists are bounded because each change copies one, and snapshots begin with all of them. */
+/**
+ * Roles, grants and users are bounded because each change copies a whole list, and a snapshot
+ * begins with all of them.
+ */
 const MAX_ROLES = 1_000;
 const MAX_GRANTS = 100;
 const MAX_USERS = 10_000;
-/** Per user. Users can create their own logins without an admin. */
+/** The maximum logins per user. It is needed because users can create logins without an admin. */
 const MAX_LOGINS = 100;
-/** A password, a certificate and a token. */
+/** The maximum logins in one `putUser` command: a password, a certificate and a token. */
 const MAX_WAYS = 3;
 const MAX_QUOTAS = 1_000;
 /**
@@ -40,15 +43,17 @@ const MIN_BYTES = 64 * KIB;
 const HASH_BYTES = 32;
 const MAX_SALT_BYTES = 64;
 /**
- * Nodes hash passwords for browsers. So no user may choose a hash that takes more than 256 MiB, or
- * eight times as long as usual.
+ * The maximum scrypt cost (N * r * p) of a password hash: 256 MiB, or eight times the usual time.
+ * It is bounded because nodes compute the hash when a browser logs in.
  */
 const MAX_HASH_WORK = 2 ** 21;
 /** From this level on, a user name may contain a colon, like `system:master` in Kubernetes. */
 const COLONS_FIRST_LEVEL = 4;
 const ROOT_STAYS = 'the role "root" is built in, and never changes';
 
-/** What a command changes, and the id of its record. */
+/**
+ * The permission records that a command replaces, and the id of the affected role, user or login.
+ */
 interface Change {
   readonly id: number;
   readonly records: Partial<RightsRecords>;
@@ -87,7 +92,10 @@ export function changeRights(context: ExecutionContext, command: RightsCommand):
   return after(countKeys(store, command.quota.prefix), () => result);
 }
 
-/** A change that makes the permissions no larger is allowed beyond the limit. */
+/**
+ * Returns an error if the permissions would exceed their size limit. A change that does not enlarge
+ * them is always allowed.
+ */
 function checkSize({ state }: ExecutionContext, changed: Rights): RegistryError | undefined {
   const share = MEMORY_SHARE * (state.budget.limit?.heapBytes ?? Infinity);
   const most = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
@@ -186,7 +194,10 @@ function checkColon({ name }: User): RegistryError | undefined {
   return registryError('invalid-argument', `a user's name has no colon, unlike ${show(name)}`);
 }
 
-/** A changed password is a new login, so clients that used the old one must log in again. */
+/**
+ * Adds or replaces a login. A replacement gets a new id, so clients that used the old password must
+ * log in again.
+ */
 function putLogin(
   context: ExecutionContext,
   records: RightsRecords,
@@ -230,8 +241,9 @@ function putLogin(
 }
 
 /**
- * Picks a login to evict when a user has too many, since browsers and scripts create one for a few
- * hours on each use. It must end no later than the new login, and have no child logins.
+ * Picks the login that ends first, to evict it when a user has too many: browsers and scripts
+ * create a login of a few hours on each use. It must end no later than the new login, and have no
+ * child logins.
  */
 function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
   const parents = new Set([...logins, added].map(({ parent }) => parent));
@@ -359,7 +371,7 @@ function checkGrant(
     );
   }
   const bounds = end === undefined ? [start] : [start, end];
-  // The end of a range of one key is the key with a zero byte.
+  // Subtract 1: the range of a single key ends at that key plus a zero byte.
   const longest = Math.max(...bounds.map((bound) => bound.length)) - 1;
   if (longest <= limits.maxKeyBytes) return undefined;
   return registryError(

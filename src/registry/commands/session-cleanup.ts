@@ -86,8 +86,8 @@ function endOwned(
 }
 
 /**
- * A lock queue entry with a lock-delay keeps its token, and becomes a key that has no session and
- * expires after the delay.
+ * Removes a key of an ended session. A lock queue entry with a lock-delay stays instead: it keeps
+ * its token, loses its session, and expires after the delay.
  */
 function removeOwned({ state: { store }, node, delayed }: EndingSessions, entry: KeyEntry): void {
   if (!delayed.has(entry)) {

@@ -30,7 +30,7 @@ export function openLease(
   return openSession(context, command, lease);
 }
 
-/** `lease`: the id that the client chose, if it did. */
+/** Opens a session, whose id is the command's log index. `lease` is a client-chosen lease id. */
 export function openSession(
   context: ExecutionContext,
   command: SessionRequest,
@@ -88,7 +88,7 @@ export function closeSession(
   return after(endSessions(endings), () => ({ type: 'done', revision: context.state.commit() }));
 }
 
-/** Skips sessions that have ended since the leader proposed this. */
+/** Ends the sessions that the leader found expired, except those that have ended since. */
 export function expireSessions(
   context: ExecutionContext,
   command: CommandOf<'expireSessions'>,
@@ -102,14 +102,18 @@ export function expireSessions(
   return after(endSessions(endings), () => ({ type: 'done', revision: state.commit() }));
 }
 
-/** Skips sessions that have ended or belong to a user. A claim ignores `maxSessions`. */
+/**
+ * Assigns sessions without an owner to the login's user, ignoring the user's `maxSessions`. Skips
+ * sessions that have ended or already belong to a user.
+ */
 export function claimSessions(
   context: ExecutionContext,
   command: CommandOf<'claimSessions'>,
 ): RegistryResult {
   const { state, login = GUEST } = context;
   const user = state.rights.userOf(login) ?? GUEST;
-  // The node that saw a renewal may not have known yet that access is closed.
+  // With access closed, a renewal gives no claim: the node that accepted it may not have known yet
+  // that access was closed.
   const renewed = state.rights.isOpen || login === NODE ? command.renewed : [];
   const claimed = user === GUEST ? [] : [...command.opened, ...renewed];
   for (const id of claimed) state.store.sessions.claim(id, user);

@@ -22,9 +22,9 @@ export function skippedEntries({ store }: RegistryState): readonly string[] {
 }
 
 /**
- * Begins a command, which is part 0 of its log entry, or part 1 and up in a batch. If the command
- * is marked, records the skip and returns a rejection in its place. The rejection is cached in the
- * session's window, so a retry gets it too and is not executed.
+ * Called before each command. `part` is 0 for a whole log entry, and 1 and up within a batch. If an
+ * operator marked the command, records the skip and returns a rejection to use instead. The session
+ * caches that rejection, so a retry gets it too and is not executed.
  */
 export function skipIfNamed(
   state: RegistryState,
@@ -51,7 +51,10 @@ export function skipIfNamed(
   return header === undefined ? rejection : { header, rejection };
 }
 
-/** Fires a timer that is due. A skipped timer is removed, and its record keeps its command. */
+/**
+ * Fires a due timer. If an operator marked it, removes it instead, and saves its command in the
+ * skip record.
+ */
 export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
   const { parts, store } = state;
   const id = suffixAfterName(timer.key);
@@ -70,7 +73,10 @@ export function fireOrSkipTimer(state: RegistryState, timer: KeyEntry): void {
   parts?.begin(state.commandPart);
 }
 
-/** A token may contain only letters and digits, but a schedule's id contains its name. */
+/**
+ * Returns a timer's name within a skip token. A token may contain only letters and digits, so a
+ * schedule's id, which contains the schedule's name, is hashed.
+ */
 function partOf(id: ByteString): string {
   return /^[\da-f]+$/.test(id) ? `t${id}` : `s${crc32(byteStringToBytes(id)).toString(16)}`;
 }

@@ -44,7 +44,10 @@ function causeOf(reason: DisconnectReason): KeyEvent['cause'] {
   return asked ? 'request' : 'sessionEnded';
 }
 
-/** Handles the end of the peer session of the edge in `entry`. Returns the remaining steps. */
+/**
+ * Removes the edge in `entry` after its peer session has ended. If the edge binds its table entry,
+ * returns the steps that erase both instead.
+ */
 export function peerEnded(
   endings: EndingSessions,
   entry: KeyEntry,

@@ -16,12 +16,12 @@ export interface Edge {
   readonly peer: SessionId;
 }
 
-/** An edge with the entry of its record in the store. */
+/** An edge, together with the store entry that records it. */
 export interface RecordedEdge extends Edge {
   readonly entry: KeyEntry;
 }
 
-/** Whether the entry is erased when the peer ends. */
+/** Whether the edge's table entry is erased when the peer session ends. */
 export function bindsEntry({ edge }: Edge): boolean {
   return edge === 'link' || edge === 'backward_link';
 }
@@ -37,7 +37,7 @@ export function putEdge(store: MvccStore, edge: Edge, node: ByteString): void {
 export function readEdge(entry: KeyEntry): RecordedEdge {
   const { session: peer, value } = entry.latest;
   const { table, key, connection } = entryOfEdge(entry.key);
-  // A spread would take several times as long.
+  // The fields are listed because an object spread would take several times as long.
   return { table, key, connection, edge: edgeOf(value[0]!), peer, entry };
 }
 

@@ -137,7 +137,7 @@ function withEdge(
   return after(endAfter(endings, erasing), result);
 }
 
-/** Idempotent. Also deletes an unacknowledged notice of the edge. */
+/** Removes an edge, and its unacknowledged notice if there is one. Idempotent. */
 function disconnect(
   context: ExecutionContext,
   command: CommandOf<'tableDisconnect'>,
@@ -182,14 +182,14 @@ function* removeEdges(
   return connections;
 }
 
-/** Skips notices that were acknowledged before or were removed with their session. */
+/** Deletes the acknowledged notices. Notices that are already gone are ignored. */
 function acknowledge(
   context: ExecutionContext,
   command: CommandOf<'acknowledgeNotices'>,
 ): Progress {
   const { session, connections } = command;
   const { limits, store: keys } = context.state;
-  // The session may have more than the limit, if that was lowered.
+  // If `maxSessionEdges` was lowered, the session may have more notices than the limit.
   const most = Math.max(limits.maxSessionEdges, keys.sessions.get(session)?.edges ?? 0);
   if (connections.length > most) {
     return registryError(
@@ -257,7 +257,10 @@ function edgeFor(
   return { table, key, edge, peer, connection: context.index as ConnectionId };
 }
 
-/** An existing entry may have a longer key than the limit, if that was lowered. */
+/**
+ * Checks that the table exists and the key is valid. An existing entry's key is always accepted,
+ * since `maxKeyBytes` may have been lowered.
+ */
 function checkEntryRef(context: ExecutionContext, ref: EntryRef): RegistryError | undefined {
   const { table, key } = ref;
   const rejection = checkTable(context, table);
@@ -272,7 +275,7 @@ function checkTable(context: ExecutionContext, table: ByteString): RegistryError
   return registryError('no-such-table', `there is no table ${show(table)}: open it first`);
 }
 
-/** The peer may have ended, but a session that cannot have been opened yet is a mistake. */
+/** Rejects a peer id that cannot have been opened yet. A peer that has ended is allowed. */
 function checkPeer({ index }: ExecutionContext, { peer }: EdgeRequest): RegistryError | undefined {
   if (peer > 0 && peer < index) return undefined;
   return registryError(
@@ -301,8 +304,8 @@ function checkTableCapacity(
 }
 
 /**
- * An edge leaves at most one notice behind, so capacity for the edge is also capacity for its
- * notice.
+ * Returns an error if the peer session has `maxSessionEdges` edges and notices. An edge turns into
+ * at most one notice, so notices need no check of their own.
  */
 function checkSessionCapacity(
   context: ExecutionContext,

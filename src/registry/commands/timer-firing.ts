@@ -21,9 +21,10 @@ import { bytesOfRecord } from './machine-growth.ts';
 import { callMachine } from './machines.ts';
 
 /**
- * The retry delay of a postponed timer is one second, or 5 ms per timer of its machine if that is
- * longer. An attempt takes two revisions, and 200 attempts a second leave history for other writes.
- * A lock rarely blocks many timers, so after `locked` the delay doubles from one second up to that.
+ * The retry delay of a postponed timer: one second, or 5 ms per timer of its machine if that is
+ * longer. This caps attempts at 200 a second, so that they, at two revisions each, do not crowd
+ * other writes out of history. A lock rarely blocks many timers, so after a `locked` error the
+ * delay starts at one second and doubles up to that value.
  */
 const RETRY = { firstMs: 1000, perTimerMs: 5 };
 /** Rejections whose cause can disappear without a change to the program. */
@@ -105,14 +106,19 @@ function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: Re
   state.commit();
 }
 
-/** The run that failed. A schedule's run gets its own id, since the schedule continues. */
+/**
+ * Returns the failed run as it is stored in a dead letter. A schedule's run gets its own id, since
+ * the schedule continues.
+ */
 function runOf(timer: DueTimer, attempts: number): DueTimer {
   const { rule, after: _after, ...header } = timer.header;
   const id = rule === undefined ? timer.id : `${header.due}${timer.id}`;
   return { ...timer, id, header: { ...header, attempts } };
 }
 
-/** Returns false if the machine has too many dead letters, or the state is full. */
+/**
+ * Stores a timer as a dead letter. Returns false if the machine has too many, or the state is full.
+ */
 function addDeadLetter(state: RegistryState, timer: DueTimer, error: ByteString): boolean {
   const { machine, id, header, body } = timer;
   const letters = new DeadLetters(leaderContext(state));
@@ -148,7 +154,8 @@ export function planSchedules(
     const timer = readTimer(state, entry);
     if (error === '') putDated(state, { ...timer, header: { ...timer.header, due } }, due);
     else if (addDeadLetter(state, timer, error)) store.remove(entry, 'request', '');
-    // With no due date in its header, the schedule does not run then and is only planned again.
+    // No space for a dead letter: retry later. Without `due` in its header, the schedule does not
+    // run at that time, and is only planned again.
     else putDated(state, timer, state.leaderClock + MISSED_MS);
   }
   return { type: 'done', revision: state.commit() };

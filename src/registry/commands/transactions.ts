@@ -135,7 +135,7 @@ class Transaction {
       case 'get':
         return { type: 'get', view: viewOf(this.#context, step.key) };
       case 'machine':
-        // Later steps read these keys.
+        // Write the machines' key changes up to this point, so that later steps can read them.
         this.#machines!.keys.keep(step.changes);
         return { type: 'machine', payload: step.payload };
       default:
@@ -155,7 +155,7 @@ class Transaction {
     return view;
   }
 
-  /** The planner has already charged the scan budget for the keys that ranges visit. */
+  /** Reads a range without a scan budget: the planner has already charged for the visited keys. */
   *#range(query: RangeQuery): Steps<TxnOpResult> {
     yield;
     const { state } = this.#context;

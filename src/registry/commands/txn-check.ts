@@ -121,8 +121,8 @@ export function changedTwice(key: ByteString): RegistryError {
 }
 
 /**
- * Returns the changes of both branches of a transaction, which may change the same keys, or the key
- * that one branch changes twice.
+ * Returns the union of both branches' changes, or else a key that one branch changes twice. The two
+ * branches may change the same key, since only one of them runs.
  */
 function* changesOf(txn: TxnCommand): Steps<Changes | ByteString> {
   const then = yield* changesOfBranch(txn.success);
@@ -144,7 +144,10 @@ function* changesOfBranch(ops: readonly TxnOp[]): Steps<Changes | ByteString> {
   return all;
 }
 
-/** Returns a key that this and an earlier operation both change, unless both delete it. */
+/**
+ * Adds the operation's changes to `all`. Returns a key that an earlier operation also changes,
+ * unless both delete it.
+ */
 function addOp(all: Changes, op: Exclude<TxnOp, TxnCommand>): ByteString | undefined {
   switch (op.type) {
     case 'put':

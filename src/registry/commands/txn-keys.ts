@@ -6,7 +6,7 @@ import { byteStringToBytes } from '../../base/index.ts';
 import { MachineKeyChanges } from './machine-keys.ts';
 import { changedTwice, covers } from './txn-check.ts';
 
-/** An operation of a transaction that reads or changes keys by itself. */
+/** A transaction operation that reads or changes keys directly, not through a machine. */
 export type KeyStep =
   | Exclude<TxnOp, TxnCommand | { type: 'increment' | 'leasePut' | 'machine' }>
   /** A put whose lease id has been resolved to a session. */
@@ -16,9 +16,10 @@ export type KeyStep =
 type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>;
 
 /**
- * Machines see the preceding operations, which are planned but not yet executed. A revision holds
- * one change per key. So a key may be changed by operations or by machines, but not by both, and
- * machines may change it only until an operation reads it.
+ * The keys as machines see them within a transaction: including the preceding operations, which are
+ * planned but not yet executed. A revision holds one change per key. So a key may be changed by
+ * operations or by machines, but not by both, and machines may change it only until an operation
+ * reads it.
  */
 export class TxnKeys extends MachineKeyChanges {
   /** The operations that change single keys. There is one for each key. */

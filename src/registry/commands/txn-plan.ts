@@ -47,7 +47,9 @@ import { isOfOneKey } from './txn-check.ts';
 import { type KeyStep, TxnKeys } from './txn-keys.ts';
 import type { RegistryState } from '../state.ts';
 
-/** The branch that will run, with those of its nested transactions. */
+/**
+ * The branch of a transaction that will run, including the chosen branches of nested transactions.
+ */
 export interface Plan {
   readonly type: 'plan';
   readonly succeeded: boolean;
@@ -57,14 +59,17 @@ export interface Plan {
 export type Step =
   | Exclude<KeyStep, { type: 'deleteRange' }>
   | { readonly type: 'deleteEntries'; readonly entries: readonly KeyEntry[] }
-  /** `changes`: the number of keys that machines have changed by then. */
+  /** `changes`: the number of keys that machines have changed up to and including this step. */
   | { readonly type: 'machine'; readonly payload: Uint8Array; readonly changes: number }
   | Plan;
 
 type PlainStep = Exclude<KeyStep, { type: 'deleteRange' }>;
 
 const NO_PAYLOAD = new Uint8Array(0);
-/** A longer value is no number, even with leading zeros. An increment reads only this much. */
+/**
+ * `increment` reads at most this many bytes, and rejects a longer value even if it is a number with
+ * leading zeros.
+ */
 const MAX_NUMBER_BYTES = 1024;
 const WHOLE_NUMBER = /^-?[0-9]+$/;
 
@@ -72,9 +77,9 @@ export class Planner {
   readonly #context: ExecutionContext;
   #deletes = 0;
   readonly #budget: ScanBudget;
-  /** The most bytes that gets and deletes will return. */
+  /** An upper bound on the bytes that the planned gets and deletes will return. */
   readBytes = 0;
-  /** The heap that the results of reads take while the session keeps them. */
+  /** The heap bytes that the read results will take while the session caches them for retries. */
   #keptBytes = 0;
   /** The bytes of the ranges that were read in advance. */
   #rangeBytes = 0;
@@ -97,7 +102,9 @@ export class Planner {
     this.#budget = new ScanBudget(context.state.limits.maxTxnScanned, true);
   }
 
-  /** Makes the plan. It must not be used if there is a `rejection`. */
+  /**
+   * Evaluates the compares and plans the chosen branch. The plan is invalid if `rejection` is set.
+   */
   *plan(txn: TxnCommand): Steps<Plan> {
     const { state } = this.#context;
     let succeeded = true;
@@ -172,7 +179,9 @@ export class Planner {
     return query;
   }
 
-  /** Finds the session that the lease id names, or the one that the key keeps. */
+  /**
+   * Resolves a put's lease id to a session. Without a lease id, the key keeps its current session.
+   */
   #ownedPut({ type, key, value, ttlMs, lease, isSession }: LeasePut): PlainStep {
     const { store } = this.#context.state;
     const before = store.find(key)?.live;
@@ -183,7 +192,7 @@ export class Planner {
         `key ${show(key)} is absent: it has no ${what} to keep`,
       );
     }
-    // The result contains the value even if the command does not.
+    // A put that keeps the value returns that value, so it counts as a read.
     if (value === undefined) this.#willRead(key);
     else this.#putBytes.set(key, value.length);
     let session = NO_SESSION;
@@ -241,7 +250,8 @@ export class Planner {
   }
 
   /**
-   * A transaction changes each key once, so the increment will find the value that is there now.
+   * Computes an increment's result. A transaction changes each key only once, so the current value
+   * is still there when the increment runs.
    */
   #sum({ key, by }: Extract<TxnOp, { type: 'increment' }>): number {
     const { store, level } = this.#context.state;
@@ -266,7 +276,9 @@ export class Planner {
     return value + by;
   }
 
-  /** Returns the most bytes that reading the key will return. */
+  /**
+   * Charges a read of the key against `maxTxnReadBytes`, and returns an upper bound on its bytes.
+   */
   #willRead(key: ByteString): number {
     const { store } = this.#context.state;
     const record: KeyVersion | undefined = store.find(key)?.live;
@@ -279,8 +291,9 @@ export class Planner {
   }
 
   /**
-   * Reads a range in advance if there may be no memory to cache its records for a retry. Also does
-   * so for an earlier revision, where only `maxTxnScanned` bounds the keys that the scan skips.
+   * Reads a range during planning, while the transaction can still be rejected, in two cases:
+   * memory may be too short to cache the result for retries, or the range is at an earlier
+   * revision, where only `maxTxnScanned` bounds the keys that the scan skips.
    */
   *#readAhead(query: RangeQuery): Steps<void> {
     const { state, keepsResult } = this.#context;
@@ -297,7 +310,10 @@ export class Planner {
     this.#willKeep(bytes, views.length);
   }
 
-  /** Results of deletes do not count: they hold what the transaction frees. */
+  /**
+   * Counts a result that the session will cache, and sets `rejection` if memory is too short.
+   * Results of deletes are not counted: they hold only data that the transaction frees.
+   */
   #willKeep(bytes: number, records: number): void {
     if (this.#context.keepsResult !== true) return;
     this.#keptBytes += heapOfResults(bytes, records);
@@ -356,7 +372,7 @@ function placeNamed(state: RegistryState, compare: TxnCompare): KeyVersion | und
   return state.store.find(state.store.locks.keyOf(place.name, place.session))?.live;
 }
 
-/** `record` is undefined for an absent key. */
+/** Evaluates a compare against one record, which is undefined for an absent key. */
 function holdsFor(
   { store }: RegistryState,
   record: KeyVersion | undefined,

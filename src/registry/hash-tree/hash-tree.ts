@@ -17,7 +17,7 @@ import type { RegistryLimits } from '../schema/cluster-limits.ts';
 const ITEM_BYTES = 128;
 /** Keys hashed between two checks of the budget, during a scan. */
 const KEYS_PER_BATCH = 64;
-/** A tree is discarded when the history after its point exceeds `historyBytes` by this factor. */
+/** A tree is discarded when the history that it pins exceeds `historyBytes` by this factor. */
 const MAX_HISTORY = 2;
 /** A query spends this much budget on a listing before it returns `ongoing_update`. */
 const QUERY_BUDGET = 128 * 1024;
@@ -27,8 +27,8 @@ interface Limited {
 }
 
 /**
- * The hash tree of one replica: sums of the hashes of all keys and sessions at one point in the
- * log. It is not part of the replicated state, and it is built only when a client requests it.
+ * The hash tree of one replica: sums of the hashes of all keys and sessions at one log position,
+ * called the tree's point. It is not part of the replicated state, and is built only on request.
  *
  * `moveOn` sets the point, between two commands. History is then pinned at that revision, so that
  * `step` can hash `entry.at(revision)` incrementally while commands continue. Keys that change
@@ -47,7 +47,9 @@ export class HashTree implements HistoryPin {
   #root: TreeNode | undefined;
   #notes = new PendingChanges();
   #sessions = new TreeSessions([]);
-  /** The point that the tree shows, or will show once `step` has no more work. */
+  /**
+   * The log index and revision that the tree reflects (its point), once `step` has no more work.
+   */
   #index = 0;
   #revision = 0 as Revision;
   /** The compaction's `changedBytes` at the point. */
@@ -70,7 +72,7 @@ export class HashTree implements HistoryPin {
     this.#within = within;
   }
 
-  /** History is needed from this revision on. */
+  /** The oldest revision that the tree still reads, which compaction must preserve. */
   get compactRevision(): Revision {
     return this.#scanning ? this.#scanRevision : this.#revision;
   }
@@ -172,7 +174,7 @@ export class HashTree implements HistoryPin {
     if (this.#notes.overflowed && !this.#pinned) this.#forget();
   }
 
-  /** To be called when a key got a new version in the pending revision. */
+  /** Queues a key for rehashing. The store calls this when it writes a new version of the key. */
   changed(entry: KeyEntry, version: KeyVersion): void {
     const { previous } = version;
     // Only a key's first change after the point must be queued.
@@ -182,7 +184,7 @@ export class HashTree implements HistoryPin {
   }
 
   opened(session: Session): void {
-    // After an overflow this tree only serves its present point, which excludes new sessions.
+    // After the change queue overflows, the tree is never advanced, so it needs no new sessions.
     if (!this.#notes.overflowed) this.insert(this.#sessions.add(session));
   }
 
@@ -213,8 +215,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Continues the pending work for about as long as hashing `budget` bytes takes; to be called
-   * between commands. Returns false when nothing is left.
+   * Continues scanning, rehashing and listing for about as long as hashing `budget` bytes takes.
+   * Call it between commands. Returns false when no work is left.
    */
   step(budget: number): boolean {
     if (this.#mayReset) this.moveOn();

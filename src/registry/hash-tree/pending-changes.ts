@@ -1,24 +1,30 @@
 import type { TreeItem } from './tree-hash.ts';
 
 /**
- * When the queued changes exceed both this number and this share of all keys, a new scan is cheaper
- * than tracking them. So an unused tree stops costing anything.
+ * Tracking stops when the queued changes exceed both `MIN_NOTED` and `NOTED_PART` of all keys: a
+ * new scan is then cheaper, and an unused tree stops costing anything.
  */
 const MIN_NOTED = 65_536;
 const NOTED_PART = 1 / 4;
 
-/** The keys to rehash: those due at the current point, and those queued for the next one. */
+/**
+ * The keys that a hash tree must rehash: those due for its current point (the log position that it
+ * reflects), and those queued for the next point.
+ */
 export class PendingChanges {
-  /** Keys due at the present point. They are taken from the end of the last list. */
+  /**
+   * Keys to rehash for the tree's current log position. They are taken from the end of the last
+   * list.
+   */
   readonly #due: TreeItem[][] = [];
-  /** Keys that are also due, but do not count towards the limit because they are not changes. */
+  /** A new tree's initial items. They are due too, but do not count towards the overflow limit. */
   readonly #first: TreeItem[];
   #dueCount = 0;
-  /** Keys that changed after the point. */
+  /** Keys that changed after the tree's current log position. */
   #noted: TreeItem[] = [];
   #overflowed = false;
 
-  /** `first`: keys that are due at the first point. */
+  /** `first`: the items that a new tree must hash initially. */
   constructor(first: Iterable<TreeItem> = []) {
     this.#first = [...first];
   }

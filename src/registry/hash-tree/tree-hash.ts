@@ -61,15 +61,15 @@ export class Hasher {
   session(session: Session): void {
     this.#writer.reset();
     writeSessionFields(this.#writer, session);
-    // Nothing is added for other sessions, whose hashes may date from before the level rose.
+    // Optional fields are hashed only if set, so that hashes from before a level rise stay valid.
     if (session.lease !== undefined) writeLease(this.#writer, session.lease);
     if (session.opener !== 0) this.#writer.varint(session.opener);
     this.#hash(this.#writer.finish());
   }
 
   /**
-   * Mixes in four bytes at a time. Each step is reversible, so contents that differ in one word
-   * only always have different hashes.
+   * Hashes four bytes at a time. Each step is reversible, so two inputs that differ in exactly one
+   * word always have different hashes.
    */
   #hash(bytes: Uint8Array): void {
     const { length } = bytes;
@@ -94,7 +94,7 @@ export class Hasher {
   }
 }
 
-/** The bucket of its parent to which a name belongs. */
+/** Returns the bucket in which a tree node keeps the child with this name. */
 export function bucketOf(name: ByteString): number {
   let hash = name.length;
   for (let at = 0; at < name.length; at++) {

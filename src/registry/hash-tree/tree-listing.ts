@@ -111,7 +111,10 @@ export class TreeListings {
   }
 }
 
-/** Skips other sub-prefixes within the range. The store may change between two steps. */
+/**
+ * Yields the keys of a sub-prefix in batches, skipping other sub-prefixes within its range. The
+ * store may change between two batches.
+ */
 function* keysOf(
   store: MvccStore,
   prefix: ByteString,

@@ -20,7 +20,8 @@ export class TreeNode implements TreeSum {
   /** The number of keys under it. A node without keys is removed from its parent. */
   keys = 0;
   /**
-   * Most nodes have one child or none. A map for one child would take more memory than the node.
+   * A single child is stored directly: most nodes have at most one, and a map for it would take
+   * more memory than the node.
    */
   #children: TreeNode | ManyChildren | undefined;
 

@@ -4,8 +4,8 @@ import type { TreeItem } from './tree-hash.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
 /**
- * A session in the tree. Sessions have no versions: their fields never change, and this holds the
- * log index of their end for as long as a tree may need it.
+ * A session as an item of the hash tree. A session's fields never change, so it needs no versions:
+ * `endedAt` shows whether it was open at the log index that the tree reflects.
  */
 export class TreeSession implements TreeItem {
   readonly key: ByteString;

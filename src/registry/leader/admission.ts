@@ -44,7 +44,8 @@ function growthOfAll(
 }
 
 /**
- * Returns an error for a command of a machine that this node does not serve: see `MachineDigests`.
+ * Returns an error if the command uses a machine that has diverged on this node; see
+ * `MachineDigests`.
  */
 export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastError | undefined {
   const decoded = state.machines.digests.diverged.size === 0 ? undefined : decode(state, bytes);
@@ -67,7 +68,10 @@ function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {
   return command.type === 'txn' ? [...command.success, ...command.failure].flatMap(machinesIn) : [];
 }
 
-/** Bytes that cannot be read and oversized commands are rejected by `apply`, and change nothing. */
+/**
+ * Decodes a command. Returns undefined for a malformed or oversized one, which needs no admission
+ * check: `apply` rejects it without changing anything.
+ */
 function decode({ limits }: RegistryState, bytes: Uint8Array): DecodedCommand | undefined {
   try {
     const read = decodeWithin(bytes, limits);

@@ -14,7 +14,7 @@ import type { RegistryCommand } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 
-/** Structurally matches the node's interface. */
+/** What the leader knows about the members. It matches the node's interface structurally. */
 interface ClusterView {
   readonly isAgreed: boolean;
   readonly level: number;
@@ -24,8 +24,8 @@ interface ClusterView {
 }
 
 /**
- * From this share of the state's memory on, history is compacted to free memory for keys. That
- * happens before the node warns, so that a warning means that there are many keys.
+ * When the state uses this share of its memory limit, history is compacted to free memory. That
+ * happens before the node warns about memory, so that a warning is due to live keys, not history.
  */
 const NEARLY_FULL = 0.75;
 const COMPACT_AGAIN_MS = 200;
@@ -33,7 +33,10 @@ const NONE_ENDED = { id: 0, at: -Infinity };
 
 /** Once the state has reached `MACHINES_SHARE`, machines may not grow until it is below this. */
 const MACHINES_RESUME_SHARE = 0.8;
-/** The polling interval. During an upgrade it takes a while to learn all members' versions. */
+/**
+ * How often the leader checks for machine versions to activate. During an upgrade it takes a while
+ * to learn all members' versions.
+ */
 const LOOK_AGAIN_MS = 100;
 
 /**
@@ -44,7 +47,7 @@ const LOOK_AGAIN_MS = 100;
 export class RegistryLeaderSide {
   readonly leases: SessionLeases;
   readonly machines: MachineTasks;
-  /** A function, because a restore replaces the state. */
+  /** Returns the current state, which a snapshot restore replaces. */
   readonly #state: () => RegistryState;
   readonly #configured: Partial<RegistryLimits>;
   /** The configured limits with each level's defaults, cached because `due` runs at every tick. */
@@ -155,7 +158,10 @@ export class RegistryLeaderSide {
     return this.leases.query(request, time);
   }
 
-  /** See `LeaderSide`. Sessions end within a fraction of a second, which is soon enough. */
+  /**
+   * The cluster time at which the next key or timer expires; see `LeaderSide`. Sessions are left
+   * out: they are ended within a fraction of a second anyway.
+   */
   get nextDueAt(): number {
     const { store, nextDatedAt } = this.#state();
     return Math.min(store.expiry.nextAt, nextDatedAt);
@@ -172,7 +178,10 @@ export class RegistryLeaderSide {
     );
   }
 
-  /** Alternates between timers and machine tasks, so that neither backlog starves the other. */
+  /**
+   * Alternates between expiry (sessions, ticks) and machine tasks, so that neither starves the
+   * other.
+   */
   #maintenanceDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
     this.#machinesGoFirst = !this.#machinesGoFirst;
@@ -195,8 +204,9 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * Deleted keys and old values stay in history for minutes. When memory is short, the older half
-   * of history is compacted repeatedly until it is small, so writes resume soon after deletes.
+   * Returns a command that compacts the older half of history, while memory is short and history is
+   * large. Otherwise deleted keys and old values would occupy memory for minutes, and writes could
+   * not resume soon after deletes.
    */
   #compactionDue(time: number, stateShare: number): Uint8Array | undefined {
     if (!this.#leading || stateShare < NEARLY_FULL) return undefined;
@@ -226,7 +236,8 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * Encodes a command that clients can also send, so it needs the node's login to be authorized.
+   * Encodes a leader's command with the node's login. Clients can send the same command types, so
+   * these are authorized when applied.
    */
   #ordered(command: RegistryCommand): Uint8Array {
     const mayHaveLogin = this.#state().level >= RIGHTS_LEVEL;
@@ -234,7 +245,8 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * Proposes the limits again if the opening proposal was lost, or an older leader's came after it.
+   * Proposes the limits again if the proposal from `opening` was lost, or was overwritten by an
+   * older leader's proposal.
    */
   #limitsDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#proposedAt + PROPOSE_AGAIN_MS) return undefined;

@@ -16,8 +16,9 @@ import type { SessionId } from '../schema/basics.ts';
 /** A proposal that had no effect is retried after this much cluster time. */
 export const PROPOSE_AGAIN_MS = 1000;
 /**
- * While a key has a TTL and the log is idle, a tick records the cluster time after a quarter of the
- * key's remaining time, within these bounds. After a full restart, time resumes from there.
+ * While a key has a TTL and the log is idle, the leader writes the cluster time to the log with a
+ * tick. It does so after this share of the key's remaining time, clamped to `NOTED_AFTER_MS`. After
+ * a restart of the whole cluster, time resumes from the last such entry.
  */
 const NOTED_SHARE = 1 / 4;
 const NOTED_AFTER_MS = [1_000, 60_000] as const;
@@ -26,7 +27,9 @@ const MAX_EXPIRED_TOGETHER = 512;
 /** How many stale leases of closed sessions are tolerated, plus one for each open session. */
 const STALE_LEASES = 1024;
 
-/** Bounds the work of one lease query. Further keys count as readable. */
+/**
+ * The most keys that one lease query checks for read permission. Further keys count as readable.
+ */
 const MAX_KEYS_CHECKED = 10_000;
 
 /** The lease state of a session that has ended. */
@@ -37,19 +40,19 @@ interface Lease {
   readonly ttlMs: number;
   /** The cluster time at which the session expires. Renewals extend it. */
   deadline: number;
-  /** The time by which the queue is ordered; never after the deadline. */
+  /** The lease's sort key in the expiry queue, in cluster time. Renewals do not update it. */
   queuedAt: number;
   /** The session's end has been proposed, so it can no longer be renewed. */
   expiring: boolean;
 }
 
 /**
- * Knows when each session ends unless it is kept alive. Only the leader has this: keep-alives are
- * not written to the log, only the end of a session is. A new leader does not know of earlier
- * renewals, so it gives every session its full TTL.
+ * Tracks when each session expires unless it is kept alive. Only the leader has these deadlines:
+ * keep-alives are not written to the log, only the end of a session is. A new leader does not know
+ * of earlier renewals, so it gives every session its full TTL.
  */
 export class SessionLeases {
-  /** A function, because a restore replaces the state. */
+  /** Returns the current state, which a snapshot restore replaces. */
   readonly #state: () => RegistryState;
   #leading = false;
   readonly #leases: Map<SessionId, Lease> = new Map();
@@ -91,7 +94,7 @@ export class SessionLeases {
     this.#now = 0;
   }
 
-  /** Adds the lease of a session that was opened at `time` of the log. */
+  /** Adds the lease of a session that was opened at cluster time `time`. */
   opened(session: SessionId, ttlMs: number, time: number): void {
     // A retried command returns the session again, which has its lease already.
     if (!this.#leading || this.#leases.has(session)) return;
@@ -131,7 +134,7 @@ export class SessionLeases {
     }
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
-    // Readers of a key see its lease id, and must not mistake a live lease for an ended one.
+    // A user who may read a key sees its lease id, so that lease must not appear to have ended.
     let checksLeft = MAX_KEYS_CHECKED;
     const mayRead = ({ key }: KeyEntry): boolean =>
       --checksLeft < 0 || (!isReserved(key) && rights.mayUseKey(login, 'read', key));

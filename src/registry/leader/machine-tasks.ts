@@ -8,10 +8,16 @@ import { suffixAfterName, nameIn } from '../schema/reserved-keys.ts';
 import { CALENDAR_LEVEL, decodeTimer } from '../schema/timer-record.ts';
 import type { RegistryState } from '../state.ts';
 
-/** A date takes about 0.3 ms to compute, and up to 10 ms if there is none. */
+/**
+ * The most schedules planned in one command. Computing a next run takes about 0.3 ms, and up to 10
+ * ms if the schedule has none.
+ */
 const PLANS_PER_COMMAND = 64;
 const MAX_ERROR_CHARS = 500;
-/** Each digest command costs a sync. After a crash, the entries of this period have no digests. */
+/**
+ * How often the leader proposes digests. Each proposal costs a disk sync. After a crash, the
+ * entries of the last interval have no digests.
+ */
 const DIGESTS_EVERY_MS = 250;
 const DIGESTS_PER_COMMAND = 10_000;
 const MIGRATE_AGAIN_MS = 60_000;
@@ -37,7 +43,10 @@ export class MachineTasks {
     return this.#digestsDue(time) ?? this.#plans();
   }
 
-  /** The date never decreases, so a clock that was once ahead delays all schedules. */
+  /**
+   * Warns if the machines' date is ahead of the leader's clock. That date never decreases, so a
+   * clock that was once ahead delays all schedules.
+   */
   #checkDate(time: number): void {
     const { machines, dates } = this.#state();
     const aheadMs = machines.lastDate - (time + dates.origin);
@@ -62,7 +71,9 @@ export class MachineTasks {
     return undefined;
   }
 
-  /** The command with the digests that the log lacks; undefined if it has all. */
+  /**
+   * Returns a command with the digests that are not in the log yet; undefined if there are none.
+   */
   digests(): Uint8Array | undefined {
     const machines = this.#state().machines.digests.unchecked(DIGESTS_PER_COMMAND);
     if (machines.length === 0) return undefined;

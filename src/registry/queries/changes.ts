@@ -1,4 +1,4 @@
-/** The changes that history still has, newest first. */
+/** The `changes` query: lists the changes that are still in history, newest first. */
 import { checkBounds, MAX_PAGE_BYTES } from './key-limits.ts';
 import { checkKeyRange } from './ranges.ts';
 import { findSessions } from './past-sessions.ts';
@@ -18,7 +18,7 @@ import type { QueryResponse } from '../schema/query-types.ts';
 import type { KeyRange } from '../schema/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from '../schema/basics.ts';
 
-/** The registry's own records that mean something to users. */
+/** The kinds of reserved records that a listing of all changes includes. */
 const SHOWN: ReadonlySet<ReservedKind> = new Set([
   'mapEntry',
   'tableEntry',
@@ -30,7 +30,10 @@ const SHOWN: ReadonlySet<ReservedKind> = new Set([
 /** The assumed size of a change or a revision, without its key and value. */
 const CHANGE_BYTES = 64;
 
-/** `isShown` selects the sessions whose labels and clients the response may describe. */
+/**
+ * Returns one page of changes. `isShown` selects the sessions whose labels and clients the response
+ * may describe.
+ */
 export function listChanges(
   state: RegistryState,
   now: number,
@@ -109,12 +112,15 @@ class ChangeReader {
     return true;
   }
 
-  /** The sessions in the revisions, as far as they are known. */
+  /** Returns the sessions that the listed revisions mention, as far as this replica knows them. */
   sessions(isShown: (session: SessionId) => boolean): PastSession[] {
     return findSessions(this.#state, new Set([...this.#named].filter(isShown)));
   }
 
-  /** `left` is the number of changed lock queue entries that were not processed. */
+  /**
+   * Returns the matching changes of a revision. `left` counts the changed lock queue entries that
+   * were skipped because the page or the budget ran out.
+   */
   #changesOf(all: Changes, revision: number): { changes: PastChange[]; left: number } {
     const { locks } = this.#state.store;
     const changes: PastChange[] = [];

@@ -12,9 +12,14 @@ import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { KeyRange, RangeQuery } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';
 
-/** The index counts expired keys until they are deleted. With more of them, a count scans. */
+/**
+ * The index counts expired keys until they are deleted, so a count must subtract them. With more
+ * expired keys than this, it scans the range instead.
+ */
 const MAX_DUE_KEYS = 4096;
-/** The size of the cache of counts, which bounds the concurrent listings that it serves. */
+/**
+ * The number of cached counts, and so of concurrent paginated listings that the cache can serve.
+ */
 const MAX_KNOWN_COUNTS = 256;
 
 /** A count at a fixed revision, which never changes. */
@@ -27,7 +32,7 @@ interface KnownCount extends KeyRange {
 /** The latest counts of each state, oldest first. They are not part of the replicated state. */
 const knownCounts = new WeakMap<RegistryState, KnownCount[]>();
 
-/** The revision of the query must stay readable until the last step. */
+/** Counts a range's keys at the query's revision, which the caller must pin until the last step. */
 export function* countAtRevision(
   state: RegistryState,
   query: RangeQuery,
@@ -48,14 +53,20 @@ export function* countAtRevision(
   return { count, next: undefined };
 }
 
-/** Whether the query covers the same range, or the remainder after a page from either end. */
+/**
+ * Whether the query's range is that of the cached count, or what remains of it after a page was
+ * read from either end.
+ */
 function isNarrowedBy(known: KnownCount, { start, end, revision }: RangeQuery): boolean {
   if (known.revision !== revision) return false;
   if (known.end === end) return known.start <= start;
   return known.start === start && end !== undefined && (known.end === undefined || end < known.end);
 }
 
-/** Subtracts the page from the previous count. Undefined if using the index is cheaper. */
+/**
+ * Computes the count as the cached count minus the keys of the page that was read since. Returns
+ * undefined if there is no cached count, or the index is cheaper.
+ */
 function* countByDifference(
   state: RegistryState,
   query: RangeQuery,

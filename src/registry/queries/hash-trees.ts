@@ -88,7 +88,7 @@ function named({ name, low, high }: TreeSum): NamedHash {
   return { name, hash: toTreeHash(low, high) };
 }
 
-/** Level 0 is short, so it is always returned completely. */
+/** Returns the query's pagination cursor. Tree level 0 is short, so it is never paginated. */
 function afterOf(query: TreeQuery): ByteString | undefined {
   if (query.type === 'treeBucket') return query.level === 0 ? undefined : query.after;
   return query.type === 'treeKeys' ? query.after : undefined;

@@ -1,6 +1,6 @@
 /**
- * Limits the length of keys, names and bounds in queries to that of keys that can exist. An
- * existing key may be longer, if the limit was lowered. Also limits the size of a response.
+ * Rejects keys, names and range bounds in queries that exceed `maxKeyBytes`, unless such a key
+ * exists because the limit was lowered. Also defines the size limit of a response page.
  */
 import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
 import { placeInKey } from '../schema/lock-queue-keys.ts';
@@ -25,8 +25,8 @@ export function checkBounds(state: RegistryState, range: KeyRange): RegistryErro
 }
 
 /**
- * For transactions. All replicas must agree, so this ignores deleted keys: one replica may keep
- * their history for longer than another.
+ * Like `checkBounds`, for transactions. All replicas must agree on the result, so this ignores
+ * deleted keys: one replica may keep their history for longer than another.
  */
 export function checkTxnBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
   if (state.level === FIRST_LEVEL || isShort(state, range)) return undefined;
@@ -44,7 +44,7 @@ export function checkLockName(state: RegistryState, name: ByteString): RegistryE
   return tooLong('lock name', name, maxKeyBytes);
 }
 
-/** For a key that a get did not find. */
+/** Returns an error if a key that a get did not find is longer than `maxKeyBytes`. */
 export function checkSoughtKey(
   { limits: { maxKeyBytes } }: RegistryState,
   key: ByteString,

@@ -7,12 +7,15 @@ import type { RegistryState } from '../state.ts';
 import type { ChangeType, PastChange } from '../schema/past-types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** Rebuilding a queue, and each entry in it, costs this many times as much as visiting a key. */
+/**
+ * The scan budget units for rebuilding a lock queue, and for each of its entries. Visiting a key
+ * costs 1.
+ */
 export const PLACE_UNITS = 10;
 
-/** A lock's queue after the last revision that was read, and the places in it. */
+/** A lock's queue as it was just before the revision that was read last. */
 interface PastQueue {
-  /** By the keys of their records. */
+  /** The queue's entries, by record key. */
   readonly places: Map<ByteString, QueuePlace>;
   queue: LockQueue;
 }
@@ -33,9 +36,9 @@ export class LockHistory {
   }
 
   /**
-   * `changed` holds all changes of queue entries in a revision. `wants` selects locks by name.
-   * Stops after `limit` changes, or when the budget is spent. `left` is the number of selected
-   * changes in the remaining locks.
+   * Returns the lock events of one revision. `changed` holds the revision's changes of queue
+   * entries, and `wants` selects locks by name. Stops after `limit` events, or when the budget is
+   * spent; `left` then counts the selected changes that were not processed.
    */
   changes(
     changed: readonly KeyVersion[],
@@ -83,14 +86,14 @@ export class LockHistory {
   }
 }
 
-/** The changes between two queues: first removed places, then added or granted ones. */
+/** Returns the lock events between two states of a queue: removals first, then joins and grants. */
 function compare(
   before: LockQueue,
   after: LockQueue,
   versions: readonly KeyVersion[],
 ): PastChange[] {
   const changes: PastChange[] = [];
-  // Hundreds of sessions may leave a queue together.
+  // A map avoids quadratic lookups: hundreds of sessions may leave a queue in one revision.
   const bySession = new Map(versions.map((version) => [sessionOfPlace(version.key), version]));
   const add = (type: ChangeType, { session, token }: QueuePlace): void => {
     const version = bySession.get(session);
@@ -114,7 +117,7 @@ function compare(
   return changes;
 }
 
-/** Whether the place remains only because of its lock-delay. */
+/** Whether the queue entry's session has ended, so that it remains only for its lock-delay. */
 function isDelayed({ entry }: QueuePlace): boolean {
   return entry.latest.expiresAt !== undefined;
 }

@@ -37,7 +37,10 @@ export function lockQueue(
   return { type: 'lockQueue', revision, time: state.clock.present(time), ...places };
 }
 
-/** One page of a queue, which may be absent: the places with tokens above `after`. */
+/**
+ * Returns one page of a lock's queue: the entries with tokens above `after`. `found` is undefined
+ * if the lock has no queue.
+ */
 export function placesOf(
   found: LockQueue | undefined,
   { after, limit }: { readonly after: number; readonly limit: number },
@@ -53,7 +56,7 @@ export function placesOf(
   return { queue: page.items, more: page.more };
 }
 
-/** Returns whether a place holds the lock, or an error when it is gone; see `standingOf`. */
+/** Returns whether a queue entry holds the lock, or an error if it is gone; see `standingOf`. */
 export function lockPlace(
   state: RegistryState,
   query: Extract<RegistryQuery, { type: 'lockPlace' }>,
@@ -77,9 +80,9 @@ export function lockPlace(
 }
 
 /**
- * Whether a place waits, holds the lock or is gone. `waits` can change to `held` or `gone`, and
- * `held` to `gone`, but never back. So `held` and `gone` report real events even when this replica
- * lags. A place that remains only for its lock-delay counts as gone for its session.
+ * Returns whether a queue entry waits, holds the lock or is gone. `waits` can change to `held` or
+ * `gone`, and `held` to `gone`, but never back. So `held` and `gone` report real events even when
+ * this replica lags. An entry that remains only for its lock-delay counts as gone.
  */
 export function standingOf(
   state: RegistryState,
@@ -113,8 +116,8 @@ export function listLocks(
     return page.add(info, sizeOf(info));
   });
   const { items: locks, more } = page;
-  // The time only serves to compute the age of places. A follower's own time advances only with log
-  // entries.
+  // Clients use the time only to compute the age of queue entries. It is estimated from the clock,
+  // because a follower's cluster time advances only with log entries.
   return { type: 'locks', revision: store.revision, time: state.clock.present(time), locks, more };
 }
 

@@ -1,4 +1,4 @@
-/** The filters and orders of ranges. */
+/** Filtering and sorting for range queries. */
 import { Heap } from '../../base/index.ts';
 import { compareStored, type KeyVersion } from '../store/key-version.ts';
 import { sortInSteps, type Steps } from '../steps.ts';
@@ -23,7 +23,7 @@ export function hasFilter(select: RangeSelection): boolean {
   return minModRevision + maxModRevision + minCreateRevision + maxCreateRevision > 0;
 }
 
-/** Whether the index of keys has this order, read forwards or backwards. */
+/** Whether the range is sorted by key, so that the key index already has the order. */
 export function isByKey(select: RangeSelection | undefined): boolean {
   return select === undefined || select.sortBy === 'key';
 }
@@ -44,8 +44,8 @@ function weightOfValue({ valueLength }: KeyVersion): number {
 }
 
 /**
- * Finds the first `count` versions in a sort order, and never holds more. Versions have to be added
- * in the order of their keys, which also decides between equal ones.
+ * Keeps the first `count` versions in a sort order (top-k). Add versions in key order, which also
+ * breaks ties.
  */
 export class FirstInOrder {
   readonly #byTarget: Order;

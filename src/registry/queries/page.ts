@@ -18,7 +18,7 @@ export class Page<Item> {
     return this.items.length >= this.#limit;
   }
 
-  /** Returns whether the item fit. */
+  /** Adds an item if it fits, and returns whether it did. */
   add(item: Item, bytes: number): boolean {
     this.#bytesLeft -= bytes;
     this.more = this.isFull || (this.#bytesLeft < 0 && this.items.length > 0);

@@ -1,4 +1,6 @@
-/** Locks and their queues at an earlier revision, from the history of the places in the queues. */
+/**
+ * Rebuilds locks and their queues at an earlier revision, from the history of the queue entries.
+ */
 import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { infoOf, type Leases, placesOf, sizeOf } from './locks.ts';
 import { Page } from './page.ts';
@@ -63,7 +65,7 @@ export function pastLocks(state: RegistryState, query: QueryOf<'pastLocks'>): Qu
   return { type: 'pastLocks', revision: state.store.revision, time, locks: page.items, next };
 }
 
-/** The queue as it was at a revision. Its places were granted by the same rules as now. */
+/** Rebuilds a lock's queue at a revision. Its holders follow from the same rules as now. */
 function queueAt(
   state: RegistryState,
   present: LockQueue,
@@ -73,20 +75,20 @@ function queueAt(
   return queueOf(present.key, placesAt(state, present, revision, budget).values());
 }
 
-/** Builds the queue of a lock from its places, in any order. */
+/** Builds a lock's queue from its entries, which may be given in any order. */
 export function queueOf(name: ByteString, places: Iterable<QueuePlace>): LockQueue {
   const queue = new LockQueue(name);
   for (const place of [...places].toSorted((a, b) => a.token - b.token)) queue.join(place);
   return queue;
 }
 
-/** The place that a stored version represents. */
+/** Converts a stored version to the lock queue entry that it represents. */
 export function placeIn(version: KeyVersion): QueuePlace {
   const { terms } = readStoredTerms(version.stored);
   return placeOf(new KeyEntry(version), sessionOfPlace(version.key), terms);
 }
 
-/** The places in a lock's queue at a revision, by the keys of their records. */
+/** Returns the entries of a lock's queue at a revision, by record key. */
 export function placesAt(
   state: RegistryState,
   { entries }: LockQueue,

@@ -34,7 +34,10 @@ export function findSessions(state: RegistryState, ids: ReadonlySet<SessionId>):
   return sessions;
 }
 
-/** Whether a login may see an open or ended session: its user's own, or any with `sessions`. */
+/**
+ * Whether a login may see an open or ended session. Users see their own sessions, and the
+ * `sessions` permission shows all.
+ */
 export function maySeeSession(
   { store, ended, rights }: RegistryState,
   login: number,
@@ -42,7 +45,7 @@ export function maySeeSession(
 ): boolean {
   if (rights.may(login, { type: 'power', power: 'sessions' })) return true;
   const user = rights.userOf(login);
-  // Guests are unrelated clients that share one user.
+  // Anonymous clients all share the user `GUEST`, so ownership would expose each other's sessions.
   return user !== GUEST && (store.sessions.get(id) ?? ended.get(id))?.owner === user;
 }
 
@@ -133,7 +136,7 @@ export function pastSessions(
   gone.sort((a, b) => a.id - b.id);
   function* openThen(): Generator<Session> {
     for (const session of store.sessions.after(after)) {
-      // All further ones were opened later.
+      // Sessions are in order of opening, so all further ones were opened later too.
       if (!wasOpened(session)) return;
       yield session;
     }

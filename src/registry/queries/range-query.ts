@@ -11,8 +11,9 @@ import type { QueryResponse } from '../schema/query-types.ts';
 import type { RangeQuery } from '../schema/types.ts';
 
 /**
- * The result is as of the first step, and is valid until the next command. No command may be
- * unfinished during a step. A caller that gives up has to call `return`.
+ * Runs a range query as of its first step. The result is valid until the next command. Steps must
+ * run between commands, never during an unfinished one. A caller that abandons the generator must
+ * call `return`, which unpins history.
  */
 export function* runRangeQuery(
   state: RegistryState,

@@ -48,12 +48,15 @@ export class RangeReader {
     state.compaction.pin(this.#pin);
   }
 
-  /** The reader is closed, or one of its revisions is gone. Its steps and records are invalid. */
+  /**
+   * Whether the reader is closed or a revision of it is gone. Its steps and records are then
+   * invalid.
+   */
   get isLost(): boolean {
     return this.#isReleased || !this.#isCurrent();
   }
 
-  /** `more`: the limit has left out some records. */
+  /** Reads a range. `more` is true if the query's limit left out records. */
   *read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }> {
     const limit = query.limit === 0 ? Infinity : query.limit;
     const { records } = yield* firstRecords(this.#state, ...this.#fixed(query), limit + 1);
@@ -81,7 +84,10 @@ export class RangeReader {
     return [{ ...query, revision }, new ScanBudget(Infinity, false, this.#dueTimes.get(revision))];
   }
 
-  /** Compacted history is kept for the reader only while the node has memory to spare. */
+  /**
+   * Returns the revision from which history is pinned. Releases the reader if the compacted history
+   * that it pins takes too much memory.
+   */
   #keptRevision(): Revision {
     const { compaction, budget, store } = this.#state;
     this.#isReleased ||= this.#oldest < compaction.compactRevision && budget.hasMuchGarbage;

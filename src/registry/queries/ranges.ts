@@ -34,7 +34,7 @@ export interface RangeRead {
 
 export interface RangeCount {
   readonly count: number;
-  /** As in `RangeRead`. */
+  /** The key from which to continue counting, if the scan budget was spent. */
   readonly next: ByteString | undefined;
 }
 
@@ -90,7 +90,7 @@ export function* readRange(
   return { views, more: next !== undefined, bytes, next };
 }
 
-/** Stops a scan in key order one record after this many bytes were found. */
+/** A size limit for a scan in key order. The scan stops one record after `bytes` is exceeded. */
 interface SizeLimit {
   readonly bytes: number;
   readonly size: (record: KeyVersion) => number;
@@ -134,7 +134,7 @@ export function* firstRecords(
   return { records: yield* found.sorted(), next };
 }
 
-/** Counts for a transaction, including its pending changes. */
+/** Counts the keys of a range within a transaction, including its pending changes. */
 export function* countRange(
   state: RegistryState,
   query: RangeQuery,

@@ -7,9 +7,9 @@ import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
 import type { RangeQuery } from '../schema/types.ts';
 
 /**
- * Returns versions in key order that include the range's first `wanted`. This works for queries
- * with a minimum revision, and for those sorted by descending revision. Returns undefined if
- * history is too short, or if scanning the range is cheaper.
+ * Finds a range's first `wanted` results by walking history backwards. Returns a superset of them,
+ * in key order. This works for queries with a minimum revision, and for those sorted by descending
+ * revision. Returns undefined if history is too short, or if scanning the range is cheaper.
  */
 export function* recentVersions(
   { store, compaction }: RegistryState,
@@ -27,11 +27,12 @@ export function* recentVersions(
   const keys = store.countLive(query);
   if (keys <= ITEMS_PER_STEP) return undefined;
   const revisions = Math.max(1, revision - oldest + 1);
-  // A scan in key order ends once it has enough, and at best each revision contributes one key.
+  // Estimate the cost of a scan instead. In key order it stops after `wanted` matches, and each
+  // revision is assumed to contribute one matching key.
   const scanned = isByKey(select) ? Math.min(keys, (wanted * keys) / revisions) : keys;
   if (scanned < (isNewestFirst ? Math.min(wanted, revisions) : revisions)) return undefined;
   const found: KeyVersion[] = [];
-  /** The versions that no version of an earlier revision can precede in the order. */
+  /** The versions that are certain to sort before any version from an earlier revision. */
   const leading = new Set<KeyVersion>();
   let visited = 0;
   for (let at: number = revision; at >= oldest && leading.size < wanted; at--) {

@@ -33,7 +33,10 @@ export function resolveRevision({ store }: RegistryState, revision: Revision): R
   return revision === 0 ? store.revision : revision;
 }
 
-/** Cluster time in ms at which a readable revision was made, or a little later for the oldest. */
+/**
+ * Returns the cluster time in ms at which a readable revision was made. For the oldest revision,
+ * that time may be unknown, and the next revision's is used.
+ */
 export function timeOfRevision({ store, compaction }: RegistryState, revision: Revision): number {
   const { compactRevision, compactTime } = compaction;
   if (revision === compactRevision && compactTime !== undefined) return compactTime;
@@ -42,9 +45,10 @@ export function timeOfRevision({ store, compaction }: RegistryState, revision: R
 }
 
 /**
- * The cluster time for `ScanBudget.dueAt`. Later pages of a range are read at the revision of the
- * first page, and must leave out the same keys. The time of the oldest readable revision is not
- * known on every replica, so reads there leave out none.
+ * Returns the cluster time at which a read of `revision` treats keys as expired
+ * (`ScanBudget.dueAt`). It depends on the revision, so that all pages of a range omit the same
+ * keys. Not every replica knows the time of the oldest readable revision, so reads there omit no
+ * keys.
  */
 export function dueTimeOf({ store, compaction }: RegistryState, revision: Revision): number {
   if (revision === 0 || revision === store.revision) return store.time;

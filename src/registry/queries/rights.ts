@@ -21,7 +21,8 @@ export function shownRights(
   if (user === undefined)
     return registryError('not-logged-in', 'this login has ended: log in again');
   const shown = all ? rights.records : ownPart(rights, login, user);
-  // Clients add a token's lifetime to this, and a follower only knows the time of its last entry.
+  // Estimate the current cluster time: clients add a token's lifetime to it, and a follower only
+  // knows the time of its last log entry.
   const time = clock.present(now);
   const ends = new Map(loginEnds.sorted.map((end) => [end.id, Math.max(1, end.time)]));
   const logins = Array.from(shown.logins, ([id, one]) => {

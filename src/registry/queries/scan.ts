@@ -18,11 +18,13 @@ const BYTES_PER_UNIT = 64;
  * one for every 64 bytes of values that are compared.
  */
 export class ScanBudget {
-  /** Whether all replicas must spend the same. Otherwise keys that are deleted are free. */
+  /**
+   * Whether all replicas must spend the same number of units. If false, deleted keys cost nothing.
+   */
   readonly replicated: boolean;
   /**
-   * Keys that were due at this cluster time are left out, although they are not deleted yet. By
-   * default none is.
+   * Keys that have expired by this cluster time are omitted, even if they are not deleted yet. By
+   * default no key is omitted.
    */
   readonly dueAt: number;
   /** The units that were spent so far. */
@@ -50,11 +52,11 @@ export class ScanBudget {
   }
 }
 
-/** For scans that are bounded in another way. */
+/** An infinite budget, for scans that are bounded in another way. */
 export const UNLIMITED: ScanBudget = new ScanBudget(Infinity, false);
 
 export interface ScannedRange extends KeyRange {
-  /** From the last key to the first. */
+  /** Whether to scan from the last key to the first. */
   readonly isBackwards?: boolean;
 }
 
@@ -85,8 +87,8 @@ export function* scanInSteps(
       return false;
     }
     const { latest } = entry;
-    // Some replicas have removed this key already, so it must not even count as the first of the
-    // range.
+    // Other replicas may have purged this tombstone, so it must affect neither the budget nor
+    // `isFirst`.
     if (latest.deleted && latest.modRevision <= freeUpTo) {
       pausesAt--;
       return true;

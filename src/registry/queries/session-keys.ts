@@ -1,4 +1,4 @@
-/** One session with the names of its keys. */
+/** The `session` query: one session with the names of its keys. */
 import { registryError } from '../limit-checks.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
@@ -50,7 +50,7 @@ function namesBehind(
   after: ByteString,
 ): { readonly names: readonly ByteString[]; readonly more: boolean } {
   let names: ByteString[] = [];
-  /** Names from this one on do not fit. */
+  /** The first name that is known not to fit in the response. */
   let end: ByteString | undefined;
   for (const { key, latest } of keys) {
     if (key <= after || key < FIRST_CLIENT_KEY || store.locks.isPlace(latest)) continue;

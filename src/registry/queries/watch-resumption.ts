@@ -8,7 +8,7 @@ import type { Steps } from '../steps.ts';
 import { ScanBudget, scanInSteps } from './scan.ts';
 
 /**
- * Returns undefined if the watch may have lost an event.
+ * Returns how a watch from a compacted revision can resume; undefined if it may have lost an event.
  * @param pinned the compact revision when the steps began; history must be pinned from there on
  */
 export function* findResumption(
@@ -18,7 +18,8 @@ export function* findResumption(
 ): Steps<Resumption | undefined> {
   const { start, end, from, wantsPuts } = watch;
   if (from <= state.compaction.deletes.knownAfter) return undefined;
-  // Go clients resume at the last revision they saw, not after it. Its puts are still known.
+  // etcd's Go clients resume at the last revision that they saw, not after it. So the puts of that
+  // revision are rebuilt from the keys that still have it as their `modRevision`.
   const events: KeyEvent[] = [];
   let [hasLostPut, hasOldKey] = [false, false];
   yield* scanInSteps(state, watch, pinned, new ScanBudget(Infinity, false), (record) => {
@@ -39,8 +40,8 @@ export function* findResumption(
 }
 
 /**
- * Skips to the range's next change. A watch that began at the oldest revision would be overtaken by
- * the next compaction.
+ * Returns the revision of the range's next change, where the watch resumes. A watch that resumed at
+ * the oldest revision would be overtaken by the next compaction.
  */
 function* nextChange(
   { store }: RegistryState,

@@ -3,7 +3,9 @@
  * its offset from the wall clock grows in steps.
  */
 
-/** Up to the cluster time `until`, in ms, dates are `origin` ms above cluster time. */
+/**
+ * A period with a constant clock offset: up to cluster time `until`, date = time + `origin`, in ms.
+ */
 export interface ClockStep {
   readonly until: number;
   readonly origin: number;
@@ -24,7 +26,7 @@ export function dateOf(steps: readonly ClockStep[], time: number): number {
   return time;
 }
 
-/** Returns the last cluster time with this date, in ms since 1970, or with an earlier one. */
+/** Returns the last cluster time whose date is at most `date`, in ms since 1970. */
 export function timeAt(steps: readonly ClockStep[], date: number): number {
   // Cluster time stood still between the end of one step and the beginning of the next.
   const next = steps.findIndex((_, i) => i > 0 && date < dateOf(steps, steps[i - 1]!.until + 1));

@@ -19,7 +19,7 @@ export const NO_LEASE: LeaseId = '0'.repeat(16) as LeaseId;
 export const LEASE_BYTES = 8;
 
 const HALF = 8;
-/** The first id above all ids of sessions. */
+/** The lowest lease id that is too large to be a session id. */
 const BEYOND_SESSIONS = leaseWith(2 ** 53);
 const FIRST_NEGATIVE = '8';
 /** The first digit of derived lease ids: they begin at 2^61. */

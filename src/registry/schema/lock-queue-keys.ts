@@ -16,7 +16,7 @@ const SLASH = 0x2f;
 /** The beginning of every key that `placeKey` makes. */
 export const PLACE_PREFIX: ByteString = '\0q';
 
-/** The key of a session's place in the queue of `lock`, from the second level on. */
+/** The reserved key of a session's entry in the queue of `lock`, from level 2 on. */
 export function placeKey(lock: ByteString, session: SessionId): ByteString {
   return PLACE_PREFIX + lock + digits(session);
 }
@@ -26,8 +26,8 @@ export function isPlaceKey(key: ByteString): boolean {
 }
 
 /**
- * The name of a session's place in the queue of `lock`: `lock/` and 16 hex digits. At the first
- * level it is also the place's key. Transactions and watches use this name at every level.
+ * The name of a session's entry in the queue of `lock`: `lock/` and 16 hex digits. At level 1 it is
+ * also the entry's stored key. Transactions and watches use this name at every level.
  */
 export function queueKey(lock: ByteString, session: SessionId): ByteString {
   return `${lock}/${digits(session)}`;
@@ -46,14 +46,16 @@ export function hasQueueShape(key: ByteString): boolean {
 }
 
 /**
- * Whether a key may be that of a place. A client's key can look like a `queueKey` by chance;
- * `LockTable.isPlace` distinguishes them.
+ * Whether a key may be that of a lock queue entry. A client's key can look like a `queueKey` by
+ * chance; `LockTable.isPlace` distinguishes them.
  */
 export function mayBePlace(key: ByteString): boolean {
   return isPlaceKey(key) || hasQueueShape(key);
 }
 
-/** The lock and the session in the key of a place; undefined for a key that cannot be one. */
+/**
+ * Parses the lock name and session from a queue entry's key; undefined for a key of another shape.
+ */
 export function placeInKey(
   key: ByteString,
 ): { readonly name: ByteString; readonly session: SessionId } | undefined {
@@ -61,14 +63,14 @@ export function placeInKey(
   return { name: lockOfPlace(key), session: sessionOfPlace(key) };
 }
 
-/** The lock in the key of a place. */
+/** Returns the lock name in a queue entry's key. */
 export function lockOfPlace(key: ByteString): ByteString {
   return isReserved(key)
     ? key.slice(PLACE_PREFIX.length, -NUMBER_DIGITS)
     : key.slice(0, -SUFFIX_LENGTH);
 }
 
-/** The session in the key of a place. */
+/** Returns the session id in a queue entry's key. */
 export function sessionOfPlace(key: ByteString): SessionId {
   return Number.parseInt(key.slice(-NUMBER_DIGITS), 16) as SessionId;
 }

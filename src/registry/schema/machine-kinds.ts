@@ -4,21 +4,21 @@
  */
 
 export const CommandKind = {
-  /** A command of the user. */
+  /** A command that the machine's author defined. */
   own: 0x63,
-  /** The ids of effects that are done. */
+  /** Acknowledges completed effects, by id. */
   acknowledgement: 0x61,
-  /** From level 4 on: failed calls of the handler of effects. */
+  /** From level 4 on: reports effects whose handler failed. */
   failures: 0x66,
-  /** From level 4 on: the ids of dead letters that run again, or are deleted. */
+  /** From level 4 on: `retry` reruns dead letters and `discard` deletes them, by id. */
   retry: 0x72,
   discard: 0x64,
 } as const;
 
 export const QueryKind = {
-  /** A query of the user. */
+  /** A query that the machine's author defined. */
   own: 0x71,
-  /** The first effects that are not acknowledged. */
+  /** Returns the oldest unacknowledged effects. */
   pending: 0x70,
   /** The properties of the state, or a page of one of them. */
   state: 0x73,
@@ -26,7 +26,10 @@ export const QueryKind = {
   effects: 0x65,
   /** Checks and encodes a command, for a client that lacks the definition. */
   encode: 0x6e,
-  /** Decodes a command for such a client. Without a command: whether the machine has a codec. */
+  /**
+   * Decodes a command, for a client that lacks the definition. Without a command, it returns
+   * whether the machine has a codec.
+   */
   decode: 0x64,
 } as const;
 

@@ -9,7 +9,7 @@ export interface MachineRequest {
   readonly body: Uint8Array;
 }
 
-/** Needs level 3. */
+/** A command for a user's state machine. Needs cluster level 3. */
 export type MachineCommand = MachineRequest & {
   /** The oldest version of the machine that can read `body`. */
   readonly needs: number;
@@ -34,7 +34,7 @@ export interface SchedulePlan {
   readonly key: ByteString;
   /** The revision of the schedule's record that the leader read. */
   readonly revision: Revision;
-  /** In ms since 1970. */
+  /** The date of the next run, in ms since 1970. */
   readonly due: number;
   /** Why there is no next run; empty if there is one. */
   readonly error: ByteString;
@@ -48,7 +48,9 @@ export interface EntryDigests {
   readonly digests: readonly number[];
 }
 
-/** These need level 4. */
+/**
+ * Commands for schedules, digests, migrations and the machines' date. They need cluster level 4.
+ */
 export type MachineMaintenanceCommand =
   | { readonly type: 'planSchedules'; readonly plans: readonly SchedulePlan[] }
   | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
@@ -72,6 +74,6 @@ export type MachineQuery = MachineRequest;
 export interface MachineReply {
   readonly type: 'machine';
   readonly revision: Revision;
-  /** Only the machine's own code reads it. */
+  /** The encoded result, which only the machine's own code reads. */
   readonly payload: Uint8Array;
 }

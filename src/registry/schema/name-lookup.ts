@@ -16,7 +16,7 @@ import type { RightsRecords } from './rights-types.ts';
 /** Records by their names, in either Unicode form. */
 export class NameIndex<Named> {
   readonly #exact: ReadonlyMap<ByteString, Named>;
-  /** Built at the first lookup without an exact match. */
+  /** The records by composed (NFC) name. Built at the first lookup without an exact match. */
   #composed: ReadonlyMap<string, Named> | undefined;
 
   constructor(entries: Iterable<readonly [ByteString, Named]>) {
@@ -36,7 +36,8 @@ function keyOf(name: ByteString): string {
     return composed(byteStringToUtf8(name));
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;
-    // No text decodes to half of a surrogate pair, so these bytes match only themselves.
+    // The name is not UTF-8. No decoded text contains a lone surrogate, so with this prefix the
+    // name matches only itself.
     return `\ud800${name}`;
   }
 }
@@ -53,8 +54,7 @@ export function findNamed<Named extends { readonly name: ByteString }>(
 /**
  * Whether `name` means the caller, who then needs no permission to read other users. For an admin
  * only the exact spelling counts, since the other Unicode form may name another user.
- *
- * @param own the caller's own part of the records
+ * @param own the access control records that describe the caller
  */
 export function isOwnName(own: RightsRecords, caller: number, name: string): boolean {
   const user = findNamed(own.users.values(), name);

@@ -8,8 +8,8 @@ import type { KeyEvent, KeyRange, LockInfo, SessionInfo } from './types.ts';
 export const MAX_ASKED = 1000;
 
 /**
- * "As of `revision`" means the last moment at which that revision was the latest. `limit` is 0 for
- * no limit, but the size of a response is always limited.
+ * A query about history. It sees the state at the last moment at which `revision` was the latest.
+ * `limit` is 0 for no limit, but the size of a response is always limited.
  */
 export type PastQuery =
   /** The locks that were held, by name. */
@@ -23,7 +23,7 @@ export type PastQuery =
       readonly type: 'pastQueue';
       readonly name: ByteString;
       readonly revision: Revision;
-      /** Only places with a higher token; 0 for all. */
+      /** Only queue entries with a higher token; 0 for all. */
       readonly after: number;
       readonly limit: number;
     }
@@ -47,7 +47,7 @@ export type PastQuery =
       readonly before: Revision;
       /** Only revisions above this one. */
       readonly after: Revision;
-      /** The number of revisions; 0 for no limit. */
+      /** The maximum number of revisions; 0 for no limit. */
       readonly limit: number;
     })
   /** The sessions that made these revisions: at most `MAX_ASKED`. */
@@ -110,7 +110,7 @@ interface LocalKnowledge {
    * not know which session made a revision, or which sessions have ended.
    */
   readonly knownAfter: Revision;
-  /** The node's clock at earlier cluster times. */
+  /** The offsets of the node's wall clock from cluster time, to convert past times to dates. */
   readonly clock: readonly ClockStep[];
 }
 
@@ -153,23 +153,26 @@ export type PastResponse =
   | {
       readonly type: 'authors';
       readonly revision: Revision;
-      /** In the order of the query; 0 for no session, or if this replica does not know it. */
+      /**
+       * The session of each queried revision; 0 for no session, or if this replica does not know
+       * it.
+       */
       readonly authors: readonly SessionId[];
-      /** These sessions, as far as the replica knows them. */
+      /** Details of the sessions in `authors`, as far as the replica knows them. */
       readonly sessions: readonly PastSession[];
     }
   | {
       readonly type: 'owners';
       readonly revision: Revision;
-      /** In the order of the query, sessions first. */
+      /** The user of each queried session, then of each queried revision. */
       readonly owners: readonly SessionOwner[];
     };
 
 /** The user that owns a session, or that made a revision. */
 export interface SessionOwner {
-  /** 0 for a guest, and for what the replica does not know; 1 for a node. */
+  /** The user id: 0 for a guest or if the replica does not know it, and 1 for a node. */
   readonly id: number;
-  /** Empty for ids 0 and 1, and once the user was removed. */
+  /** The user name. Empty for ids 0 and 1, and once the user was removed. */
   readonly name: ByteString;
 }
 

@@ -19,16 +19,16 @@ import type {
 export type RegistryQuery =
   | { readonly type: 'get'; readonly key: ByteString }
   | RangeQuery
-  /** The places in a lock's queue, in the order of their tokens: holders come first. */
+  /** The entries of a lock's queue, in the order of their tokens: holders come first. */
   | {
       readonly type: 'lockQueue';
       readonly name: ByteString;
-      /** Only places with a higher token; 0 for all. */
+      /** Only queue entries with a higher token; 0 for all. */
       readonly after: number;
       /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
       readonly limit: number;
     }
-  /** Whether one place in a lock's queue holds the lock. */
+  /** Whether one entry of a lock's queue holds the lock. */
   | ({ readonly type: 'lockPlace' } & LockPlaceRef)
   /**
    * The locks that are held, by name from `start` (included) to `end` (excluded); to the last if
@@ -41,7 +41,7 @@ export type RegistryQuery =
       /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
       readonly limit: number;
     }
-  /** Open sessions by id, with limits as above. */
+  /** Open sessions, ordered by id. `limit` works as in `locks`. */
   | {
       readonly type: 'sessions';
       /** Only sessions with a higher id; 0 for all. */
@@ -49,14 +49,14 @@ export type RegistryQuery =
       readonly limit: number;
     }
   /**
-   * An open session, with the names of the keys that end with it, in their order. The registry's
-   * own records and places in lock queues are left out.
+   * An open session, with the sorted names of the keys that it owns. Reserved records and lock
+   * queue entries are left out.
    */
   | {
       readonly type: 'session';
       /** If 0, the session is looked up by `lease`. */
       readonly session: SessionId;
-      /** Not used unless `session` is 0. */
+      /** The lease id to look up. Used only if `session` is 0. */
       readonly lease: LeaseId;
       /** Only names after this one; '' for all. */
       readonly after: ByteString;
@@ -97,7 +97,7 @@ export type QueryResponse =
       readonly type: 'count';
       readonly revision: Revision;
       readonly count: number;
-      /** The count ends before this key: continue from it, at the same revision. */
+      /** Set if the count stopped before this key: continue from it, at the same revision. */
       readonly next: ByteString | undefined;
     }
   | {
@@ -109,9 +109,9 @@ export type QueryResponse =
       readonly more: boolean;
     }
   /**
-   * The response for a place that is in the queue. Otherwise the response is the error `not-held`,
-   * or `session-expired` once the session has ended. These errors are final, and `held` stays true
-   * until the place is removed.
+   * The response if the entry is in the lock's queue. Otherwise the response is the error
+   * `not-held`, or `session-expired` once the session has ended. These errors are final, and `held`
+   * stays true until the entry is removed.
    */
   | { readonly type: 'lockPlace'; readonly revision: Revision; readonly held: boolean }
   | {

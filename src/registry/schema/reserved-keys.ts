@@ -38,7 +38,7 @@ export const NUMBER_DIGITS = 16;
 /** A reserved key begins with a zero byte and the letter of its kind. */
 export const KIND_LENGTH = 2;
 const KEY_LENGTH_BYTES = 2;
-/** The longest key that `len` can describe. */
+/** The longest key whose length fits in the two-byte `len` field of an edge's key. */
 export const LONGEST_KEY_BYTES = 0xffff;
 /** The longest name of a table or map. */
 export const MAX_NAME_BYTES = 255;
@@ -179,8 +179,8 @@ export function mapKey(map: ByteString): ByteString {
 export const MAP_PREFIX: ByteString = '\0M';
 
 /**
- * The map's mark. It sorts before the map's entries, so a watch on the entries also reports when
- * the map itself is dropped.
+ * The key of the map's marker record. It sorts right before the map's entries, so a watch on the
+ * entries also reports when the map itself is dropped.
  */
 export function mapMarkKey(map: ByteString): ByteString {
   return `\0m${map}`;
@@ -203,7 +203,10 @@ export function openerKey(map: ByteString, session: SessionId): ByteString {
   return openerPrefix(map) + digits(session);
 }
 
-/** It sorts right before the machine's events, outside the range that release 0.3.0 watches. */
+/**
+ * The key of the record with the order of a machine's events. It sorts right before the event
+ * records, outside the range that clients of release 0.3.0 watch.
+ */
 export function eventOrderKey(machine: ByteString): ByteString {
   return `\0v${machine}`;
 }
@@ -238,7 +241,10 @@ export function deadLetterKey(machine: ByteString, id: ByteString): ByteString {
   return `\0d${machine}\0${id}`;
 }
 
-/** Timers that are due at the same time fire in id order, which is their order of creation. */
+/**
+ * Builds a timer id from the command's index and the timer's number within the command. Ids sort by
+ * creation, and timers that are due at the same time fire in id order.
+ */
 export function timerId(index: number, number: number): ByteString {
   return counted(index) + counted(number);
 }
@@ -271,7 +277,7 @@ export function nameIn(key: ByteString): ByteString {
   return key.slice(KIND_LENGTH, key.indexOf(RESERVED, KIND_LENGTH));
 }
 
-/** What follows the name in such a key. */
+/** Returns the part of a reserved key after the name and its terminating zero byte. */
 export function suffixAfterName(key: ByteString): ByteString {
   return key.slice(key.indexOf(RESERVED, KIND_LENGTH) + 1);
 }

@@ -40,9 +40,9 @@ export interface User {
   readonly name: ByteString;
   /** The ids of roles. */
   readonly roles: readonly number[];
-  /** 0: no limit of the user's own. */
+  /** The most sessions that the user may have open; 0 if only the cluster's limit applies. */
   readonly maxSessions: number;
-  /** 0: no limit. */
+  /** The user's write rate limit; 0 for no limit. */
   readonly writesPerSecond: number;
 }
 
@@ -60,7 +60,10 @@ export interface Taken {
   readonly bytes: number;
 }
 
-/** What a node needs to check a proof without knowing the secret. */
+/**
+ * The hashes with which a node verifies a client's proof of a password or token, without knowing
+ * it.
+ */
 export interface Verifier {
   readonly stored: Uint8Array;
   readonly server: Uint8Array;
@@ -86,7 +89,7 @@ export interface Login {
   /** The cluster time in ms at which the login expires; 0 for never. */
   readonly endsAt: number;
   readonly way: LoginMethod;
-  /** The end in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
+  /** The expiry date in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
   readonly endDate?: number;
   /** The id of the token that created this one, and whose end also ends it. */
   readonly parent?: number;

@@ -15,7 +15,7 @@ export const BATCHING_LEVEL = 3;
 export const MAX_PART_BYTES: number = 4 * KIB;
 /** Nodes reject longer batches. Clients put at most 60 KiB of commands into one. */
 export const MAX_BATCH_BYTES: number = 128 * KIB;
-/** The encoded length of an omitted result. */
+/** The shortest encoded part: an omitted result, which is only its length byte. */
 const MIN_PART_BYTES = 1;
 /** The tag of a batch's response. If the whole batch is rejected, the tag is that of an error. */
 const RESULTS = 31;

@@ -274,8 +274,8 @@ function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand)
 }
 
 /**
- * The node of the last decoded command. Most commands come through the same one, and share its
- * string.
+ * The node name of the last decoded command. Most commands come from the same node, so this string
+ * is reused.
  */
 let lastNode: ByteString = '';
 
@@ -313,7 +313,8 @@ export function decodeWithin(
     if (!(error instanceof TooManyItemsError)) throw error;
     return { header, isTxn: form === forms.txn, items: maxItems - reader.itemsLeft, maxItems };
   }
-  // Releases that lack the command reject it under an earlier version byte, so all releases must.
+  // If the version byte is too low for the command, older releases reject it as unknown. This
+  // release must do the same, or replicas would diverge.
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
   return { header, command };
@@ -360,9 +361,9 @@ function levelOfVersion(version: number): number {
 }
 
 /**
- * How a node treats a client's command. It rejects leader-only commands, commands with a login
- * prefix (which only nodes write), and bytes without a readable header. For operator commands, it
- * logs which client sent them. `apply` checks the rest of the command.
+ * Classifies a client's command for the node that receives it. Rejected: leader-only commands,
+ * commands with a login prefix (which only nodes write), and bytes without a readable header.
+ * Logged with their sender: operator commands. `apply` checks the rest of the command.
  */
 export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged' {
   const tag = ownTagOf(bytes);

@@ -33,7 +33,7 @@ const CODES: readonly (RegistryErrorCode | undefined)[] = [
   'rights-changed',
 ];
 
-/** Added to the number of the code if fields follow the message. */
+/** Added to the error code's number if `ErrorFields` follow the message. */
 const HAS_FIELDS = 0x80;
 
 export function writeRegistryError(

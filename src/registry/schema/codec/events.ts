@@ -64,7 +64,8 @@ function writeEvent(writer: ByteWriter, event: KeyEvent, withPrevious: boolean):
 }
 
 /**
- * Throws `MalformedBytesError` for bytes that `encodeEvents` cannot have made. Values are views.
+ * Decodes watch events. Values are views of `bytes`. Throws `MalformedBytesError` for bytes that
+ * `encodeEvents` cannot have made.
  */
 export function decodeEvents(bytes: Uint8Array): RevisionEvents[] {
   return [...decodeEventsInParts(bytes, Infinity)];

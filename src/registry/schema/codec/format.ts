@@ -12,8 +12,9 @@ import { TooManyItemsError } from './item-limit.ts';
 export const FIRST_VERSION = 5;
 
 /**
- * The first byte of the commands that a level introduces; each level adds 1. A release that does
- * not know the level stops at such a command, whereas all releases reject malformed bytes.
+ * Returns the version byte of the commands that a level introduces; each level adds 1. A release
+ * that does not know the level stops at such a command, instead of rejecting it as malformed and
+ * diverging.
  */
 export function versionOfLevel(level: number): number {
   return FIRST_VERSION + level - FIRST_LEVEL;

@@ -25,7 +25,10 @@ export interface IndexedBranch {
   readonly results: readonly IndexedOpResult[];
 }
 
-/** @param bytes a successful transaction result that this node has encoded */
+/**
+ * Decodes a transaction's result, but only records the offsets of its ranges' records.
+ * @param bytes a successful transaction result that this node has encoded
+ */
 export function* indexTxnResult(
   bytes: Uint8Array,
 ): Generator<undefined, IndexedBranch & { readonly revision: Revision }, undefined> {

@@ -1,4 +1,6 @@
-/** Bounds the lists in a command while it is decoded, so that a long one costs no work. */
+/**
+ * Limits the list items in a command while it is decoded, so that oversized lists are never read.
+ */
 import { MalformedBytesError } from '../../../base/index.ts';
 import type { CommandHeader } from '../types.ts';
 
@@ -8,7 +10,7 @@ export const SIZES_FIRST_LEVEL = 4;
 /** The most items in all lists of a command or query, unless a cluster limit bounds them. */
 export const MAX_COMMAND_ITEMS = 16_384;
 
-/** The lists that were read so far announce more items than the reader allows. */
+/** Thrown when the list lengths read so far add up to more than the reader's item limit. */
 export class TooManyItemsError extends MalformedBytesError {
   constructor() {
     super('its lists have too many items: send several smaller ones');

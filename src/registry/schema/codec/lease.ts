@@ -11,7 +11,7 @@ const LOGIN = 3;
 const RENEW = 1;
 const ARE_SESSIONS = 2;
 
-/** Encodes a query for the leader's side of the registry. */
+/** Encodes a keep-alive or lease query, which the leader's `SessionLeases` serves. */
 export function encodeLeaseQuery(query: LeaseQuery): Uint8Array {
   const ids = query.type === 'keepAlive' ? query.sessions : query.leases;
   const writer = new ByteWriter(32 + ids.length * LEASE_BYTES);
@@ -74,7 +74,7 @@ export function decodeLeaseQuery(bytes: Uint8Array, maxIds?: number): LeaseQuery
   });
 }
 
-/** Encodes a response from the leader's side of the registry. */
+/** Encodes the leader's response to a keep-alive or lease query. */
 export function encodeLeaseResponse(response: LeaseResponse): Uint8Array {
   const writer = new ByteWriter();
   writeVersion(writer);

@@ -16,7 +16,7 @@ import { readCount } from './format.ts';
 
 /**
  * Writes the number of limits, then each value. All are whole numbers, as `resolveLimits` checks.
- * The last ones are left out if older releases do not know them, and they are not used.
+ * Trailing limits that older releases do not know are omitted while they have their initial values.
  */
 export function writeLimits(writer: ByteWriter, limits: RegistryLimits): void {
   let count = LIMIT_NAMES.length;
@@ -25,7 +25,9 @@ export function writeLimits(writer: ByteWriter, limits: RegistryLimits): void {
   for (const name of LIMIT_NAMES.slice(0, count)) writer.varint(limits[name]);
 }
 
-/** The level that a cluster needs before its log may have what `writeLimits` writes. */
+/**
+ * Returns the lowest cluster level whose log may hold these limits, as `writeLimits` encodes them.
+ */
 export function levelOfLimits(limits: RegistryLimits): number {
   return levelOf(LIMIT_NAMES.filter((name) => !isUnused(name, limits)));
 }
@@ -58,7 +60,10 @@ export function readShownLimits(reader: ByteReader): RegistryLimits {
   return limits;
 }
 
-/** Limits that an older release did not write get their initial values. */
+/**
+ * Reads the first `count` limits. The rest, which an older release did not write, get initial
+ * values.
+ */
 function readNamed(reader: ByteReader, count: number): RegistryLimits {
   const limits: Record<keyof RegistryLimits, number> = { ...INITIAL_LIMITS };
   for (const name of LIMIT_NAMES.slice(0, count)) limits[name] = reader.varint();

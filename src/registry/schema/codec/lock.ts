@@ -17,7 +17,7 @@ export function modeOf(number: number): LockMode {
   return mode;
 }
 
-/** The lock-delay is written unchecked: `apply` rejects an invalid one. */
+/** Writes a lock request's terms. The lock-delay is not validated here: `apply` checks it. */
 export function writeTerms(writer: ByteWriter, terms: LockTerms): void {
   writer.u8(modeNumber(terms.mode)).varint(terms.permits).varint(terms.limit).f64(terms.delayMs);
 }

@@ -29,7 +29,7 @@ export function withLogin(login: number, command: Uint8Array): Uint8Array {
   return bytes;
 }
 
-/** Where the client's own command begins; 0 if there is no login before it. */
+/** Returns the offset at which the client's own command begins; 0 if it has no login prefix. */
 export function offsetAfterLogin(bytes: Uint8Array): number {
   if (bytes[HEADER.length - 1] !== LOGIN_TAG || bytes[0] !== VERSION) return 0;
   if ((bytes[1]! | bytes[2]! | bytes[3]! | bytes[4]!) !== 0) return 0;
@@ -38,7 +38,10 @@ export function offsetAfterLogin(bytes: Uint8Array): number {
   return at + 1;
 }
 
-/** The login before a command that begins at `start`. Throws `MalformedBytesError`. */
+/**
+ * Decodes the login id in the prefix that ends at `start`; 0 (guest) without a prefix. Throws
+ * `MalformedBytesError`.
+ */
 export function loginBefore(bytes: Uint8Array, start: number): number {
   if (start === 0) return 0;
   let login = 0;
@@ -47,7 +50,7 @@ export function loginBefore(bytes: Uint8Array, start: number): number {
   throw new MalformedBytesError('a login above 2^53 - 1');
 }
 
-/** The command as its client sent it. */
+/** Strips the login prefix, and returns the command as its client sent it. */
 export function withoutLogin(bytes: Uint8Array): Uint8Array {
   const start = offsetAfterLogin(bytes);
   return start === 0 ? bytes : bytes.subarray(start);

@@ -73,7 +73,7 @@ function readPlan(reader: ByteReader): SchedulePlan {
   return { key, revision, due: reader.varint(), error: reader.byteString() };
 }
 
-/** Each index is written as the difference from the previous one. */
+/** Writes one machine's digests. The log indexes are delta-encoded. */
 function writeDigests(writer: ByteWriter, { machine, indexes, digests }: EntryDigests): void {
   writer.byteString(machine).varint(indexes.length);
   for (const [i, index] of indexes.entries()) {

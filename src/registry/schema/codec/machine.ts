@@ -85,7 +85,7 @@ export function writeMachineReply(writer: ByteWriter, { revision, payload }: Mac
   writer.varint(revision).bytes(payload);
 }
 
-/** Reads what follows the number and the revision. */
+/** Reads a machine's reply, after its type tag and revision. */
 export function readMachineReply(reader: ByteReader, revision: Revision): MachineReply {
   return { type: 'machine', revision, payload: reader.bytes() };
 }

@@ -69,15 +69,12 @@ function readRef(reader: ByteReader): MapRef {
   return { map, created: reader.varint() as Revision };
 }
 
-/** Writes what follows the result's number. */
+/** Writes a map result, after its type tag. */
 export function writeMapResult(writer: ByteWriter, result: MapResult): void {
   writer.varint(result.revision).boolean(result.existed).varint(result.created);
 }
 
-/**
- * Reads what follows the result's number and revision; undefined if the number is not a map
- * result's.
- */
+/** Reads a map result, after its type tag and revision; undefined if `tag` is of another type. */
 export function readMapResult(
   reader: ByteReader,
   tag: number,

@@ -52,7 +52,7 @@ const MIN_CHANGE_BYTES = 7;
 const MIN_REVISION_BYTES = 6;
 const MIN_STEP_BYTES = 2;
 
-/** Writes what follows the query's number. */
+/** Writes a query about past revisions, after its type tag. */
 export function writePastQuery(writer: ByteWriter, query: PastQuery): void {
   switch (query.type) {
     case 'pastLocks':
@@ -83,7 +83,7 @@ export function writePastQuery(writer: ByteWriter, query: PastQuery): void {
   }
 }
 
-/** Returns undefined when the number is not that of a query about the past. */
+/** Reads a query about past revisions; undefined if `tag` is of another type. */
 export function readPastQuery(reader: ByteReader, tag: number): PastQuery | undefined {
   switch (tag) {
     case PastQueryTag.pastLocks: {
@@ -125,7 +125,7 @@ export function readPastQuery(reader: ByteReader, tag: number): PastQuery | unde
   }
 }
 
-/** Writes what follows the response's number. */
+/** Writes a response about past revisions, after its type tag. */
 export function writePastResponse(writer: ByteWriter, response: PastResponse): void {
   writer.varint(response.revision);
   switch (response.type) {
@@ -160,7 +160,7 @@ export function writePastResponse(writer: ByteWriter, response: PastResponse): v
   }
 }
 
-/** Returns undefined when the number is not that of a response about the past. */
+/** Reads a response about past revisions; undefined if `tag` is of another type. */
 export function readPastResponse(
   reader: ByteReader,
   tag: number,

@@ -122,8 +122,8 @@ function writeStats(writer: ByteWriter, stats: RegistryStats): void {
 }
 
 /**
- * Throws `MalformedBytesError` for anything `encodeQueryResponse` cannot have made. Values are
- * views.
+ * Decodes a query response. Values are views of `bytes`. Throws `MalformedBytesError` for bytes
+ * that `encodeQueryResponse` cannot have made.
  */
 export function decodeQueryResponse(bytes: Uint8Array): QueryResponse {
   const reader = openReader(bytes, 'answer');

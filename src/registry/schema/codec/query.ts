@@ -25,7 +25,7 @@ const Tag = {
   sessions: 4,
   stats: 5,
   locks: 6,
-  /** A range with a selection. */
+  /** A range query with `select`: filters, a sort order or `countOnly`. */
   selection: 7,
   lockPlace: 8,
   limits: 9,
@@ -186,5 +186,5 @@ function unknown(tag: number): never {
   throw new UnknownQueryError(`no query has the number ${tag}`);
 }
 
-/** A query of a later release. */
+/** Thrown for a query type that this release does not know, such as one of a later release. */
 export class UnknownQueryError extends MalformedBytesError {}

@@ -2,7 +2,9 @@ import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../
 import type { FencingToken, KeyView, LockHolder } from '../types.ts';
 import type { ByteString, KeyRecord, Revision, SessionId } from '../basics.ts';
 
-/** 0 stands for a key that never expires. */
+/**
+ * Encodes an expiry time as a number: 0 for a key that never expires, otherwise the time plus 1.
+ */
 export function expiryNumber(expiresAt: number | undefined): number {
   return expiresAt === undefined ? 0 : expiresAt + 1;
 }
@@ -34,7 +36,7 @@ export function writeRecordBody(writer: ByteWriter, record: KeyRecord): void {
     .varint(record.time);
 }
 
-/** The value is a view of the reader's bytes. */
+/** Reads what `writeRecordBody` wrote. The record's value is a view of the reader's bytes. */
 export function readRecordBody(reader: ByteReader, key: ByteString): KeyRecord {
   const value = reader.bytes();
   const createRevision = reader.varint() as Revision;

@@ -31,14 +31,17 @@ const Tag = {
   ...RightsResultTag,
 } as const satisfies Record<RegistryResult['type'], number>;
 
-/** The tag of a put's short result, which omits what the sender knows. It is not a result type. */
+/**
+ * The tag of a put's short result, which omits the key, value and node that the client sent. It
+ * decodes to a `key` result.
+ */
 const WRITTEN = 30;
 const VERSION_BYTES = 1;
 
-/** A command as its sender remembers it, to complete a short result. */
+/** The command that a client sent, from which the fields that a short result omits are restored. */
 export interface SentCommand {
   readonly command: RegistryCommand;
-  /** The node's name in its header. */
+  /** The node name in the command's header. */
   readonly node: ByteString;
 }
 

@@ -31,7 +31,7 @@ export const RightsQueryTag = { rights: 36 } as const;
 
 /** A kind's number is its index here: add new ones at the end. */
 const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
-/** A verb or power is the bit at its index. */
+/** Verbs and powers are encoded as bit sets: the index in each list is the bit number. */
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 const AUDITED = 1 << POWERS.length;
@@ -224,7 +224,9 @@ export function readRights(reader: ByteReader): RightsRecords {
   return { at, lastId, guest, secret, roles, users, logins, quotas };
 }
 
-/** Writes what level 4 has added to logins. Only snapshots contain it. */
+/**
+ * Writes the end date and parent of each login, which level 4 added. Only snapshots contain them.
+ */
 export function writeLoginTerms(writer: ByteWriter, { logins }: RightsRecords): void {
   for (const { endDate = 0, parent = 0 } of logins.values()) writer.varint(endDate).varint(parent);
 }
@@ -268,7 +270,7 @@ function idOf({ id }: { readonly id: number }): number {
   return id;
 }
 
-/** Copies, because permissions outlive the buffer that they are read from. */
+/** Reads a byte array as a copy, because permissions outlive the buffer that they are read from. */
 function readCopy(reader: ByteReader): Uint8Array {
   return new Uint8Array(reader.bytes());
 }
@@ -288,12 +290,12 @@ function oneOf<T>(all: readonly T[], number: number): T {
   return one;
 }
 
-/** Writes what follows the number of a result. */
+/** Writes the result of a permission change, after its type tag. */
 export function writeRightsResult(writer: ByteWriter, { revision, id }: RightsResult): void {
   writer.varint(revision).varint(id);
 }
 
-/** Writes what follows the number of a response. */
+/** Writes the response to a `rights` query, after its type tag. */
 export function writeRightsResponse(writer: ByteWriter, response: RightsResponse): void {
   writer
     .varint(response.revision)
@@ -305,7 +307,7 @@ export function writeRightsResponse(writer: ByteWriter, response: RightsResponse
   for (const count of response.sessions) writer.varint(count);
 }
 
-/** Reads what follows the number and the revision. */
+/** Reads the response to a `rights` query, after its type tag and revision. */
 export function readRightsResponse(reader: ByteReader, revision: Revision): RightsResponse {
   const time = reader.varint();
   const login = reader.varint();

@@ -7,7 +7,7 @@ import { readCount } from './format.ts';
 
 /** The smallest size of an encoded session. */
 const MIN_SESSION_BYTES = 7;
-/** An end's number is its index here, and 0 for an open session: add new ones at the end. */
+/** How a session ended is encoded as the index in this list: add new values at the end. */
 const ENDS: readonly (SessionEnd | 'open')[] = ['open', 'closed', 'expired', 'exit', 'unknown'];
 
 export function writeSession(writer: ByteWriter, session: SessionInfo): void {

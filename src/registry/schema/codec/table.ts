@@ -171,7 +171,7 @@ function readConnections(reader: ByteReader): ConnectionId[] {
   return connections;
 }
 
-/** Writes what follows the result's number. */
+/** Writes a table result, after its type tag. */
 export function writeTableResult(writer: ByteWriter, result: TableResult): void {
   writer.varint(result.revision);
   switch (result.type) {
@@ -191,10 +191,7 @@ export function writeTableResult(writer: ByteWriter, result: TableResult): void 
   }
 }
 
-/**
- * Reads what follows the result's number and revision; undefined if the number is not a table
- * result's.
- */
+/** Reads a table result, after its type tag and revision; undefined if `tag` is of another type. */
 export function readTableResult(
   reader: ByteReader,
   tag: number,

@@ -41,7 +41,7 @@ export const TreeQueryTag: { readonly [Type in TreeQuery['type']]: number } = {
 /** These numbers are sent from server to client: add new ones, never change one. */
 export const TreeResponseTag: { readonly [Type in TreeResponse['type']]: number } = { tree: 26 };
 
-/** An item's number is its index in its list: add new ones at the end. */
+/** Rejections and states are encoded as their index in these lists: add new ones at the end. */
 const REJECTIONS = ['locked', 'not_locked', 'not_allowed'] as const;
 const STATES = ['ready', 'not_built', 'ongoing_update', 'not_locked'] as const;
 
@@ -49,7 +49,7 @@ const MAX_PATH = 2;
 const HASH_DIGITS = 16;
 const HASH_BYTES = 8;
 
-/** Writes what follows the result's number. */
+/** Writes a hash tree result, after its type tag. */
 export function writeTreeResult(writer: ByteWriter, result: TreeResult): void {
   writer.varint(result.revision);
   if (result.type === 'treeLocked') writer.varint(result.index);
@@ -57,8 +57,7 @@ export function writeTreeResult(writer: ByteWriter, result: TreeResult): void {
 }
 
 /**
- * Reads what follows the result's number and revision; undefined if the number is not a tree
- * result's.
+ * Reads a hash tree result, after its type tag and revision; undefined if `tag` is of another type.
  */
 export function readTreeResult(
   reader: ByteReader,
@@ -77,7 +76,7 @@ export function readTreeResult(
   }
 }
 
-/** Writes what follows the query's number. */
+/** Writes a hash tree query, after its type tag. */
 export function writeTreeQuery(writer: ByteWriter, query: TreeQuery): void {
   switch (query.type) {
     case 'treeHash':
@@ -100,7 +99,7 @@ export function writeTreeQuery(writer: ByteWriter, query: TreeQuery): void {
   }
 }
 
-/** Reads what follows the query's number; undefined if the number is not a tree query's. */
+/** Reads a hash tree query, after its type tag; undefined if `tag` is of another type. */
 export function readTreeQuery(reader: ByteReader, tag: number): TreeQuery | undefined {
   switch (tag) {
     case TreeQueryTag.treeHash:
@@ -123,7 +122,7 @@ export function readTreeQuery(reader: ByteReader, tag: number): TreeQuery | unde
   }
 }
 
-/** Writes what follows the response's number. */
+/** Writes a hash tree response, after its type tag. */
 export function writeTreeResponse(writer: ByteWriter, response: TreeResponse): void {
   const { revision, state, hashes, more } = response;
   writer.varint(revision).u8(STATES.indexOf(state.type));
@@ -134,7 +133,7 @@ export function writeTreeResponse(writer: ByteWriter, response: TreeResponse): v
   for (const { name, hash } of hashes) writeHash(writer.byteString(name), hash);
 }
 
-/** Reads what follows the response's number and revision. */
+/** Reads a hash tree response, after its type tag and revision. */
 export function readTreeResponse(reader: ByteReader, revision: Revision): TreeResponse {
   const state = readState(reader);
   const more = reader.boolean();

@@ -203,7 +203,7 @@ function readLeasePut(reader: ByteReader): LeasePut {
   return { type: 'leasePut', key, value, ttlMs, lease, isSession };
 }
 
-/** Reads what follows the command's number. Values are views. */
+/** Reads a transaction, after its type tag. Values are views of the reader's bytes. */
 export function readTxn(reader: ByteReader, level: number, depth = 1): TxnCommand {
   if (depth > MAX_TXN_DEPTH) {
     throw new MalformedBytesError(`transactions nested deeper than ${MAX_TXN_DEPTH}`);
