@@ -1,6 +1,6 @@
 /**
- * Decides whether two nodes may be connected. Every transport makes these checks before it asks the
- * node itself.
+ * Decides whether two nodes may be connected. Every transport makes these checks before it calls
+ * the node's own check, `admit`.
  */
 import type { NodeId } from '../raft/index.ts';
 import type { Rejection } from '../wire/index.ts';
@@ -11,7 +11,7 @@ export interface AdmissionQuestion {
   readonly peer: PeerIdentity;
   /** The peer that the dialer wanted to reach, and its address; undefined on the accepting side. */
   readonly expected: { readonly id: NodeId; readonly address: string } | undefined;
-  /** The node's own check, made last. */
+  /** The node's own check, made last. Returns the reason to reject the peer, or undefined. */
   readonly admit: (peer: PeerIdentity) => string | undefined;
 }
 
@@ -40,7 +40,7 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
   return reason === undefined ? undefined : { code: 'configuration-mismatch', reason };
 }
 
-/** Makes the same checks for an existing connection after one side's identity has changed. */
+/** Repeats `checkPeer` for an existing connection, after one side's identity has changed. */
 export function recheckPeer(own: PeerIdentity, peer: PeerIdentity): Rejection | undefined {
   return checkPeer({ own, peer, expected: undefined, admit: () => undefined });
 }

@@ -1,4 +1,4 @@
-/** The connection between the nodes of a cluster. */
+/** The interface between a node and its transport, and the data that nodes exchange through it. */
 import type { LogIndex, Message, NodeId, SnapshotMeta } from '../raft/index.ts';
 import type { Rejection } from '../wire/index.ts';
 import type { Credentials, MembersOnRecord } from './credentials.ts';
@@ -10,17 +10,20 @@ export interface ReleaseIdentity {
   readonly newestLevel: number;
   /** The node was started with `holdLevel`. */
   readonly holdsLevel: boolean;
-  /** `StateMachine.proposedConfiguration`. */
+  /** The configuration that the node proposes: see `StateMachine.proposedConfiguration`. */
   readonly proposedConfiguration: string | undefined;
   /** The highest version of the state machine that the node supports; absent: 1. */
   readonly machineVersion?: number;
-  /** The newest versions of `StateMachine.machines` that the node has; absent: none. */
+  /**
+   * The newest version that the node supports of each of `StateMachine.machines`, by name. Absent
+   * if the node has none.
+   */
   readonly machines?: ReadonlyMap<string, number>;
 }
 
 /**
- * The position of a store. Of two copies of one store, the one that is greater in the first field
- * that differs is ahead.
+ * How far a store has advanced. To find which of two copies of a store is ahead, compare the fields
+ * in order: the first greater one wins.
  */
 export interface StorePosition {
   /** Term and index of the last entry. */
@@ -38,12 +41,13 @@ export interface StartIdentity {
   /** The position of the node's store. */
   readonly position: StorePosition;
   /**
-   * The node withholds its vote for this long after it heard a leader. Leases rely on it while the
-   * membership names no election timeout.
+   * The node promises not to vote for this long after it has heard from a leader. Leader leases
+   * rely on this value as long as the membership records no election timeout.
    */
   readonly promisedMs: number;
   /**
-   * The node's own setting, which takes effect once its peers have the same. Absent in release 0.2.
+   * The election timeout configured on this node. It takes effect once the peers are configured
+   * with the same value. Absent in release 0.2.
    */
   readonly electionTimeoutMs?: number;
   /** The bootstrap agreement that the node has stored, as text; '' for none. */
@@ -57,18 +61,18 @@ export interface StartIdentity {
   readonly listenerStoreId: string | undefined;
 }
 
-/** The memory that a node has for the replicated state, in bytes. */
+/** The memory that a node may use for the replicated state, in bytes. */
 export interface StateBudget {
-  /** In the JavaScript heap. */
+  /** The budget within the JavaScript heap. */
   readonly heapBytes: number;
-  /** In the heap and outside of it. */
+  /** The budget for heap and off-heap memory together. */
   readonly totalBytes: number;
 }
 
-/** The log entries that a node was started to skip, by their tokens. */
+/** The log entries that a node was configured at startup to skip. A token identifies each entry. */
 export interface SkipIdentity {
   readonly given: readonly string[];
-  /** Those of `given` that the node's snapshot does not cover yet. */
+  /** The tokens in `given` whose entries the node's snapshot does not cover yet. */
   readonly pending: readonly string[];
 }
 
@@ -80,10 +84,11 @@ export interface PeerIdentity extends Credentials {
   /** '' before the node knows its cluster. Nodes with different cluster ids reject each other. */
   readonly clusterId: string;
   readonly storeId: string;
-  /** Where this node can be reached. */
+  /** The `host:port` at which this node can be reached. */
   readonly address: string;
   /**
-   * The initial members as sorted `id=address`, so that bootstrapping nodes detect different lists.
+   * The initial members, as a sorted list of `id=address`. Bootstrapping nodes compare it to detect
+   * that they were given different lists.
    */
   readonly foundingPeers: string;
   /**
@@ -97,9 +102,9 @@ export interface PeerIdentity extends Credentials {
   readonly release?: ReleaseIdentity;
   /** Absent for release 0.1.0. */
   readonly start?: StartIdentity;
-  /** Absent when the node does not limit the state, as in release 0.1.0. */
+  /** Absent when the node does not limit the size of the replicated state, as in release 0.1.0. */
   readonly stateBudget?: StateBudget | undefined;
-  /** Absent: the node skips nothing. */
+  /** Absent when the node skips no log entries. */
   readonly skips?: SkipIdentity | undefined;
 }
 
@@ -132,7 +137,10 @@ export interface ForwardResponse {
       };
 }
 
-/** The hash of a replica's state at a mark in the log; `problem` says why there is none. */
+/**
+ * The hash of a replica's state at a marked log index, for comparing replicas. If the hash could
+ * not be computed, `problem` holds the reason.
+ */
 export interface StateHash {
   readonly type: 'stateHash';
   readonly from: NodeId;
@@ -144,8 +152,9 @@ export interface StateHash {
 }
 
 /**
- * The response to a query about a replica's state at a mark in the log; `problem` says why there is
- * no result. Only the member that asked gets it, since releases up to 0.2 do not know this message.
+ * The response to a query about a replica's state at a marked log index. If there is no result,
+ * `problem` holds the reason. It is sent only to the member that asked, since releases up to 0.2 do
+ * not know this message.
  */
 export interface StateDetail {
   readonly type: 'stateDetail';
@@ -158,8 +167,10 @@ export interface StateDetail {
 }
 
 /**
- * A leader whose state is suspect asks for a voter that has applied `index` and is not suspect, or
- * such a voter offers to lead. No state is suspect below level 4, so older releases never get it.
+ * Finds a successor for a leader whose state is suspect (see `StateMachine.isSuspect`). The leader
+ * sends it to ask for a voter that has applied `index` and is not suspect. Such a voter responds
+ * with `isOffer` set. No state is suspect below cluster level 4, so older releases never receive
+ * this message.
  */
 export interface ReliefMessage {
   readonly type: 'relief';
@@ -173,48 +184,58 @@ export type PeerMessage =
   Message | ForwardRequest | ForwardResponse | StateHash | StateDetail | ReliefMessage;
 
 export interface TransportHandlers {
-  /** This node's identity, as sent to the peer `listener`. Read again for every connection. */
+  /** Returns this node's identity, as sent to the peer `listener`. Called for every connection. */
   identity(listener?: NodeId): PeerIdentity;
-  /** The members whose certificates can be checked; absent where none are required. */
+  /**
+   * Returns the members against which peers' certificates are checked. Absent if nodes need no
+   * certificates.
+   */
   members?(): MembersOnRecord;
   /** Checks a peer by its hello. Returns the reason to reject it, or undefined. */
   admit(peer: PeerIdentity): string | undefined;
   /**
-   * A handshake was completed, by either side; or messages were lost, but the connection survived.
+   * Called when a handshake with the peer has completed, whichever side dialed. Also called after
+   * `peerLost` if messages were lost but the connection survived.
    */
   peerSeen(peer: PeerIdentity): void;
   /**
-   * Messages of one sender and stream arrive in order. `peer` is the identity that the handshake
-   * proved.
+   * Delivers a message. Messages from one sender on one stream arrive in order. `peer` is the
+   * sender's identity, as verified in the handshake.
    */
   message(message: PeerMessage, peer: PeerIdentity): void;
   /**
-   * Part of a large message has arrived. This shows that the peer is alive, and confirms nothing.
+   * Called when part of a large message has arrived. This shows that the peer is alive, but is not
+   * an acknowledgement.
    */
   arriving?(peer: PeerIdentity): void;
-  /** A message of this size was sent to a peer, or has come from it. */
+  /** Reports the size of a message that was sent to a peer or received from it. */
   transferred?(way: 'sentBytes' | 'receivedBytes', peer: NodeId, bytes: number): void;
   /**
-   * Messages in flight to this peer may be lost, and the peer is gone unless `peerSeen` follows. An
-   * outbound connection whose other end has vanished is also reported within a bounded time, even
-   * if nothing is sent on it: a node with another store is rejected as long as its id is in use.
+   * Called when messages in flight to this peer may have been lost. The peer counts as disconnected
+   * until `peerSeen` is called again.
+   *
+   * A transport must report a dead outbound connection within a bounded time, even if the
+   * connection is idle. Otherwise the peer could not return with a new store: it is rejected as
+   * long as its id counts as connected.
    */
   peerLost(id: NodeId): void;
   /**
-   * Two running processes use copies of one store, and only one of them may be connected. Returns
-   * whether that is the one that was connected first. All nodes should decide the same.
+   * Chooses between two running processes that use copies of one store, since only one may be
+   * connected. Returns true to keep `present`, which connected first. All nodes should make the
+   * same choice.
    */
   staysConnected(present: PeerIdentity, newcomer: PeerIdentity): boolean;
   /**
-   * Called last, once no other process runs on the peer's store. Returns why that store must not
-   * take part: it may be an older copy, which lacks what it has acknowledged.
+   * The last check of a handshake, made once no other process is known to run on the peer's store.
+   * Returns a rejection if that store may be an older copy, which lacks writes that the peer has
+   * acknowledged.
    */
   refuseStore(peer: PeerIdentity): Rejection | undefined;
   /**
-   * Another node has rejected this one. The reason is already logged, and the transport retries.
+   * Called when a peer has rejected this node. The transport has logged the reason, and retries.
    */
   refused(rejection: Rejection): void;
-  /** One line for the log, such as the reason for a rejected or broken connection. */
+  /** Logs one line, such as the reason for a rejected or broken connection. */
   notice(line: string): void;
 }
 
@@ -225,15 +246,15 @@ export interface TransportHandlers {
  */
 export interface Transport {
   /**
-   * Serves HTTP before `start`, for a node whose store takes long to open. Peers and clients are
-   * rejected, and retry later. Absent: nothing is served before `start`.
+   * Opens the port before `start`, so that a node serves HTTP while its store is still opening.
+   * Until `start`, peers and clients are rejected, and retry later. Without this method, nothing is
+   * served before `start`.
    */
   listenEarly?(): void;
   /** Begins to listen; rejects with `address-in-use` or a similar error. */
   start(handlers: TransportHandlers): Promise<void>;
   /**
-   * The peers to connect to, and their addresses. This node itself may be among them, and is
-   * skipped.
+   * Sets the peers to connect to, and their addresses. An entry for this node itself is ignored.
    */
   setPeers(addresses: ReadonlyMap<NodeId, string>): void;
   /**

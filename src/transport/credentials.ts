@@ -1,4 +1,7 @@
-/** What nodes send each other when their certificates are checked: see `tcp/peer-verifier.ts`. */
+/**
+ * The fields of a node's identity that help a peer to authorize it when certificates are required:
+ * see `tcp/peer-verifier.ts`.
+ */
 import type { FieldReader, FieldWriter } from '../base/index.ts';
 import type { NodeId } from '../raft/index.ts';
 
@@ -15,17 +18,20 @@ export type MembersOnRecord = Readonly<
     NodeId,
     {
       readonly address: string;
-      /** '' before the member's store was seen. */
+      /** The id of the member's store; '' until that is known. */
       readonly storeId: string;
       /** The member's address in this node's own peer list, if that differs. */
       readonly listed?: string;
-      /** No membership that this node knows names it, so it is not announced to other nodes. */
+      /**
+       * True if this node only assumes that the peer is a member: no membership that it knows lists
+       * the peer. Assumed members are not announced to other nodes.
+       */
       readonly isAssumed?: boolean;
     }
   >
 >;
 
-/** The numbers of an identity's fields. */
+/** The field numbers in an encoded identity. The others are in `identity-codec.ts`. */
 const Field = { members: 30, joinToken: 31 } as const;
 
 export function writeCredentials(fields: FieldWriter, { members, joinToken }: Credentials): void {

@@ -1,11 +1,13 @@
-/** The dependencies of a transport. The node's own environment has the same shape. */
+/**
+ * The clock, timers and randomness that a transport uses. A node's `Environment` fits this type.
+ */
 export interface TransportEnvironment {
-  /** Monotonic ms. Without it, the pings of different streams are not sent together. */
+  /** Returns monotonic time in ms. Used to send the pings of all streams at the same moment. */
   now?(): number;
   /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
   setTimer(delayMs: number, callback: () => void): () => void;
-  /** Calls `callback` at the end of this turn of the event loop. */
+  /** Calls `callback` at the end of the current event loop iteration. */
   defer(callback: () => void): void;
-  /** Uniform in [0, 1). */
+  /** Returns a uniformly distributed number in [0, 1). */
   random(): number;
 }

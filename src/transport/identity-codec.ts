@@ -13,7 +13,7 @@ import type {
 import { readCredentials, writeCredentials } from './credentials.ts';
 import { readSnapshotMeta, writeSnapshotMeta } from './snapshot-meta-codec.ts';
 
-/** The numbers of the fields, used from protocol version 4 on. */
+/** The field numbers of an encoded identity, used from protocol version 4 on. */
 const Field = {
   id: 1,
   clusterName: 2,
@@ -43,7 +43,7 @@ const Field = {
   pendingSkips: 33,
 } as const;
 
-/** `version` is the protocol version of the connection. */
+/** Encodes an identity in the format of `version`, the connection's protocol version. */
 export function encodeIdentity(
   identity: PeerIdentity,
   version: number = PROTOCOL_VERSION,
@@ -195,7 +195,7 @@ function readSkips(fields: FieldReader): SkipIdentity {
   return { given: tokensIn(Field.givenSkips), pending: tokensIn(Field.pendingSkips) };
 }
 
-/** The layout of release 0.1.0, which allows no further fields. */
+/** Encodes an identity in the fixed layout of release 0.1.0, which cannot carry newer fields. */
 function encodeFirst(identity: PeerIdentity): Uint8Array {
   const writer = new ByteWriter().text(identity.id).text(identity.clusterName);
   writer.text(identity.clusterId).text(identity.storeId).text(identity.address);

@@ -1,4 +1,4 @@
-/** Logs a line once that would otherwise be repeated at every retry, and again when it changes. */
+/** Suppresses consecutive identical log lines, such as the same error at every retry. */
 export class LogOnce {
   readonly #notice: (line: string) => void;
   #last: string | undefined = undefined;
@@ -13,7 +13,7 @@ export class LogOnce {
     this.#notice(line);
   }
 
-  /** The fault is over: the next line is logged even if it is the same as before. */
+  /** Forgets the last line, so that it is logged again if the fault recurs. */
   clear(): void {
     this.#last = undefined;
   }

@@ -1,6 +1,6 @@
 /**
  * Encodes messages between nodes as frames, with one frame kind for each message type. Sender and
- * receiver are not encoded, since the handshake has proved them. Log entries are sent in the
+ * receiver are not encoded, since they are known from the handshake. Log entries are sent in the
  * frame's tail, as the records of the entry codec, checksums included.
  */
 import { ByteReader, MalformedBytesError } from '../base/index.ts';
@@ -32,7 +32,7 @@ export function encodePeerMessage(
   message: PeerMessage,
   version: number = PROTOCOL_VERSION,
 ): number {
-  // The table has the right fields for each type, but the type of the lookup cannot express that.
+  // The cast is safe: TypeScript cannot see that the table's entry matches `message.type`.
   const fields = MESSAGE_FIELDS[message.type] as MessageFields<PeerMessage>;
   const writer = frames.begin();
   fields.write(writer, message, version);
@@ -45,9 +45,9 @@ export function encodePeerMessage(
 }
 
 /**
- * Reads the message in a frame. Data fields are views of the frame. From protocol version 4 on,
- * fields of a later release are skipped, and undefined is returned for a kind of a later release.
- *
+ * Decodes the message in a frame. Its byte fields are views into the frame, not copies. From
+ * protocol version 4 on, unknown fields are skipped and an unknown frame kind returns undefined,
+ * since a later release may have added them.
  * @throws MalformedBytesError for anything else that `encodePeerMessage` could not have written
  */
 export function decodePeerMessage(frame: Frame, envelope: Envelope): PeerMessage | undefined {

@@ -6,7 +6,7 @@ import type { ForwardRequest, ForwardResponse, PeerMessage } from './contract.ts
 import { FIRST_PROTOCOL_VERSION } from '../wire/index.ts';
 import { readSnapshotMeta, writeSnapshotMeta } from './snapshot-meta-codec.ts';
 
-/** Sender and receiver of a message, as proved by the handshake. They are not part of the bytes. */
+/** The sender and receiver of a message. They are known from the handshake, and not encoded. */
 export interface Envelope {
   readonly from: NodeId;
   readonly to: NodeId;
@@ -15,13 +15,17 @@ export interface Envelope {
 }
 
 export interface MessageFields<M extends PeerMessage> {
-  /** The frame kind, counted from the first free one. Part of the wire format: never reused. */
+  /**
+   * The frame kind, as an offset from `FIRST_FREE_KIND`. It is on the wire: never reuse a number.
+   */
   readonly kind: number;
-  /** `version`: the protocol version of the connection. */
+  /** Writes the message's fields. `version` is the protocol version of the connection. */
   write(writer: ByteWriter, message: M, version: number): void;
-  /** The last part of the frame's head. These bytes are sent without a copy. */
+  /**
+   * Returns the bytes that follow the fields in the frame's head. Large payloads are not copied.
+   */
   payload?(message: M): Uint8Array | undefined;
-  /** Parts with checksums of their own. */
+  /** Returns the pieces of the frame's tail, which must carry their own checksums. */
   tail?(message: M): readonly Uint8Array[];
   read(reader: ByteReader, envelope: Envelope, tail: Uint8Array): M;
 }
@@ -45,12 +49,12 @@ function readIndex(reader: ByteReader): LogIndex {
   return reader.varint() as LogIndex;
 }
 
-/** The first protocol version cannot carry fields that later releases added. */
+/** Whether this protocol version allows extra fields in a message. The first version does not. */
 function takesMore(version: number): boolean {
   return version > FIRST_PROTOCOL_VERSION;
 }
 
-/** Whether the sender included a field that a later release added. */
+/** Whether an optional trailing field follows. Senders of an older release omit such fields. */
 function hasMore(reader: ByteReader, version: number): boolean {
   return takesMore(version) && reader.remaining > 0;
 }
@@ -60,8 +64,8 @@ function readApplied(reader: ByteReader, version: number): { readonly applied?: 
 }
 
 /**
- * From version 4 on, a payload is preceded by the length of fields that a later release may add, so
- * that they can be skipped.
+ * From protocol version 4 on, writes the length (now 0) of an extension area before the payload. A
+ * later release can add fields there, and this release skips them.
  */
 export function writeBeforePayload(writer: ByteWriter, version: number): void {
   if (takesMore(version)) writer.varint(0);

@@ -1,4 +1,7 @@
-/** Offers and their responses are JSON. Unknown fields are ignored, so releases can add some. */
+/**
+ * Encodes offers and their responses as JSON. Unknown fields are ignored, so that later releases
+ * can add fields.
+ */
 import { z } from 'zod';
 import { MalformedBytesError, oneLine, REPLICA_ROLES, REPLICA_STATES } from '../base/index.ts';
 import { hostOf, MAX_REASON_CHARS } from '../wire/index.ts';

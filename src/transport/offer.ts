@@ -1,7 +1,10 @@
-/** The offer, the only request between replicas that discover each other, and its response. */
+/** The messages between replicas that discover each other: the offer, and its response. */
 import type { ReplicaSummary } from '../base/index.ts';
 
-/** A replica offers itself to the leader, or to any replica while it knows no leader. */
+/**
+ * A replica's announcement of itself and its state. It is sent to the leader, or to any replica
+ * while the sender knows no leader.
+ */
 export interface Offer {
   readonly id: string;
   readonly address: string;
@@ -13,24 +16,24 @@ export interface Offer {
   readonly readyMs?: number | undefined;
   /** `late`: the replica is leaving, and most of its time for the hand-over has passed. */
   readonly state: 'up' | 'leaving' | 'late';
-  /** The replica runs a node that has applied what is committed. */
+  /** Whether the replica runs a node that has caught up with the committed log. */
   readonly isFilled: boolean;
   /** The replica's node cannot write, as with a full disk. */
   readonly hasStoreFailed?: boolean | undefined;
   readonly release: string;
   readonly newestLevel: number;
   readonly holdsLevel: boolean;
-  /** The newest version of each of its state machines. */
+  /** The newest version that the replica supports of each of its state machines. */
   readonly machines: readonly (readonly [name: string, version: number])[];
 }
 
 /** The leader's decision about the replica that made an offer. */
 export interface Placement {
-  /** The voters and standbys. A replica that is among them runs a node. */
+  /** The voters and standbys. A replica that finds itself in this list runs a node. */
   readonly members: readonly ReplicaSummary[];
   /** A committed log index from which on the replica is not a member; 0 if there is none. */
   readonly removedAt: number;
-  /** Why an orchestrator must not stop another replica yet; '' if it may. */
+  /** What an orchestrator must wait for before it stops another replica; '' if nothing. */
   readonly waitsFor: string;
   /** The level or machine version that the replica lacks, in human-readable form; '' for none. */
   readonly lacks: string;
@@ -40,7 +43,7 @@ export interface Placement {
 /** An address at which a replica may run. */
 export interface KnownAddress {
   readonly address: string;
-  /** The time since it last responded or was discovered. */
+  /** The time since the address last responded, or since it was discovered. */
   readonly silentMs: number;
 }
 
@@ -50,16 +53,18 @@ export interface OfferResponse {
   /** The responder belongs to a cluster, or is bootstrapping one, whose id it may not know yet. */
   readonly hasCluster: boolean;
   readonly clusterId: string;
-  /** The members of its cluster. Without a cluster: all other addresses that it knows. */
+  /** The members of the responder's cluster. If it has no cluster: all other addresses it knows. */
   readonly known: readonly KnownAddress[];
-  /** Only the leader has one, for replicas of its own cluster and those without a cluster. */
+  /** Sent only by a leader, and only to replicas of its own cluster or without a cluster. */
   readonly placement?: Placement | undefined;
 }
 
 /** Why an offer got no response. */
 export interface OfferFailure {
   readonly reason: string;
-  /** A process is there, but accepts no offers: a node with fixed peers, for instance. */
+  /**
+   * Whether a process listens at the address but rejects offers, as a node with fixed peers does.
+   */
   readonly isRejected: boolean;
 }
 

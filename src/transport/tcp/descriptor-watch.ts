@@ -8,7 +8,7 @@ import { descriptorLimit } from '../../connections/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 
 const LOOK_MS = 1_000;
-/** The log line is repeated after this many checks. */
+/** While no descriptor is free, the warning is repeated after this many checks. */
 const REPEAT_LOOKS = 60;
 
 export class DescriptorWatch {
@@ -22,7 +22,7 @@ export class DescriptorWatch {
   constructor(environment: TransportEnvironment, notice: (line: string) => void) {
     this.#environment = environment;
     this.#notice = notice;
-    // Read the limit now: reading it needs a descriptor.
+    // Read the limit in advance, since reading it takes a free file descriptor.
     this.#limit = limitOfProcess();
     this.#plan();
   }
@@ -56,7 +56,7 @@ export class DescriptorWatch {
 }
 
 function isLacking(): boolean {
-  // Windows has no limit that a process could reach.
+  // Windows has no descriptor limit that a process could reach.
   if (process.platform === 'win32') return false;
   try {
     closeSync(openSync('/', 'r'));

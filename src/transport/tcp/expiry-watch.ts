@@ -9,10 +9,10 @@ const DAY_MS = 24 * HOUR_MS;
 
 export interface ExpiryWatchOptions {
   readonly environment: Pick<TransportEnvironment, 'setTimer'>;
-  /** Read again at each check. */
+  /** Read again at each check, since a renewal may replace the certificates. */
   readonly tls: Pick<TlsOptions, 'cert' | 'ca'>;
   readonly notice: (line: string) => void;
-  /** Ms since 1970. */
+  /** Returns the wall clock time in ms since 1970. */
   readonly now?: () => number;
 }
 
@@ -28,7 +28,7 @@ export class ExpiryWatch {
 
   #look(): void {
     const { environment, tls, notice, now = dateNow } = this.#options;
-    // Checks more often than it warns: the host may have been suspended.
+    // Check hourly, although the warning is daily: a timer runs late if the host was suspended.
     this.#cancelTimer = environment.setTimer(HOUR_MS, () => this.#look());
     const warning = endWarning(firstEnd(tls.cert, tls.ca), now());
     if (warning === undefined || now() - this.#warnedAt < DAY_MS) return;
@@ -36,7 +36,7 @@ export class ExpiryWatch {
     notice(`this node's ${warning}`);
   }
 
-  /** Checks again at once: the new certificate may have a CA that expires soon. */
+  /** Checks again at once after a renewal: the new certificate may have a CA that expires soon. */
   renewed(): void {
     this.#cancelTimer();
     this.#warnedAt = -Infinity;

@@ -2,7 +2,7 @@ import type { Socket } from 'node:net';
 import { connectionOf } from '../../connections/index.ts';
 import { rejectHello, type FrameDecoder, type Hello, type Rejection } from '../../wire/index.ts';
 
-/** A connection whose hello was read. Its socket is paused. */
+/** An inbound connection whose hello has been read, but not yet accepted. Its socket is paused. */
 export interface Introduction {
   readonly socket: Socket;
   readonly hello: Hello;
@@ -11,7 +11,7 @@ export interface Introduction {
   readonly remote: string;
 }
 
-/** Where a transport gets its connections: a port of its own, or its share of a replica's. */
+/** The source of a transport's inbound connections: its own `Listener`, or a `ReplicaPort`. */
 export interface Acceptor {
   readonly address: string;
   listen(): Promise<void>;
@@ -20,7 +20,7 @@ export interface Acceptor {
   destroyAll(): void;
 }
 
-/** Rejects a connection. `line` is for the log. */
+/** Sends a rejection and ends the connection. `line`, if given, is the text to log. */
 export function rejectInbound(
   { socket, hello }: Introduction,
   why: Rejection,

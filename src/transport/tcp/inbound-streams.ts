@@ -33,7 +33,9 @@ export interface InboundOptions {
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
   readonly notices: RejectionLog;
-  /** The last stream of messages from this peer has ended. */
+  /**
+   * Called when a peer's stream of the kind `peer` has closed, and no newer one has replaced it.
+   */
   readonly ended: (id: NodeId) => void;
   readonly verifier: PeerVerifier;
 }
@@ -85,7 +87,7 @@ export class InboundStreams {
     else this.#rejectPeer(introduction, peer, unsound);
   }
 
-  /** Whether another process on this peer's store is connected. */
+  /** Whether a different process that runs on a copy of this peer's store is already connected. */
   hasRival(peer: PeerIdentity): boolean {
     const present = this.#streams.get(streamName('peer', peer));
     return present !== undefined && isSameStore(present.peer, peer);
@@ -114,8 +116,8 @@ export class InboundStreams {
   }
 
   /**
-   * Two processes use one store. The new connection replaces the old one, unless the old process
-   * still responds and `staysConnected` prefers it.
+   * Decides between two processes that use copies of one store. The new connection replaces the old
+   * one, unless the old process still responds to a probe and `staysConnected` prefers it.
    */
   #compare(introduction: Introduction, peer: PeerIdentity, present: InboundStream): void {
     const { handlers } = this.#options;
@@ -135,7 +137,9 @@ export class InboundStreams {
     });
   }
 
-  /** This node's identity has changed: closes the streams that it would reject now. */
+  /**
+   * Rechecks all streams after this node's identity has changed, and closes those that now fail.
+   */
   reverify(): void {
     const { handlers } = this.#options;
     for (const { socket, peer } of this.#streams.values()) {
@@ -156,7 +160,7 @@ export class InboundStreams {
       (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
     );
     const stream = { socket, peer, life };
-    // The peer has reconnected, so its earlier stream is dead, even if nothing has shown that yet.
+    // The peer has reconnected, so its earlier stream is dead, even if the socket still looks open.
     this.#streams.get(name)?.socket.destroy();
     this.#streams.set(name, stream);
     decoder.maxFrameBytes = limits.maxFrameBytes;
@@ -190,9 +194,9 @@ export class InboundStreams {
   }
 
   /**
-   * Sends the peer a pong in every interval in which its bytes arrived. (Pings get no individual
-   * responses, since a ping may wait behind a large frame.) Closes a stream on which nothing
-   * arrives.
+   * Runs the keepalive of an inbound stream, and returns a function that stops it. Sends a pong in
+   * every interval in which any bytes arrived, and closes the stream after a long silence. Pings
+   * get no individual response, since a ping may wait behind a large frame.
    */
   #watch(socket: Socket): () => void {
     const { environment, limits } = this.#options;
@@ -202,7 +206,7 @@ export class InboundStreams {
       silentIntervals = socket.bytesRead === seenBytes ? silentIntervals + 1 : 0;
       seenBytes = socket.bytesRead;
       if (silentIntervals === 0) socket.write(PONG);
-      // The dialer should give up first, since it can log the reason.
+      // Wait twice as long as the dialer does: it should time out first, and log the reason.
       if (silentIntervals <= 2 * limits.missedPings) {
         cancel = environment.setTimer(untilPing(environment, limits), check);
         return;

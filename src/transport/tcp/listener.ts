@@ -25,14 +25,19 @@ export interface ListenerOptions {
   readonly notice: (line: string) => void;
 }
 
-/** Clients send their hello at once, and browsers their request. */
+/**
+ * How long to wait for the first bytes of a connection with a rejected certificate. They show
+ * whether to respond in HTTP. Both clients and browsers send at once.
+ */
 const FIRST_BYTES_MS = 500;
 
 const BROWSER_REMEDY =
   'Install a client certificate in the browser, or open the page on the machine of the node, ' +
   'at an address that `serve --http http://127.0.0.1:PORT` opens.';
 
-/** For a browser, which cannot read the rejection of a hello. */
+/**
+ * Builds an HTTP 403 response for a browser, which cannot read a rejection in Holdfast's protocol.
+ */
 function httpRejection(body: string): string {
   const headers = [
     'HTTP/1.1 403 Forbidden',
@@ -57,14 +62,14 @@ export class Listener implements Acceptor {
       isHttp: false,
       tls,
       requestCert: tls?.requestClientCertificate === true,
-      // Proxies offer both protocols, and forward gRPC in the one that is selected.
+      // Prefer `h2` in ALPN: a proxy offers both, and forwards gRPC in the selected protocol.
       protocols: http && ['h2', 'http/1.1'],
       accepted: (connection) => this.#accepted(connection),
       failed: (error) => notice(`cannot accept a connection: ${error.message}`),
     });
   }
 
-  /** The address, with the port that the system chose. */
+  /** The listening address. For port 0, it has the port that the operating system chose. */
   get address(): string {
     return this.#port.address;
   }
@@ -95,7 +100,10 @@ export class Listener implements Acceptor {
     else this.#rejectCertificate(connection, fault);
   }
 
-  /** Why the certificate is not acceptable, if so. `PeerVerifier` requires one from each node. */
+  /**
+   * Returns why the other side's certificate is rejected, or undefined. If client certificates are
+   * optional, a missing one passes here: `PeerVerifier` still requires one from each node.
+   */
   #faultOf(socket: Socket): string | undefined {
     const { tls } = this.#options;
     if (tls?.requestClientCertificate !== true || !(socket instanceof TLSSocket)) return undefined;
@@ -111,7 +119,7 @@ export class Listener implements Acceptor {
     const page = `${reason}\n${BROWSER_REMEDY}\n`;
     connection.reject(`closed a connection from ${host}: TLS failed: its certificate ${fault}`);
     if (socket instanceof TLSSocket && socket.alpnProtocol === 'h2') {
-      // The port offers `h2` only if it has a handler.
+      // `http` is set here: the port offers `h2` only if it has an HTTP handler.
       this.#options.http?.(socket, page);
       return;
     }
@@ -119,7 +127,7 @@ export class Listener implements Acceptor {
       cancelTimer();
       socket.off('data', begun);
       if (chunk !== undefined && mayBeHttp(chunk)) socket.end(httpRejection(page));
-      // The hello was not read, so the stream kind is unknown. Every kind can read this rejection.
+      // The hello was not read, so the stream kind is unknown. Any dialer can read this rejection.
       else rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-certificate', reason });
     };
     const cancelTimer = this.#options.environment.setTimer(FIRST_BYTES_MS, begun);
@@ -143,7 +151,7 @@ function failHello(connection: TrackedConnection, error: WireError, isSilent: bo
     connection.reject(`closed a connection from ${host}: ${error.message}`);
     rejectHello(socket, UNKNOWN_HELLO, { code: 'wrong-version', reason: error.message });
   } else if (isSilent) {
-    // A health check may connect and close; that is not logged.
+    // Do not log a connection that sent nothing: health checks connect and close.
     socket.destroy();
   } else {
     connection.cut('protocol', error.message);

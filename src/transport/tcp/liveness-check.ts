@@ -3,13 +3,13 @@ import { encodeFrame, FrameKind } from '../../wire/index.ts';
 import type { StartIdentity } from '../contract.ts';
 import { readPosition, writePosition } from '../identity-codec.ts';
 
-/** A running process responds within this time, unless it is stalled. */
+/** The timeout of a probe. A running process responds sooner, unless it is stalled. */
 const RESPONSE_MS = 1_000;
 
 /** The uptime and store position of the process at the other end. */
 export type Sign = Pick<StartIdentity, 'uptimeMs' | 'position'>;
 
-/** `sign` is undefined when the process does not respond. */
+/** Receives the result of a probe: undefined if the process did not respond. */
 type Done = (sign: Sign | undefined) => void;
 
 interface Probe {
@@ -42,14 +42,14 @@ export class LivenessCheck {
     this.#write(encodeFrame(FrameKind.ping, new ByteWriter().varint(number).finish()));
   }
 
-  /** A `pong` has arrived. */
+  /** Completes the probe that a `pong` frame responds to. */
   onResponse(head: Uint8Array): void {
     const reader = new ByteReader(head);
     const [number, uptimeMs] = [reader.varint(), reader.varint()];
     this.#end(number, { uptimeMs, position: readPosition(reader) });
   }
 
-  /** The stream has ended. */
+  /** Fails all pending probes. Call it when the stream has closed. */
   over(): void {
     for (const number of this.#probes.keys()) this.#end(number, undefined);
   }

@@ -1,6 +1,6 @@
 /**
- * Carries offers over streams of the kind `offer`. The hello has the cluster's name. After it, each
- * frame is an offer, or the response to the one before.
+ * Carries offers between replicas, over streams of the kind `offer`. The hello contains the
+ * cluster's name. After it, the dialer sends one offer per frame, and gets one response to each.
  */
 import type { Socket } from 'node:net';
 import { messageOf, oneLine } from '../../base/index.ts';
@@ -29,7 +29,9 @@ const MAX_RESPONSE_BYTES = 512 * 1024;
 const RESPONSE_TIMEOUT_MS = 1_000;
 /** A busy replica may need seconds for a TLS handshake, and a retry would add to its load. */
 const CONNECT_TIMEOUT_MS = 3_000;
-/** The sender closes a stream that it has not used for this long. The receiver waits longer. */
+/**
+ * The sender closes a stream that has been idle for this long. The receiver waits twice as long.
+ */
 const IDLE_MS = 5_000;
 const MAX_STREAMS = 2_000;
 
@@ -68,7 +70,7 @@ export class OfferServer {
     decoder.maxFrameBytes = MAX_OFFER_BYTES;
     receiveFrames(socket, decoder, {
       frame: ({ head }) => {
-        // A replica waits for each response before it sends the next offer.
+        // A replica waits for each response, so unsent output means that the sender misbehaves.
         if (socket.writableLength > 0) socket.destroy();
         else socket.write(frameOf(this.#respond(decodeOffer(head))));
       },
@@ -111,7 +113,8 @@ export class OfferClient {
   }
 
   /**
-   * One offer at a time may be pending for each address. `done` is called once, after this returns.
+   * Sends an offer, and calls `done` once, asynchronously. At most one offer may be pending for
+   * each address.
    */
   send(address: string, offer: Offer, done: (result: OfferResult) => void): void {
     const stream =
@@ -167,7 +170,7 @@ class OutboundOffers {
     const setTimer = environment.setTimer.bind(environment);
     offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
       if (result.type === 'refused') return this.end(result.reason, true);
-      // Releases before 0.4.0 close a stream of an unknown kind.
+      // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
       if (result.type === 'failed') {
         return this.end(result.error.message, result.error.rule === 'closed');
       }

@@ -6,11 +6,14 @@ import type { Acceptor, Introduction } from './inbound-handshake.ts';
 
 /** Every limit and interval of the transport. Names contain the units. */
 export interface TcpLimits {
-  /** The largest frame between peers, including its header. It must easily fit one entry. */
+  /** The largest frame between peers, including its header. It must easily fit one log entry. */
   readonly maxFrameBytes: number;
-  /** The most bytes queued on one stream. Beyond that, messages are dropped until half was sent. */
+  /**
+   * The most bytes queued on one stream. Above it, messages are dropped until the queue is half
+   * empty.
+   */
   readonly maxQueueBytes: number;
-  /** `snapshotReady` is true while fewer bytes wait on the bulk stream. */
+  /** `snapshotReady` is true while fewer than this many bytes are queued on the bulk stream. */
   readonly maxSnapshotQueueBytes: number;
   readonly connectTimeoutMs: number;
   readonly handshakeTimeoutMs: number;
@@ -43,11 +46,14 @@ export const DEFAULT_TCP_LIMITS: TcpLimits = {
   closeGraceMs: 500,
 };
 
-/** PEM texts. With them the whole port uses TLS: peers, snapshots and clients. */
+/**
+ * The TLS settings, with keys and certificates as PEM texts. They apply to the whole port: peers,
+ * snapshots and clients.
+ */
 export interface TlsOptions {
   readonly key: string;
   readonly cert: string;
-  /** The CA for the other side's certificate; by default those of the system. */
+  /** The CA that verifies the other side's certificate; by default the system's trusted CAs. */
   readonly ca?: string;
   /** Requires a certificate signed by `ca` from every node and client that connects. */
   readonly requestClientCertificate?: boolean;
@@ -58,9 +64,14 @@ export interface TlsOptions {
   readonly clientCertificates?: ClientCertificates;
   /** The name that peers' certificates must contain; by default the host that is dialed. */
   readonly serverName?: string;
-  /** By default it follows from the node's own certificate: see `ruleOf`. */
+  /**
+   * Which certificates are accepted from peers. The default depends on the names in this node's own
+   * certificate: see `ruleOf`.
+   */
   readonly peerCertificates?: PeerCertificates;
-  /** Lets this node join if its certificate alone does not. */
+  /**
+   * A token from a member. It admits this node to the cluster if its certificate alone does not.
+   */
   readonly joinToken?: string;
   /**
    * Calls `listener` after each renewal; returns a function that unsubscribes. See `RenewableTls`.
@@ -85,7 +96,7 @@ export interface ClientConnection {
   readonly hello: ClientHello;
   /** The version of the protocol that the connection was opened with. */
   readonly version: number;
-  /** May hold frames already; pass it to `receiveFrames`. */
+  /** The connection's decoder, which may already hold frames. Pass it to `receiveFrames`. */
   readonly decoder: FrameDecoder;
 }
 
@@ -102,9 +113,15 @@ export interface TcpTransportOptions {
   readonly port: number;
   readonly environment: TransportEnvironment;
   readonly tls?: TlsOptions;
-  /** Takes connections from a port that is already open, instead of `host` and `port`. */
+  /**
+   * Takes connections from a port that is already open, such as a `ReplicaPort`. `host` and `port`
+   * are then unused.
+   */
   readonly acceptor?: ((introduced: (introduction: Introduction) => void) => Acceptor) | undefined;
-  /** The tracker that this port shares with the node's other ports; by default a new one. */
+  /**
+   * Tracks the connections of this port together with those of the node's other ports. By default
+   * the transport creates its own tracker.
+   */
   readonly connections?: ConnectionTracker | undefined;
   /**
    * Addresses at which this node reaches certain peers, instead of those that the peers announce.

@@ -36,12 +36,13 @@ export interface OutboundOptions {
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
   /**
-   * Another process on the store of this peer is connected to this node: see `duplicate-node.ts`.
+   * Whether a different process on a copy of this peer's store is already connected to this node:
+   * see `duplicate-node.ts`.
    */
   readonly hasRival: (peer: PeerIdentity) => boolean;
   readonly verifier: PeerVerifier;
   readonly opened: (peer: PeerIdentity) => void;
-  /** An open stream was closed, or messages were dropped because its queue was full. */
+  /** Called when an open stream has closed, or messages were dropped because its queue was full. */
   readonly lost: (cause: 'closed' | 'overflow') => void;
 }
 
@@ -75,14 +76,20 @@ export class OutboundStream {
   readonly #notice: LogOnce;
   readonly #queue: QueueLimit;
   #state: State = { type: 'stopped' };
-  /** Retries since a connection last worked. */
+  /** The number of retries since the peer last sent a frame. It determines the backoff. */
   #retries = 0;
   /** Pings sent since the last frame from the peer. */
   #pending = 0;
   #cancelPing: () => void = () => undefined;
-  /** This node's identity has changed since it sent its hello on the pending connection. */
+  /**
+   * Whether this node's identity changed during the current handshake. If so, the stream reconnects
+   * as soon as it opens, to send the new identity.
+   */
   #isOutdated = false;
-  /** `lost` still has to be called for the previous connection, unless this attempt succeeds. */
+  /**
+   * Whether `connectAnew` has closed an open connection without calling `lost`. The loss is
+   * reported only if the reconnect fails.
+   */
   #wasOpen = false;
 
   constructor(options: OutboundOptions) {
@@ -96,7 +103,7 @@ export class OutboundStream {
     return this.#state.type === 'open';
   }
 
-  /** Bytes that wait to be sent. */
+  /** The number of bytes that are queued and not yet sent. */
   get queuedBytes(): number {
     return this.#state.type === 'open' ? this.#state.writer.queuedBytes : 0;
   }
@@ -178,7 +185,7 @@ export class OutboundStream {
   #overflowed(): void {
     const { maxQueueBytes, lost, environment } = this.#options;
     this.#notice.say(`${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages`);
-    // Deferred, since the caller is in the middle of a main loop iteration.
+    // Defer the callback: `send` runs inside the node's main loop, which must not be re-entered.
     environment.defer(() => lost('overflow'));
   }
 
@@ -194,8 +201,8 @@ export class OutboundStream {
   }
 
   /**
-   * `version` is the highest version to offer. The peer may have been upgraded since the last
-   * connection.
+   * Connects to the peer, and offers protocol versions up to `version`. Each reconnect starts with
+   * the newest again, since the peer may have been upgraded.
    */
   #dial(version: number = PROTOCOL_VERSION): void {
     const { environment, limits, address, tls } = this.#options;
@@ -221,7 +228,7 @@ export class OutboundStream {
       giveUp(`no connection within ${limits.connectTimeoutMs} ms`);
     });
     this.#state = { type: 'dialing', socket, cancelTimer };
-    // These listeners stay for the whole life of the socket. After this stage they do nothing.
+    // These listeners are never removed. Once the hello was sent, `giveUp` does nothing.
     socket.on('error', (error) => giveUp(failureText(error)));
     socket.on('close', () => giveUp('connection closed while it was being made'));
   }

@@ -14,26 +14,26 @@ export interface PeerLinkOptions {
   readonly tls: TlsOptions | undefined;
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
-  /** See `OutboundOptions`. */
+  /** See `OutboundOptions.hasRival`. */
   readonly hasRival: (peer: PeerIdentity) => boolean;
-  /** Messages were lost, but the peer remains connected. */
+  /** Called when messages were lost although the peer remains connected. */
   readonly lostSome: () => void;
   readonly verifier: PeerVerifier;
 }
 
 /**
- * Everything this node sends to one peer. There is a stream for messages and, once that is open,
- * another for bulk data, so that heartbeats never wait behind it: see `isBulk`. Each release reads
- * every message on either stream.
+ * The outbound connections to one peer: a message stream and, once that is open, a bulk stream.
+ * Bulk data has its own stream so that heartbeats never wait behind it: see `isBulk`. Every release
+ * accepts any message on either stream.
  */
 export class PeerLink {
   readonly address: string;
   readonly #messages: OutboundStream;
   readonly #bulk: OutboundStream;
-  /** The bulk stream was closed, with messages in flight. */
+  /** Whether the bulk stream has closed, and the loss of its messages is not reported yet. */
   #hasLostBulk = false;
   readonly #maxSnapshotQueueBytes: number;
-  /** Whether the stream of messages is open. */
+  /** Whether the message stream is open. */
   #isOpen = false;
 
   constructor(options: PeerLinkOptions) {
@@ -44,8 +44,8 @@ export class PeerLink {
       ...options,
       streamKind: 'bulk',
       maxQueueBytes: limits.maxQueueBytes,
-      // A peer that exits closes both streams, and is gone. So the loss of this stream alone is
-      // reported only once it is open again.
+      // Report a closed bulk stream only once it has reopened. If the peer has exited instead, the
+      // message stream closes too, and reports the peer as lost.
       opened: () => {
         if (this.#hasLostBulk) lostSome();
         this.#hasLostBulk = false;
@@ -70,7 +70,7 @@ export class PeerLink {
           return;
         }
         this.#isOpen = false;
-        // One stream is enough to dial a lost peer and to log the reason.
+        // Stop the bulk stream: the message stream alone redials the peer and logs the failures.
         this.#bulk.abort();
         this.#hasLostBulk = false;
         handlers.peerLost(id);
@@ -88,12 +88,12 @@ export class PeerLink {
     return this.#bulk.isOpen && this.#bulk.queuedBytes < this.#maxSnapshotQueueBytes;
   }
 
-  /** The peer has just connected to this node: dials it now if the connection is down. */
+  /** Skips the reconnect backoff. Call it when the peer has just connected to this node. */
   hurry(): void {
     this.#messages.hurry();
   }
 
-  /** This node's identity has changed since its last hello. */
+  /** Reconnects, so that the peer gets this node's current identity in a new hello. */
   connectAnew(): void {
     this.#bulk.stop(true);
     this.#messages.connectAnew();
@@ -109,7 +109,7 @@ export class PeerLink {
     this.#bulk.flush();
   }
 
-  /** Returns the sockets that may still be sending. */
+  /** Closes both streams. Returns the sockets that may still be flushing their queues. */
   stop(): Socket[] {
     this.#isOpen = false;
     const sockets = [this.#messages.stop(), this.#bulk.stop()];

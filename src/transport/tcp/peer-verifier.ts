@@ -22,7 +22,7 @@ import type { PeerIdentity } from '../contract.ts';
 import type { MembersOnRecord } from '../credentials.ts';
 import type { PeerCertificates } from './options.ts';
 
-/** The clocks of two hosts may differ this much. */
+/** The tolerated clock skew: a join token may be dated this far in the future. */
 const MAX_SKEW_MS = 300_000;
 
 /** A connection to a peer. */
@@ -33,7 +33,7 @@ interface PeerConnection {
 
 /** The certificates of a node and of its connections. */
 export interface CertificateSource<Connection> {
-  /** Undefined when no certificates are required. */
+  /** Which certificates are accepted from peers; undefined when none are required. */
   readonly rule: PeerCertificates | undefined;
   readonly joinToken: string | undefined;
   /** This node's current certificate. */
@@ -46,11 +46,14 @@ export interface CertificateSource<Connection> {
 export interface PeerVerifierOptions<Connection> extends CertificateSource<Connection> {
   readonly identity: () => PeerIdentity;
   readonly members: () => MembersOnRecord;
-  /** An unknown node wants to connect: the members may have added it meanwhile. */
+  /**
+   * Called when an unknown node is rejected. Asks the other members, which may know it as a new
+   * member.
+   */
   readonly askMembers: () => void;
   /**
-   * A node still needs its join token. It would be rejected once the member that issued the token
-   * has left.
+   * Called when a member is admitted only by its expired join token. That member will be rejected
+   * once the token's issuer, `madeBy`, has left the cluster.
    */
   readonly reliesOnToken: (id: NodeId, madeBy: string) => void;
 }
@@ -61,10 +64,16 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   /** This node's certificate, and the one that it had before a renewal. */
   #own: readonly NodeCertificate[];
   #authorities: readonly X509Certificate[];
-  /** The members that each peer has announced: this node may have been down when they joined. */
+  /**
+   * The member addresses that each peer has announced. They let this node admit members that joined
+   * while it was down.
+   */
   readonly #heardOf = new Map<NodeId, ReadonlyMap<NodeId, string>>();
 
-  /** Peers accepted while this node had no members on record. */
+  /**
+   * The peers that were accepted provisionally, before this node knew the membership. `hears`
+   * checks them again.
+   */
   readonly #acceptedEarly = new Map<Connection, PeerIdentity>();
 
   constructor(options: PeerVerifierOptions<Connection>) {
@@ -75,15 +84,18 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     this.#authorities = options.authorities();
   }
 
-  /** Also keeps the previous certificate: nodes that are renewed later still have its names. */
+  /**
+   * Reloads this node's certificate and CAs after a renewal. The previous certificate is kept, so
+   * that peers that still have its names are accepted until they are renewed too.
+   */
   renewed(): void {
     const own = this.#options.own();
-    // Often only the CA or the dates are new.
+    // Keep the list if the names are unchanged: often only the CA or the dates are new.
     if (own !== undefined && !this.#isOwn(own)) this.#own = [own, ...this.#own.slice(0, 1)];
     this.#authorities = this.#options.authorities();
   }
 
-  /** This node's identity, with the members it knows and its join token. */
+  /** Returns `identity` with this node's known members and its join token added, for a hello. */
   introduce(identity: PeerIdentity): PeerIdentity {
     if (this.#rule === undefined) return identity;
     const members = Object.entries(this.#options.members()).filter(([, one]) => !one.isAssumed);
@@ -117,7 +129,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       return { code: 'configuration-mismatch', reason };
     }
     if (this.#rule === undefined) return undefined;
-    // The listener may admit clients without a certificate, so check here.
+    // Require a certificate here, since the listener may admit clients without one.
     const certificate = this.#options.shownBy(connection);
     if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
     if (this.#rule === 'any') return undefined;
@@ -169,8 +181,9 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   }
 
   /**
-   * A node without a cluster relies on the certificate alone. If it has a join token, the token
-   * names the members.
+   * Whether this node, while it knows no members, may trust the address that a peer claims. Without
+   * a join token it relies on the peer's certificate alone. With a token, the peer must also be one
+   * of the members that the token lists.
    */
   #mayBelieve({ id, clusterId }: PeerIdentity): boolean {
     if (!this.#isJoining) return false;
@@ -183,13 +196,14 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     return members.length > 0 && !members.some(({ isAssumed }) => isAssumed);
   }
 
-  /** Whether this node knows no member yet. It may have chosen its cluster already. */
+  /** Whether this node knows no members yet. It may already know its cluster id. */
   get #isJoining(): boolean {
     return Object.keys(this.#options.members()).length === 0;
   }
 
   /**
-   * The address on record for a member, here or at another member; undefined for an unknown node.
+   * Returns a member's address from this node's own records, or else as another member announced
+   * it; undefined for an unknown node.
    */
   #addressOf(id: NodeId): string | undefined {
     const members = this.#options.members();
@@ -231,8 +245,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
       return 'its join token is for another cluster';
     }
     if (!this.#isMade(token)) return `its join token is not from a member's certificate`;
-    // Once a node has joined, its store is on record. Only its first connection has to come before
-    // the token expires.
+    // A token has to be unexpired only for the node's first connection. After the node has joined,
+    // the token stays valid together with the store id that is on record.
     const recorded = this.#options.members()[id]?.storeId ?? '';
     const ageMs = dateNow() - token.madeAt;
     if (ageMs < TOKEN_LIFE_MS && ageMs > -MAX_SKEW_MS) return undefined;
@@ -244,7 +258,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   }
 
   /**
-   * Whether a member issued the token: a client could sign one with the key of its own certificate.
+   * Whether the token's signer is a member. A valid signature is not enough, since a client could
+   * sign a token with the key of its own certificate.
    */
   #isMade({ by, certificates, madeAt }: ReadToken): boolean {
     const [signer] = certificates;

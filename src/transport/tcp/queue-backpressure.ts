@@ -13,7 +13,10 @@ export class QueueLimit {
     this.#overflowed = overflowed;
   }
 
-  /** Whether another message may be queued. That message may exceed the limit. */
+  /**
+   * Whether another message may be queued. Its size is ignored, so the queue may overshoot by one
+   * message.
+   */
   admits(queuedBytes: number): boolean {
     if (queuedBytes < (this.#overflowing ? this.#maxBytes / 2 : this.#maxBytes)) {
       this.#overflowing = false;

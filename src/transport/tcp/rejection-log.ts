@@ -1,11 +1,11 @@
 import { LogOnce } from '../log-once.ts';
 
-/** At most this many sources are remembered; then all are forgotten. */
+/** The most sources whose last log line is remembered. At this limit the map is cleared. */
 const MAX_REMEMBERED = 256;
 
 /**
- * Logs rejected connections, which may be retried endlessly: one line for each source until its
- * reason changes.
+ * Logs rejected connections without flooding the log, since a rejected peer may retry forever. Each
+ * source gets one line, and another only when the reason changes.
  */
 export class RejectionLog {
   readonly #notice: (line: string) => void;
@@ -25,7 +25,7 @@ export class RejectionLog {
     notice.say(line);
   }
 
-  /** The source was accepted, so its next fault is logged again. */
+  /** Forgets a source that was accepted, so that its next rejection is logged again. */
   forget(source: string): void {
     this.#bySource.delete(source);
   }

@@ -21,7 +21,7 @@ export interface CertificateTexts {
   /** Private key of `cert`. */
   readonly key: string;
   readonly cert: string;
-  /** By default the CA is unchanged. */
+  /** The new trusted CAs; by default they stay unchanged. */
   readonly ca?: string;
 }
 
@@ -32,13 +32,17 @@ type GivenTls = Omit<TlsOptions, 'requestClientCertificate' | 'onRenewal'>;
 interface Owner {
   readonly id: string;
   readonly address: string;
-  /** With a CA, replicas admit each other by the names in the certificate. */
+  /**
+   * Whether the node belongs to a replica. With a CA, replicas admit only certificates with the
+   * same names as their own, so a renewal must keep the names.
+   */
   readonly isReplica?: boolean;
 }
 
 /**
- * Each new connection reads its certificate here, in both directions, so existing ones stay as they
- * are. Pass the object itself on: a copy would keep the old texts.
+ * TLS options whose certificate can be replaced. Each new connection, inbound or outbound, reads
+ * the current one, and existing connections keep theirs. Pass this object by reference: a copy
+ * would miss later renewals.
  */
 export class RenewableTls implements TlsOptions {
   key: string;
@@ -66,12 +70,15 @@ export class RenewableTls implements TlsOptions {
     return this.#end?.at;
   }
 
-  /** See `endWarning`. */
+  /** A warning if the certificate or its CA expires soon: see `endWarning`. */
   get warning(): string | undefined {
     return endWarning(this.#end, dateNow());
   }
 
-  /** Cached: every status needs this, and parsing the certificates takes about a millisecond. */
+  /**
+   * The earliest expiry in the chain. Cached, since every status report reads it and parsing the
+   * certificates takes about a millisecond.
+   */
   get #end(): CertificateEnd | undefined {
     return (this.#knownEnd ??= firstEnd(this.cert, this.ca));
   }
@@ -81,7 +88,11 @@ export class RenewableTls implements TlsOptions {
     return () => void this.#listeners.delete(listener);
   }
 
-  /** @throws HoldfastError `invalid-argument` if other nodes would reject these; nothing changes */
+  /**
+   * Replaces the key, the certificate and optionally the CA, and notifies the listeners.
+   * @throws HoldfastError `invalid-argument` if peers would reject the new certificate; nothing
+   * changes then
+   */
   renew(next: CertificateTexts, owner: Owner): void {
     const fault = this.#faultOf(next, owner);
     if (fault !== undefined) {
@@ -114,7 +125,8 @@ export class RenewableTls implements TlsOptions {
     if (next === undefined || present === undefined) return undefined;
     if (Date.parse(next.validTo) <= dateNow()) return `it has ended, on ${next.validTo}`;
     if (Date.parse(next.validFrom) > dateNow()) return `it begins later, on ${next.validFrom}`;
-    // Peers may not verify this node's certificate. Require only what the current one satisfies.
+    // Require the CA's signature only if the current certificate has it, since peers may not verify
+    // this node's certificate against that CA.
     const wasIssued = isIssuedBy(before, certificatesIn(this.ca ?? ''), 0);
     if (wasIssued && !isIssuedBy(chain, certificatesIn(ca ?? this.ca ?? ''), dateNow())) {
       return 'the authority has not signed it';
@@ -141,7 +153,7 @@ function namesOf({ subject, subjectAltName }: X509Certificate): string {
   return `'${oneLine([subject, subjectAltName].join(' ').trim())}'`;
 }
 
-/** The same options, in the form in which they can be renewed. */
+/** Wraps TLS options in a `RenewableTls`, unless they already are one. */
 export function renewable(tls: GivenTls | RenewableTls): RenewableTls {
   return tls instanceof RenewableTls ? tls : new RenewableTls(tls);
 }

@@ -14,8 +14,9 @@ export interface ReplicaPortOptions extends Omit<ListenerOptions, 'introduced'> 
 }
 
 /**
- * The port of a replica, which outlives its nodes. It accepts offers and HTTP at all times, and
- * passes peers and clients to the transport of the current node.
+ * The listening port of a replica. It stays open while the replica starts and stops nodes. It
+ * accepts offers and HTTP at all times, and passes peers and clients to the current node's
+ * transport.
  */
 export class ReplicaPort {
   readonly #options: ReplicaPortOptions;
@@ -36,7 +37,9 @@ export class ReplicaPort {
     return this.#listener.listen();
   }
 
-  /** The option `acceptor` of a node's transport. */
+  /**
+   * Routes peers and clients to a node's transport. Pass it as that transport's `acceptor` option.
+   */
   readonly attach = (introduced: (introduction: Introduction) => void): Acceptor => {
     for (const socket of this.#sockets) socket.destroySoon();
     const sockets = new Set<Socket>();
@@ -56,7 +59,7 @@ export class ReplicaPort {
     };
   };
 
-  /** To be called once no node is attached. */
+  /** Closes the port and all its connections. Call it once no node is attached. */
   async close(): Promise<void> {
     const stopped = this.#listener.stop();
     this.#listener.destroyAll();
@@ -74,7 +77,8 @@ export class ReplicaPort {
     const { clusterName, onClient } = this.#options;
     if (this.#introduceToNode !== undefined) this.#introduceToNode(introduction);
     else if (hello.streamKind === 'client') acceptClient(introduction, clusterName, onClient);
-    // A peer retries sooner after a close than after a rejection. The node may be about to start.
+    // Close without a rejection, so that the peer retries sooner: a node may be about to start
+    // here.
     else socket.destroy();
   }
 }

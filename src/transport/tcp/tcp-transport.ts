@@ -17,11 +17,11 @@ import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
 import { tryAnew } from './trial-connection.ts';
 
-/**
- * After this many rejections of an unknown peer, this node asks the members whether they know it.
- */
+/** An unknown peer is rejected about this many times before this node asks the members about it. */
 const REJECTIONS_BEFORE_ASKING = 5;
-/** The backoff before it asks again grows to this many times the first delay. */
+/**
+ * The delay before asking the members again backs off to at most this multiple of the first delay.
+ */
 const MAX_ASKING_FACTOR = 1024;
 const TOO_EARLY: Rejection = { code: 'no-leader', reason: 'it is still opening its store' };
 const NO_OFFERS: Rejection = {
@@ -53,7 +53,7 @@ export class TcpTransport implements Transport {
   #listener: Acceptor | undefined = undefined;
   #listening: Promise<void> | undefined = undefined;
   #closing: Promise<void> | undefined = undefined;
-  /** Something was sent since the last flush. */
+  /** Whether `send` was called since the last flush. */
   #hasSent = false;
 
   constructor(options: TcpTransportOptions) {
@@ -65,13 +65,16 @@ export class TcpTransport implements Transport {
       new ConnectionTracker((_level, line) => this.#handlers?.notice(line), { handshakeTimeoutMs });
   }
 
-  /** Where this node listens, `host:port`; after the start with the port the system chose. */
+  /**
+   * Returns the listening address as `host:port`. After `start`, port 0 is replaced by the actual
+   * port.
+   */
   address(): string {
     return this.#listener?.address ?? formatAddress(this.#options);
   }
 
   listenEarly(): void {
-    // `start` tries again.
+    // Ignore a failure: `start` tries again, and reports it.
     this.#listen().catch(() => undefined);
   }
 
@@ -180,7 +183,10 @@ export class TcpTransport implements Transport {
     for (const link of this.#links.values()) link.connectAnew();
   }
 
-  /** Why one of these peers and this node could not connect now; undefined if all could. */
+  /**
+   * Tests with trial connections whether these peers would admit this node again after a reinstall.
+   * Resolves to the first obstacle, or to undefined.
+   */
   async whyCannotRejoin(ids: readonly NodeId[]): Promise<string | undefined> {
     const [handlers, verifier] = [this.#handlers, this.#verifier];
     if (handlers === undefined || verifier === undefined) return undefined;
@@ -195,9 +201,10 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Reconnects to all peers, because each handshake carries the members that the peer knows. It
-   * waits first: an unknown peer has usually just been added, and this node is about to learn of
-   * it. The delay backs off, since a removed node keeps connecting.
+   * Fetches the peers' member lists after an unknown node has tried to connect. The lists travel in
+   * handshakes, so this reconnects to all peers. It waits first: the unknown node has usually just
+   * been added, and this node is about to learn of it anyway. The delay backs off, since a removed
+   * node keeps connecting.
    */
   #askMembersSoon(): void {
     if (this.#cancelAsking !== undefined) return;
@@ -226,7 +233,8 @@ export class TcpTransport implements Transport {
   }
 
   /**
-   * Waits a moment until queued messages were sent, then closes all connections, clients' included.
+   * Closes all connections, including those of clients. Queued messages get `closeGraceMs` to be
+   * sent.
    */
   close(): Promise<void> {
     this.#closing ??= this.#close();
@@ -296,7 +304,7 @@ export class TcpTransport implements Transport {
       arriving: (peer) => void (open() && handlers.arriving?.(peer)),
       transferred: (way, id, bytes) => handlers.transferred?.(way, id, bytes),
       peerLost: (id) => {
-        // Both streams of a peer end together, but the node is notified once.
+        // The inbound and the outbound stream both report the loss. Notify the node only once.
         if (this.#present.delete(id) && open()) handlers.peerLost(id);
       },
       staysConnected: (present, newcomer) => handlers.staysConnected(present, newcomer),

@@ -7,8 +7,8 @@ import type { PeerCertificates, TlsOptions } from './options.ts';
 import type { CertificateSource } from './peer-verifier.ts';
 
 /**
- * The rule for certificates of nodes, or undefined when none are required. By default it follows
- * from the names in this node's own certificate.
+ * Returns which certificates are accepted from peers, or undefined when none are required. The
+ * default is `id` if this node's own certificate names its id or it has a join token, else `any`.
  */
 export function ruleOf(tls: TlsOptions | undefined, id: string): PeerCertificates | undefined {
   if (tls?.requestClientCertificate !== true) return undefined;
@@ -21,7 +21,7 @@ export function tlsCertificates(
   tls: TlsOptions | undefined,
   id: string,
 ): CertificateSource<Socket> {
-  // Cached, since Node.js 20 returns the certificate of a server only once.
+  // Cache each socket's peer certificate: Node.js 20 returns a server's certificate only once.
   const shown = new WeakMap<Socket, X509Certificate>();
   return {
     rule: ruleOf(tls, id),

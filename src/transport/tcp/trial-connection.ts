@@ -10,15 +10,16 @@ import type { TcpLimits, TlsOptions } from './options.ts';
 import type { PeerVerifier } from './peer-verifier.ts';
 
 /**
- * Peers reject this cluster name after they have checked the certificate, and before anything else.
- * So a trial changes nothing there. The name appears in their logs.
+ * The cluster name in a trial's hello. A peer checks the certificate first and then rejects this
+ * name, so the trial tests the certificate and has no other effect. The name appears in the peer's
+ * log.
  */
 const TRIAL_NAME = 'a trial before a reinstallation';
 
 export interface Trial {
-  /** The peer, as it is connected. */
+  /** The peer's identity, from its existing connection. */
   readonly peer: PeerIdentity;
-  /** Where this node reaches it. */
+  /** The address at which this node dials the peer. */
   readonly address: string;
   readonly own: PeerIdentity;
   readonly tls: TlsOptions | undefined;
@@ -28,8 +29,9 @@ export interface Trial {
 }
 
 /**
- * Opens a new connection, since existing ones were made with the certificates of their time.
- * Resolves to the reason why the two nodes could not connect now, or to undefined.
+ * Opens a trial connection to a peer. An existing connection proves nothing, since certificates may
+ * have changed since it was made. Resolves to the reason why the two nodes could not connect now,
+ * or to undefined.
  */
 export function tryAnew(trial: Trial): Promise<string | undefined> {
   const { peer, address, tls, verifier, limits, environment } = trial;
@@ -64,7 +66,8 @@ function offer(
   { own, limits, environment }: Trial,
   done: (response: HelloResult) => void,
 ): void {
-  // Send no store id: a join token stays valid longer for a known store than for a new one.
+  // Send no store id, like an emptied node: an expired join token is accepted only for a known
+  // store.
   const shown = { ...own, clusterName: TRIAL_NAME, storeId: '' };
   const payload = encodeIdentity(shown, PROTOCOL_VERSION);
   const hello = { streamKind: 'peer', version: PROTOCOL_VERSION, payload } as const;
