@@ -6,11 +6,11 @@ export interface HostAndPort {
   readonly port: number;
 }
 
-/** Characters of a malformed address that an error shows. */
+/** The most characters of a malformed address that an error message quotes. */
 const MAX_SHOWN_CHARS = 100;
 /**
- * Host names contain no spaces or control characters: such addresses are rejected before they are
- * dialed.
+ * Matches `host:port` and `[IPv6]:port`. A host with spaces or control characters does not match,
+ * so it is never dialed.
  */
 const PATTERN = /^(?:\[([0-9A-Fa-f:.%]+)\]|([^\s\p{C}:[\]/]{1,253})):(\d{1,5})$/u;
 
@@ -31,7 +31,7 @@ export function parseAddress(address: string): HostAndPort {
   return { host, port };
 }
 
-/** Returns undefined for a malformed address. */
+/** Returns the host of `host:port`, or undefined for a malformed address. */
 export function hostOf(address: string): string | undefined {
   try {
     return parseAddress(address).host;
@@ -40,7 +40,9 @@ export function hostOf(address: string): string | undefined {
   }
 }
 
-/** The most addresses read from one list. A node could otherwise make a client dial any number. */
+/**
+ * The most addresses read from one list, so that a node cannot make a client dial without limit.
+ */
 const MAX_LISTED = 64;
 
 /** Reads addresses that a node has sent, separated by commas. Malformed ones are left out. */

@@ -4,16 +4,18 @@ import { oneLine } from '../base/index.ts';
 import { certificatesIn } from './join-token.ts';
 
 export interface CertificateEnd {
-  /** Ms since 1970. */
+  /** The time of expiry, in ms since 1970. */
   readonly at: number;
   /** The subject of the CA that expires; undefined when the certificate itself does. */
   readonly authority: string | undefined;
 }
 
 const DAY_MS = 86_400_000;
-/** All warnings start this long before the expiry. `deploy/prometheus` uses the same time. */
+/**
+ * Warnings start this long before the expiry. The alert in `deploy/prometheus` uses the same time.
+ */
 const WARN_MS = 14 * DAY_MS;
-/** Longer chains are not followed. */
+/** The most CAs that are followed up a certificate chain. */
 const MAX_CHAIN = 10;
 
 /**
@@ -27,8 +29,9 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
   const trusted = certificatesIn(ca);
   const authorities = authoritiesOf(own, [...sent, ...trusted]);
   const leadsToTrusted = authorities.some((one) => trusted.includes(one));
-  // Other nodes and clients have certificates from the trusted CAs, whichever CA signed this one.
-  // None of them can connect once the last of these CAs has expired.
+  // No trusted CA signed this node's certificate, but peers and clients still need certificates
+  // from one. None of them can connect once the last trusted CA has expired, so count that expiry
+  // too.
   if (!leadsToTrusted && trusted.length > 0) authorities.push(lastToEnd(trusted));
   const ends = authorities.map((one) => ({ at: endOf(one), authority: nameOf(one) }));
   return [{ at: endOf(own), authority: undefined }, ...ends].reduce((first, one) => {
@@ -36,7 +39,9 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
   });
 }
 
-/** A warning, as a phrase to follow "this node's"; undefined while the expiry is far away. */
+/**
+ * Returns an expiry warning, phrased to follow "this node's"; undefined until `WARN_MS` before it.
+ */
 export function endWarning(end: CertificateEnd | undefined, now: number): string | undefined {
   if (end === undefined || end.at - now > WARN_MS) return undefined;
   const { at, authority } = end;
@@ -49,7 +54,10 @@ export function endWarning(end: CertificateEnd | undefined, now: number): string
     : `${what} ends in ${days} ${days === 1 ? 'day' : 'days'}, at ${when}: ${remedy} before`;
 }
 
-/** The CAs above a certificate. Of several possible issuers, the last to expire counts. */
+/**
+ * Returns the chain of CAs above a certificate. Of several possible issuers, it picks the one that
+ * expires last.
+ */
 function authoritiesOf(own: X509Certificate, known: readonly X509Certificate[]): X509Certificate[] {
   const found: X509Certificate[] = [];
   let one = own;

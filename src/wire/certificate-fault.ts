@@ -3,10 +3,11 @@ import type { TLSSocket } from 'node:tls';
 import { hasExpired } from './certificate-trust.ts';
 
 /**
- * Why the other side has not presented a certificate from the right CA; undefined when it has.
- * `authorized` alone is not enough: Node.js reports it for every resumed TLS 1.3 session, even if
- * the first connection presented no certificate (nodejs/node issue 35317). A session that began
- * with a certificate keeps it, together with the result of its check, even after it has expired.
+ * Returns why the other side's certificate is missing or untrusted; undefined if it is trusted.
+ *
+ * `socket.authorized` alone is not enough. Node.js sets it for every resumed TLS 1.3 session, even
+ * if the first connection presented no certificate (nodejs/node issue 35317). And a resumed session
+ * keeps the result of the first check, even after the certificate has expired.
  */
 export function certificateFault(socket: TLSSocket): string | undefined {
   if (socket.getPeerX509Certificate() === undefined) return 'is missing';

@@ -4,7 +4,7 @@ import { isIP, type Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import { certificateFault } from './certificate-fault.ts';
 
-/** The part of a certificate that has its names. */
+/** The members of `X509Certificate` that are used to check its names. */
 export type NodeCertificate = Pick<
   X509Certificate,
   'subject' | 'subjectAltName' | 'checkHost' | 'checkIP'
@@ -24,8 +24,8 @@ export function namesHost(certificate: NodeCertificate, host: string): boolean {
 }
 
 /**
- * One alternative name with its type. Node.js writes names with commas or quotes as JSON strings,
- * so that no name can pass for several.
+ * Matches one `type:name` entry of `subjectAltName`. Node.js writes a name with commas or quotes as
+ * a JSON string, so that one name cannot be mistaken for several.
  */
 const ALTERNATIVE = /([^:,"]+):("(?:[^"\\]|\\.)*"|[^,"]*)(?:, |$)/gy;
 
@@ -50,7 +50,7 @@ export function namesShownBy(socket: Socket): readonly string[] {
   return certificate === undefined ? [] : certificateNames(certificate);
 }
 
-/** Those of `namesShownBy` that are common names. */
+/** Like `namesShownBy`, but returns only the common names (`CN`). */
 export function commonNamesShownBy(socket: Socket): readonly string[] {
   const certificate = trustedCertificate(socket);
   return certificate === undefined ? [] : commonNames(certificate);

@@ -13,16 +13,21 @@ type Authorities = Pick<RenewableTexts, 'ca' | 'onRenewal'>;
 
 /** What a full handshake has shown about the other side's certificate. */
 interface Trust {
-  /** When the first certificate of its chain expires, in ms since 1970. */
+  /** The earliest expiry in the certificate's chain, in ms since 1970. */
   readonly endsAt: number;
   /** The fingerprints of the trusted CAs in its chain. */
   readonly anchors: readonly string[];
 }
 
 const MAX_CHAIN = 10;
-/** Timers do not follow changes of the wall clock, so none runs for longer than this. */
+/**
+ * The longest wait between two expiry checks, since timers do not follow changes of the wall clock.
+ */
 const LONGEST_WAIT_MS = 10_000;
-/** Beyond this number of certificates, a server invalidates its session tickets. */
+/**
+ * The most client certificates that a server remembers. At this limit it forgets them all and
+ * invalidates its session tickets, which forces full handshakes.
+ */
 const MAX_RESUMABLE = 10_000;
 const TICKET_KEY_BYTES = 48;
 
@@ -34,15 +39,18 @@ export function hasExpired(socket: TLSSocket): boolean {
   return (endDates.get(socket) ?? Infinity) <= dateNow();
 }
 
-/** Reads the chain of a full handshake. Call it first: `getPeerX509Certificate` consumes it. */
+/**
+ * Reads the certificate chain after a full handshake. Call it before `getPeerX509Certificate`,
+ * which discards the chain.
+ */
 export function trustOf(socket: TLSSocket, tls: Authorities): Trust {
   const trusted = fingerprintsOf(tls);
   const anchors: string[] = [];
   let endsAt = Infinity;
   let one: Partial<DetailedPeerCertificate> | undefined = socket.getPeerCertificate(true);
   for (let depth = 0; one?.valid_to !== undefined && depth < MAX_CHAIN; depth++) {
-    // A certificate is valid through its last second. Skip a CA that had expired before the
-    // handshake: it was sent along, but is not the one by which TLS accepted the chain.
+    // Add a second, since a certificate is valid through its last second. Ignore a CA that has
+    // already expired: the other side sent it, but TLS accepted the chain through another CA.
     const end = Date.parse(one.valid_to) + 1_000;
     if (depth === 0 || end > dateNow()) endsAt = Math.min(endsAt, end);
     if (trusted.has(one.fingerprint256!)) anchors.push(one.fingerprint256!);
@@ -61,8 +69,9 @@ function fingerprintsOf(tls: Authorities): ReadonlySet<string> {
 }
 
 /**
- * Calls `end` with the reason when the certificate of an open connection expires, or when a renewal
- * removes its CA. If it has already expired, only `hasExpired` reports that.
+ * Calls `end` with the reason when the other side's certificate expires, or when a renewal removes
+ * its CA from the trusted ones. If the certificate has already expired, `end` is not called: check
+ * `hasExpired`.
  */
 export function whenTrustEnds(
   socket: TLSSocket,
@@ -90,11 +99,13 @@ export function whenTrustEnds(
   wait();
 }
 
-/** Remembers the chains of a server's clients, since a resumed session shows no chain. */
+/**
+ * Remembers the certificate chains of a server's clients, since a resumed TLS session carries none.
+ */
 export class ClientChains {
   readonly #server: Server;
   readonly #tls: Authorities;
-  /** By the fingerprints of the clients' own certificates. */
+  /** Keyed by the fingerprint of the client's leaf certificate. */
   readonly #known = new Map<string, Trust>();
 
   constructor(server: Server, tls: Authorities) {
@@ -102,7 +113,9 @@ export class ClientChains {
     this.#tls = tls;
   }
 
-  /** Undefined unless TLS has accepted a certificate of the client. */
+  /**
+   * Returns the expiry and CAs of a client's chain; undefined unless TLS accepted a certificate.
+   */
   trustOf(socket: TLSSocket): Trust | undefined {
     if (!socket.authorized) return undefined;
     const trust = trustOf(socket, this.#tls);

@@ -10,14 +10,16 @@ import {
 import { readAddresses } from './address.ts';
 import { FIRST_PROTOCOL_VERSION, PROTOCOL_VERSION, type Rejection } from './hello.ts';
 
-/** The newest version of requests and responses, including the registry's results in them. */
+/**
+ * The newest version of the client protocol, which covers requests, responses and registry results.
+ */
 export const CLIENT_PROTOCOL_VERSION = 6;
 /** The only version that release 0.1.0 speaks. */
 export const FIRST_CLIENT_PROTOCOL_VERSION = 5;
 
-/** Characters of a client's cluster name that a rejection repeats. */
+/** The most characters of a client's cluster name that a rejection quotes. */
 const MAX_NAME_CHARS = 100;
-/** Characters of the names of a program and its host that a node keeps. */
+/** The most characters that a node keeps of a client's program name and host name. */
 const MAX_PROGRAM_CHARS = 255;
 const SPOKEN = `this side speaks ${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
 
@@ -33,13 +35,16 @@ export interface ClientProgram {
 }
 
 export interface ClientHello {
-  /** The highest version that the client supports. In a decoded hello: the version to use. */
+  /**
+   * The highest version that the client supports. `decodeClientHello` lowers it to the highest that
+   * both sides support.
+   */
   readonly clientProtocolVersion: number;
   /** The cluster that the client wants; '' for any. */
   readonly clusterName: string;
-  /** For the log of the node. Clients of earlier releases leave it out. */
+  /** Identifies the client in the node's log. Clients of earlier releases omit it. */
   readonly program?: ClientProgram | undefined;
-  /** Whether the client reads the fields of the registry's errors, as it does from 0.4.0 on. */
+  /** Whether the client can decode the structured fields of registry errors; true from 0.4.0 on. */
   readonly readsErrorFields?: boolean;
 }
 
@@ -51,7 +56,7 @@ export interface ClientWelcome {
   readonly clusterId: string;
   /** The leader's address; '' when no leader is known. */
   readonly leaderAddress: string;
-  /** The version to use. */
+  /** The negotiated version of the client protocol. */
   readonly clientProtocolVersion: number;
   /** The cluster's level; absent at level 1, and from releases before 0.3.0. */
   readonly level?: number | undefined;
@@ -59,7 +64,7 @@ export interface ClientWelcome {
   readonly members?: readonly string[] | undefined;
 }
 
-/** The numbers of the fields, sent from protocol version 4 on. */
+/** The field numbers of the hello and the welcome, used from protocol version 4 on. */
 const HelloField = {
   clientProtocolVersion: 1,
   clusterName: 2,
@@ -78,7 +83,7 @@ const WelcomeField = {
   members: 7,
 } as const;
 
-/** `version` is the protocol version of the connection. */
+/** Encodes a client's hello in the format of `version`, the connection's protocol version. */
 export function encodeClientHello(
   hello: ClientHello,
   version: number = PROTOCOL_VERSION,

@@ -1,4 +1,4 @@
-/** Opens a connection over a socket with a hello, and then receives frames. */
+/** Performs the hello handshake on a socket, and then receives frames. */
 import type { Socket } from 'node:net';
 import { MalformedBytesError } from '../base/index.ts';
 import type { FrameDecoder } from './frame-decoder.ts';
@@ -19,17 +19,17 @@ import {
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 
 export interface HelloOptions {
-  /** Longest opening frame; `MAX_HELLO_BYTES` by default. */
+  /** The size limit of the other side's hello frame; `MAX_HELLO_BYTES` by default. */
   readonly maxHelloBytes?: number;
   /**
-   * Called instead of `done` when the other side speaks HTTP. The socket is then paused, and will
-   * deliver the first bytes of the request again. Without it, such a connection fails.
+   * Called instead of `done` when the other side speaks HTTP. The socket is paused, and the bytes
+   * read so far are put back into it. Without this callback, an HTTP connection fails.
    */
   readonly http?: (() => void) | undefined;
 }
 
 export interface HandshakeOptions extends HelloOptions {
-  /** For the whole exchange. */
+  /** The time limit for sending the hello and receiving the response. */
   readonly timeoutMs: number;
   readonly setTimer: SetTimer;
 }
@@ -47,7 +47,10 @@ export type HelloResult =
       readonly payload: Uint8Array;
       readonly decoder: FrameDecoder;
     }
-  /** The socket is already closed. `version` is that of the rejection; see `otherVersion`. */
+  /**
+   * The other side rejected the hello, and the socket is closed. `version` is the protocol version
+   * of its response: see `otherVersion`.
+   */
   | ({ readonly type: 'refused'; readonly version: number } & Rejection)
   | { readonly type: 'failed'; readonly error: WireError };
 
@@ -68,7 +71,7 @@ function readOpening(
   };
   const finish = (result: ReadResult): void => {
     release();
-    // An error of a socket without a listener would end the process.
+    // Ignore later errors: a socket error without a listener would crash the process.
     if (result.type === 'failed') socket.on('error', () => undefined);
     done(result);
   };
@@ -115,13 +118,13 @@ export function mayBeHttp(received: Uint8Array): boolean {
 }
 
 /**
- * Connections that began with HTTP/2. This cannot be found out by peeking later: a socket that is
- * read while it delivers data, and then gets its bytes back, may wait for more forever.
+ * The sockets that began with the HTTP/2 preface, recorded while the hello is read. Peeking later
+ * is unsafe: a flowing socket that is read and then gets its bytes back may stall forever.
  */
 const ofHttp2 = new WeakSet<Socket>();
 
 function isHttp2(begun: Uint8Array): boolean {
-  // A method of HTTP/1.1 may begin with P, too.
+  // One byte is not enough: POST, PUT and PATCH also begin with P.
   return begun.length > 1 && HTTP2_PREFACE.startsWith(String.fromCharCode(...begun.subarray(0, 4)));
 }
 
@@ -150,10 +153,10 @@ export function readHello(
   });
 }
 
-/** The fields of a hello that the response to it needs. */
+/** The fields of a hello that are needed to respond to it. */
 export type AcceptedHello = Pick<Hello, 'streamKind' | 'version'>;
 
-/** For rejecting a connection whose hello was not read: every release can read this. */
+/** A stand-in for a hello that was not read. Every release can read a rejection sent with it. */
 export const UNKNOWN_HELLO: AcceptedHello = {
   streamKind: 'client',
   version: FIRST_PROTOCOL_VERSION,
@@ -209,8 +212,8 @@ function readResponse(opening: Opening): HelloResult {
 }
 
 /**
- * The version with which to reconnect, after the other side has rejected a newer one than it
- * supports; undefined when a retry is useless.
+ * Returns the older protocol version to reconnect with, if the other side rejected `offered` as too
+ * new. Returns undefined for any other result.
  */
 export function otherVersion(offered: number, result: HelloResult): number | undefined {
   if (result.type !== 'refused' || result.code !== 'wrong-version') return undefined;
@@ -218,11 +221,10 @@ export function otherVersion(offered: number, result: HelloResult): number | und
 }
 
 export interface FrameHandlers {
-  /** May throw `WireError` or `MalformedBytesError`, which closes the connection. */
+  /** Handles one frame. Throwing `WireError` or `MalformedBytesError` closes the connection. */
   frame(frame: Frame): void;
   /**
-   * Called once, with the reason for the end; undefined when the other side closed between two
-   * frames.
+   * Called once when the connection closes. `reason` is undefined for a clean close between frames.
    */
   closed(reason: string | undefined): void;
   /** Called before the socket is closed because the other side has violated the protocol. */
@@ -232,7 +234,7 @@ export interface FrameHandlers {
    * the connection ends, the buffered frames are delivered anyway.
    */
   isFull?(): boolean;
-  /** Part of a frame has arrived. It takes this much memory until the rest comes. */
+  /** Called when a frame is still incomplete. `reservedBytes` is the memory buffered for it. */
   partial?(reservedBytes: number): void;
 }
 
@@ -243,10 +245,11 @@ export interface FrameFlow {
 }
 
 /**
- * Delivers every frame of a connection, until it ends or violates the protocol. Frames in `decoder`
- * are delivered first, before this function returns. Resumes the socket. A receiver that cannot
- * keep up pauses the socket and returns true from `isFull`, since many frames may have arrived in
- * one chunk.
+ * Resumes the socket and delivers its frames, until the connection ends or violates the protocol.
+ * Frames already in `decoder` are delivered before this function returns.
+ *
+ * For backpressure, a receiver both pauses the socket and returns true from `isFull`. Pausing alone
+ * is not enough, since one chunk may hold many frames.
  */
 export function receiveFrames(
   socket: Socket,
@@ -269,7 +272,7 @@ export function receiveFrames(
       close(error.message);
     }
   };
-  /** The other side sends nothing more. */
+  /** Whether the other side has finished sending. */
   let hasEnded = false;
   const isFull = (): boolean => !hasEnded && handlers.isFull?.() === true;
   const drain = (): void => {

@@ -5,7 +5,10 @@ import { dateNow } from '../system/index.ts';
 /** OpenSSL's errors about a certificate's validity period, which a wrong clock also causes. */
 const ABOUT_TIME: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 
-/** One line for a socket's error. A host name with several addresses has one error for each. */
+/**
+ * Formats a socket error as one line. A host name with several addresses yields one error for each
+ * address, and these are joined.
+ */
 export function failureText(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(failureText).join('; ');
   const message = messageOf(error);

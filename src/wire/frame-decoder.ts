@@ -12,7 +12,10 @@ import {
 const NOTHING = new Uint8Array(0);
 /** The smallest buffer for a frame that spans several chunks, unless the frame is smaller. */
 const FIRST_BODY_BYTES = 64 * 1024;
-/** Ten times what a writer puts into a series, whose frames may all be handled without yielding. */
+/**
+ * The most frames accepted in one series (see `frame.ts`), since they may all be handled without
+ * yielding to the event loop. It is ten times what `OutgoingBatch` puts into a series.
+ */
 const MAX_SERIES_FRAMES = 16_384;
 
 export interface FrameDecoderOptions {
@@ -27,7 +30,9 @@ export interface FrameDecoderOptions {
  * `WireError` the stream cannot be used any more, since the start of the next frame is unknown.
  */
 export class FrameDecoder {
-  /** May be raised once the other side is known. */
+  /**
+   * The frame size limit. It starts low for the hello, and is raised once the hello is accepted.
+   */
   maxFrameBytes: number;
   #chunk: Uint8Array = NOTHING;
   #offset = 0;
@@ -37,7 +42,9 @@ export class FrameDecoder {
   #header: FrameHeader | undefined = undefined;
   #body: Uint8Array = NOTHING;
   #bodyFilled = 0;
-  /** The verified rest of a series, still to be returned. */
+  /**
+   * The frames of the current series (see `frame.ts`) after its first. Their checksum is verified.
+   */
   #batch: Uint8Array = NOTHING;
   #batchAt = 0;
   #batchCount = 0;
@@ -56,14 +63,14 @@ export class FrameDecoder {
     return this.#header !== undefined || this.#headerFilled > 0;
   }
 
-  /** All memory that is kept for frames which were not returned yet. */
+  /** The total bytes that are buffered for frames which `next` has not returned yet. */
   get heldBytes(): number {
     return this.#body.length + this.#chunk.length + this.#batch.length;
   }
 
   /** Adds a chunk. The decoder keeps views of it, so the chunk must not be reused. */
   push(bytes: Uint8Array): void {
-    // Sockets deliver Buffers; plain views keep later code monomorphic.
+    // Convert the socket's Buffer to a plain Uint8Array, so that V8 sees one type in later code.
     const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const rest = this.#chunk.length - this.#offset;
     if (rest > 0) {
@@ -99,7 +106,7 @@ export class FrameDecoder {
     throw new WireError('truncated', 'connection ended inside a frame');
   }
 
-  /** Releases a chunk that was read, so that an idle stream holds no memory. */
+  /** Drops the fully consumed chunk, so that an idle stream holds no memory. */
   #release(): undefined {
     this.#chunk = NOTHING;
     this.#offset = 0;
@@ -140,8 +147,9 @@ export class FrameDecoder {
   }
 
   /**
-   * Grows the buffer to hold `needed` bytes of a frame of `size`. That size is only what the header
-   * claims, so at most twice as much memory is reserved as has arrived.
+   * Grows the buffer to hold `needed` bytes of a frame of `size` bytes. It does not allocate `size`
+   * at once, since the sender may never send that much: beyond `FIRST_BODY_BYTES`, it reserves at
+   * most twice what has arrived.
    */
   #reserve(needed: number, size: number): void {
     if (needed <= this.#body.length) return;

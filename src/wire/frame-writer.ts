@@ -15,13 +15,13 @@ export interface FrameSink {
 export interface FrameWriterOptions {
   /** Longest frame the other side accepts, header included. */
   readonly maxFrameBytes: number;
-  /** Runs a callback soon; by default after all work that the current event causes. */
+  /** Schedules the automatic flush; `process.nextTick` by default. */
   readonly defer?: (callback: () => void) => void;
 }
 
 /**
- * Writes frames to a socket. All frames that one event causes are batched into one write. The
- * writer has no limit: the caller checks `queuedBytes` and decides what to drop.
+ * Writes frames to a socket. The frames produced while one event is handled are batched into one
+ * write. The queue is unbounded: the caller checks `queuedBytes` and decides what to drop.
  */
 export class FrameWriter {
   readonly #sink: FrameSink;
@@ -39,7 +39,7 @@ export class FrameWriter {
     this.#defer = options.defer ?? ((callback): void => nextTick(callback));
   }
 
-  /** Bytes that the operating system has not taken yet, here or in the socket. */
+  /** The bytes not yet passed to the operating system: in the batch, and in the socket's buffer. */
   get queuedBytes(): number {
     return this.#batch.byteLength + this.#sink.writableLength;
   }

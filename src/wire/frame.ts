@@ -26,12 +26,12 @@ import { crc32 } from '../base/index.ts';
 
 export const FRAME_HEADER_BYTES = 16;
 
-/** A bit of the kind: a series follows. */
+/** The bit in the header's kind byte that marks a series of frames. */
 const SERIES = 0x80;
-/** Precedes each frame of a series but the first. */
+/** The size of the short header (size and kind) before each frame of a series but the first. */
 export const BATCHED_HEADER_BYTES = 5;
 
-/** The kinds that every stream shares. */
+/** The frame kinds that are common to all streams. */
 export const FrameKind = {
   hello: 1,
   helloReply: 2,
@@ -43,14 +43,20 @@ export const FrameKind = {
   pong: 4,
 } as const;
 
-/** The first kind that the protocols above may use. */
+/** The first frame kind that higher-level protocols may use. */
 export const FIRST_FREE_KIND = 16;
 
 export interface Frame {
   readonly kind: number;
-  /** Verified. A view when the frame arrived in one piece. */
+  /**
+   * The bytes that the frame's checksum has verified. A view into the received chunk, if the frame
+   * arrived in one piece.
+   */
   readonly head: Uint8Array;
-  /** Not verified here, because it has checksums of its own. Empty for most kinds. */
+  /**
+   * The bytes after the head. They carry their own checksums, which the receiver must verify. Empty
+   * for most kinds.
+   */
   readonly tail: Uint8Array;
 }
 
@@ -60,7 +66,7 @@ export type WireRule =
   | 'head-checksum'
   /** The head would be longer than the frame. */
   | 'impossible-length'
-  /** Longer than this stream allows. */
+  /** The frame exceeds this stream's size limit. */
   | 'too-large'
   /** The stream ended inside a frame. */
   | 'truncated'
@@ -70,7 +76,7 @@ export type WireRule =
   | 'unknown-stream-kind'
   /** A frame that is not allowed at this point. */
   | 'unexpected-frame'
-  /** Too little arrived in time. */
+  /** The hello did not arrive completely within the timeout. */
   | 'handshake-timeout'
   /** The socket failed or closed before the hello was done. */
   | 'closed';
@@ -165,7 +171,9 @@ export function readBatchedFrame(bytes: Uint8Array, at: number): Frame {
   return { kind: bytes[at + 4]!, head: bytes.subarray(from, end), tail: NOTHING };
 }
 
-/** Encodes a frame without a tail, in one piece; for frames that are rarely sent. */
+/**
+ * Encodes a frame without a tail into a new buffer. Frequent frames use `OutgoingBatch` instead.
+ */
 export function encodeFrame(kind: number, head: Uint8Array): Uint8Array {
   const bytes = new Uint8Array(FRAME_HEADER_BYTES + head.length);
   bytes.set(head, FRAME_HEADER_BYTES);

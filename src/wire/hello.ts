@@ -39,7 +39,10 @@ export type StreamKind =
 
 export interface Hello {
   readonly streamKind: StreamKind;
-  /** The highest version that the dialer offers. In a decoded hello: the version to use. */
+  /**
+   * The highest protocol version that the dialer offers. `HelloReader` lowers it to the highest
+   * that both sides support.
+   */
   readonly version: number;
   /** The identity of a node or a `ClientHello`, depending on the stream kind. */
   readonly payload: Uint8Array;
@@ -56,7 +59,7 @@ export type HelloReply =
   | { readonly type: 'accepted'; readonly payload: Uint8Array }
   | ({ readonly type: 'refused' } & Rejection);
 
-/** Characters of another node's reason or message that are shown. */
+/** The most characters that are shown of a reason or error message from another node. */
 export const MAX_REASON_CHARS = 1_000;
 
 const MAGIC = 'HLDF';
@@ -71,12 +74,12 @@ function encodeOpening(streamKind: StreamKind, frame: Uint8Array, version: numbe
   return writer.raw(frame).finish();
 }
 
-/** The first bytes a dialer sends. */
+/** Encodes the first bytes that a dialer sends: the eight-byte prefix and the `hello` frame. */
 export function encodeHello({ streamKind, version, payload }: Hello): Uint8Array {
   return encodeOpening(streamKind, encodeFrame(FrameKind.hello, payload), version);
 }
 
-/** The first bytes an acceptor sends, in the version that will be used. */
+/** Encodes the first bytes that an acceptor sends. `version` is the negotiated protocol version. */
 export function encodeHelloReply(
   { streamKind, version }: Pick<Hello, 'streamKind' | 'version'>,
   reply: HelloReply,
@@ -112,10 +115,10 @@ function describeOtherProtocol(opening: Uint8Array): string {
 /** The other side's hello, and the decoder for what follows. */
 export interface Opening {
   readonly streamKind: StreamKind;
-  /** The version to use. */
+  /** The negotiated protocol version. */
   readonly version: number;
   readonly frame: Frame;
-  /** Continues after the hello, and may hold bytes already. */
+  /** Decodes the frames after the hello. It may already hold some of their bytes. */
   readonly decoder: FrameDecoder;
 }
 
@@ -142,12 +145,12 @@ export class HelloReader {
     this.#maxBytes = maxBytes;
   }
 
-  /** Bytes of the fixed part that have arrived; 0 for a connection that has sent nothing. */
+  /** How many bytes of the eight-byte prefix have arrived; 0 if the connection has sent nothing. */
   get filled(): number {
     return this.#filled;
   }
 
-  /** The first bytes of the fixed part, of which `filled` have arrived. */
+  /** Returns a copy of the first `filled` bytes of the eight-byte prefix. */
   beginning(filled: number): Uint8Array {
     return this.#opening.slice(0, filled);
   }
@@ -170,7 +173,10 @@ export class HelloReader {
     return { streamKind, version, frame, decoder: this.#decoder };
   }
 
-  /** Detects another protocol by the first byte that differs, without waiting for more. */
+  /**
+   * Throws at the first byte that differs from the magic, so that another protocol is detected at
+   * once.
+   */
   #checkMagic(): void {
     const seen = this.#opening.subarray(0, this.#filled);
     for (let at = 0; at < Math.min(seen.length, MAGIC.length); at++) {

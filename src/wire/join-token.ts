@@ -33,7 +33,10 @@ export function certificatesIn(pem: string): X509Certificate[] {
   return (pem.match(PEM) ?? []).map((one) => new X509Certificate(one));
 }
 
-/** `cert` is the member's PEM text, `key` its private key. */
+/**
+ * Creates a signed join token. `cert` is the issuing member's PEM certificate, `key` its private
+ * key.
+ */
 export function makeToken(claims: TokenClaims, cert: string, key: KeyObject): string {
   const certificates = certificatesIn(cert).map(({ raw }) => raw.toString('base64'));
   const payload = Buffer.from(JSON.stringify({ ...claims, certificates })).toString('base64url');
@@ -88,12 +91,17 @@ export function isIssuedBy(
   return false;
 }
 
-/** The signed text names its purpose, so that a signature made for something else is not valid. */
+/**
+ * Returns the bytes to sign. The `VERSION` prefix keeps a signature that the same key made for
+ * another purpose from passing as a token.
+ */
 function signed(payload: string): Buffer {
   return Buffer.from(`${VERSION}.${payload}`);
 }
 
-/** Edwards curves define their own digest. */
+/**
+ * Returns the hash algorithm for signing; null for Ed25519 and Ed448, which have a built-in one.
+ */
 function digestOf({ asymmetricKeyType }: KeyObject): string | null {
   return asymmetricKeyType === 'ed25519' || asymmetricKeyType === 'ed448' ? null : 'sha256';
 }

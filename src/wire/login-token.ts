@@ -1,11 +1,11 @@
-/** The text of a login's token: `hf1.ID.SECRET`, with the id of the login. */
+/** Formats and parses login tokens: `hf1.ID.SECRET`, where ID identifies the login. */
 import { randomBytes } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 
 const SECRET_BYTES = 32;
 const PATTERN = /^hf1\.(\d{1,16})\.([\w-]{43})$/;
 
-/** The random bytes of a new token. */
+/** Returns the random secret for a new token. */
 export function newTokenSecret(): Uint8Array {
   return randomBytes(SECRET_BYTES);
 }

@@ -10,13 +10,14 @@ export function openSocket(
   { host, port }: HostAndPort,
   tls: ConnectionOptions | undefined,
 ): Socket {
-  // The certificate check is set explicitly, because the environment variable
-  // NODE_TLS_REJECT_UNAUTHORIZED changes the default.
+  // Set `rejectUnauthorized` explicitly, so that the environment variable
+  // NODE_TLS_REJECT_UNAUTHORIZED cannot disable the certificate check.
   const socket =
     tls === undefined
       ? connectTcp({ host, port })
       : connectTls({ ...tls, host, port, rejectUnauthorized: true });
-  // Set on the socket, because `tls.connect` ignores both as options in Node.js 20 and 22. With
-  // Nagle's algorithm, a small message waits until the one before it was acknowledged.
+  // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
+  // Nagle's algorithm is off, since it delays a small message until the previous one is
+  // acknowledged.
   return socket.setNoDelay(true).setKeepAlive(true, KEEP_ALIVE_DELAY_MS);
 }

@@ -6,16 +6,21 @@ import {
   writeBatchedHeader,
 } from './frame.ts';
 
-/** Shorter pieces are copied into the buffer: that costs less than writing one more piece. */
+/**
+ * Payloads and tail pieces below this size are copied into the buffer, which is cheaper than
+ * passing a separate chunk to the socket.
+ */
 const COPY_BELOW_BYTES = 2048;
 /**
- * A series of this length takes no further frames, because the receiver has to copy a frame that
- * spans two chunks.
+ * A series is closed once it exceeds this size. A longer series would more often span two socket
+ * reads, and the receiver would have to copy it.
  */
 const LONG_SERIES_BYTES = 8 * 1024;
 const MIN_CAPACITY = 512;
 const MAX_CAPACITY = 64 * 1024;
-/** A new buffer fits this many batches like the last one, since consecutive batches are similar. */
+/**
+ * A new buffer is sized at this multiple of the last batch, since consecutive batches are similar.
+ */
 const BATCHES_PER_BUFFER = 8;
 const NOTHING = new Uint8Array(0);
 const NO_TAIL: readonly Uint8Array[] = [];
@@ -45,11 +50,13 @@ export class OutgoingBatch {
   readonly #maxFrameBytes: number;
   #writer: ByteWriter = new ByteWriter(MIN_CAPACITY);
   #pieces: Piece[] = [];
-  /** Where this batch begins in the buffer, after those already sent. */
+  /**
+   * The buffer offset at which this batch begins. Earlier bytes belong to batches already taken.
+   */
   #batchFrom = 0;
-  /** Start of the buffer's bytes that do not belong to a piece yet. */
+  /** The buffer offset from which bytes are not yet covered by an entry of `#pieces`. */
   #runFrom = 0;
-  /** Where the fields of the current frame begin. */
+  /** The buffer offset at which the current frame's fields begin. */
   #fieldsFrom = 0;
   #byteLength = 0;
   /**
@@ -64,7 +71,7 @@ export class OutgoingBatch {
     this.#maxFrameBytes = maxFrameBytes;
   }
 
-  /** The number of waiting bytes. */
+  /** The total size of the completed frames in this batch. */
   get byteLength(): number {
     return this.#byteLength;
   }
@@ -103,7 +110,7 @@ export class OutgoingBatch {
     return headerBytes + headSize;
   }
 
-  /** Returns everything in order, and leaves an empty batch. */
+  /** Returns the batch's bytes as chunks to write in order, and empties the batch. */
   take(): Uint8Array[] {
     this.#endSeries();
     if (this.#pieces.length === 0) return this.#takeRun();
@@ -116,7 +123,7 @@ export class OutgoingBatch {
     return chunks;
   }
 
-  /** Most batches consist of one piece, or are empty. */
+  /** The fast path of `take` for a batch without borrowed pieces, which is the common case. */
   #takeRun(): Uint8Array[] {
     const isEmpty = this.#writer.length === this.#runFrom;
     const chunks = isEmpty ? [] : [this.#writer.finishFrom(this.#runFrom)];
@@ -126,7 +133,7 @@ export class OutgoingBatch {
 
   /** Drops all waiting frames. */
   clear(): void {
-    // The socket may still use chunks that were taken, so that part of the buffer is not reused.
+    // Never rewind the buffer: the socket may still be sending chunks that `take` returned.
     const used = this.#writer.length - this.#batchFrom;
     if (this.#writer.spareBytes < used) {
       const capacity = Math.min(Math.max(used * BATCHES_PER_BUFFER, MIN_CAPACITY), MAX_CAPACITY);

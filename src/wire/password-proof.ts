@@ -29,13 +29,16 @@ export interface PasswordHash {
   readonly parallelism: number;
 }
 
-/** What a client keeps to log in again. These keys alone are enough to log in. */
+/**
+ * The keys that a client derives from a password or token, and keeps to log in again. They are as
+ * sensitive as the password, since they suffice to log in.
+ */
 export interface LoginKeys {
   readonly client: Uint8Array;
   readonly server: Uint8Array;
 }
 
-/** What nodes keep to check proofs. */
+/** The keys that nodes store to verify a client's proof, and to make their own. */
 export interface ProofVerifier {
   readonly stored: Uint8Array;
   readonly server: Uint8Array;
@@ -52,7 +55,7 @@ export interface ProofTerms {
 
 const HASH_BYTES = 32;
 const SALT_BYTES = 16;
-/** Takes 32 MiB and about 0.1 s. */
+/** The scrypt parameters for new passwords. One hash takes 32 MiB and about 0.1 s. */
 const COST = { log2N: 15, blockSize: 8, parallelism: 1 } as const;
 /** A client hashes with at most this much memory, whatever a node asks for. */
 const MAX_HASH_BYTES = 256 * 1024 * 1024;
@@ -64,8 +67,8 @@ export function newPasswordHash(): PasswordHash {
 }
 
 /**
- * Fake hash parameters for a user who does not exist. As for a real user, they are always the same,
- * also for both Unicode forms of the name.
+ * Returns fake hash parameters for an unknown user, so that a client cannot find out which users
+ * exist. Like real ones, they are the same on every request and for both Unicode forms of the name.
  */
 export function unknownUserHash(secret: Uint8Array, name: string): PasswordHash {
   return { salt: hmac(secret, composed(name)).subarray(0, SALT_BYTES), ...COST };
@@ -84,7 +87,10 @@ export function checkHash(hash: PasswordHash): string | undefined {
   return 'the node asks for a hash of the password that takes too much memory';
 }
 
-/** Takes about 0.1 s in the thread pool that also does file I/O, so nodes leave it to clients. */
+/**
+ * Derives the login keys from a password. This occupies the thread pool that also does file I/O for
+ * about 0.1 s, so nodes leave it to clients.
+ */
 export function keysOfPassword(password: string, hash: PasswordHash): Promise<LoginKeys> {
   const { salt, log2N, blockSize, parallelism } = hash;
   const options: ScryptOptions = {
@@ -93,7 +99,7 @@ export function keysOfPassword(password: string, hash: PasswordHash): Promise<Lo
     p: parallelism,
     maxmem: 2 * memoryOf(hash),
   };
-  // Keyboards differ in how they send a letter with an accent.
+  // Normalize the Unicode form, since keyboards differ in how they send a letter with an accent.
   const text = composed(password);
   return new Promise((resolve, reject) => {
     scrypt(text, salt, HASH_BYTES, options, (error, key) => {
@@ -103,7 +109,7 @@ export function keysOfPassword(password: string, hash: PasswordHash): Promise<Lo
   });
 }
 
-/** What nodes keep of a new password. Takes as long as `keysOfPassword`. */
+/** Derives the salt, cost and verifier that nodes store for a new password. Takes about 0.1 s. */
 export async function newVerifier(password: string): Promise<PasswordHash & ProofVerifier> {
   if (password === '') {
     throw new HoldfastError('invalid-argument', 'a password must have at least one character');

@@ -9,7 +9,7 @@ export interface RenewableTexts {
   onRenewal?(listener: () => void): () => void;
 }
 
-/** Gives the server the new texts after each renewal, until it closes. */
+/** Updates the server's key, certificate and CA after each renewal, until the server closes. */
 export function followRenewals(server: Server, texts: RenewableTexts): void {
   const forget = texts.onRenewal?.(() => {
     const { key, cert, ca } = texts;
