@@ -6,8 +6,9 @@ import type { StateMachineOptions } from './options.ts';
 import { checkedBy } from './schema.ts';
 
 /**
- * Validates a command with its schema, and encodes the schema's output. Returns a promise only for
- * an asynchronous schema, since the caller may modify its command as soon as this returns.
+ * Validates a command with its schema, and encodes the schema's output. It works synchronously
+ * unless the schema is asynchronous, since the caller may modify the command as soon as this
+ * returns.
  */
 export function requestOf<S extends object, I, C, R, Q, A, E, V>(
   { command: schema, codec, needs, version = 1 }: StateMachineOptions<S, I, C, R, Q, A, E, V>,

@@ -9,7 +9,10 @@ import { MAX_DEPTH } from './state/json.ts';
 
 export class CommandDecoder<C> {
   readonly #codec: CommandCodec<C> | undefined;
-  /** The commands of a transaction are applied in one step, so they share `MAX_JSON_PARTS`. */
+  /**
+   * The JSON objects, arrays and properties counted so far in this transaction. Its commands are
+   * applied in one step, so they share the limit `MAX_JSON_PARTS`.
+   */
   #parts = 0;
 
   constructor(codec: CommandCodec<C> | undefined) {
@@ -58,7 +61,9 @@ export class CommandDecoder<C> {
     return value;
   }
 
-  /** The first byte, the command's kind, is a letter and does not affect the scan. */
+  /**
+   * Enforces the JSON limits. The scan may include the leading kind byte, since that is a letter.
+   */
   #check(bytes: Uint8Array, maxDepth: number): void {
     this.#parts = checkJsonLimits(bytes, 'the command', maxDepth, this.#parts);
   }

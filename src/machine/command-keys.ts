@@ -1,4 +1,4 @@
-/** The registry's keys and locks within `apply`. */
+/** Implements `context.keys`, through which `apply` uses the registry's keys and locks. */
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import { readsJson } from '../client/values/codecs.ts';
@@ -79,7 +79,8 @@ export class OpenKeys implements CommandKeys {
   get(key: Key): RegistryRecord | undefined {
     const registry = this.#registry;
     const record = viewToReadRecord(registry.find(encodeKey(key)), registry.time);
-    // A value this short cannot exceed a JSON limit.
+    // Skip the checks for a value too short to exceed any JSON limit: each nesting level takes a
+    // byte.
     if (record === undefined || record.value.length <= MAX_VALUE_DEPTH) return record;
     noteSource(record.value.length);
     return registry.level >= CHECKED_LEVEL ? withJsonLimits(record) : record;

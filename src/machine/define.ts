@@ -16,11 +16,13 @@ export interface StateMachineDefinition<I, R, Q, A, E, V = never>
     NamedMachine<TypedMachine<I, R, Q, A, V, E>>,
     LocalDefinition<NodeMachine<I, R, Q, A, E, V>> {
   /**
-   * Returns a new state machine for the option `stateMachine`, which replaces the registry. Each
-   * start of each node needs its own. The option `machines` needs neither `create` nor `use`.
+   * Returns a new instance for the option `stateMachine`, which replaces the registry. Create one
+   * for every start of every node. With the option `machines`, call neither `create` nor `use`.
    */
   readonly create: () => StateMachine;
-  /** Returns the typed calls of a node that was started with this state machine. */
+  /**
+   * Returns the typed API of a node that was started with this definition as its `stateMachine`.
+   */
   readonly use: (node: MachineHost) => TypedNode<I, R, Q, A, E>;
   /** Internal: a node calls it to instantiate each of its `machines`. */
   readonly guest: () => unknown;

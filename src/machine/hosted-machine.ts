@@ -46,7 +46,10 @@ const FIRST_VERSION = 1;
 export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> implements HostedMachine {
   readonly version: number;
   readonly options: StateMachineOptions<S, I, C, R, Q, A, E, V>;
-  /** The cluster level, for a machine that replaces the registry. A `MachineCall` has its own. */
+  /**
+   * The cluster level. Used only if the machine replaces the registry: otherwise each `MachineCall`
+   * carries the level.
+   */
   level: number = FIRST_LEVEL;
   digest = 0;
   readonly nextRun: typeof nextRun = nextRun;
@@ -97,7 +100,10 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     return this.#state.unknownProperties;
   }
 
-  /** Applies a command. Without `isAwaited` the result is not encoded; the state is the same. */
+  /**
+   * Applies a command, and returns its encoded result. If `isAwaited` is false, no caller waits for
+   * the result, so encoding is skipped. That does not affect the state.
+   */
   run(command: Uint8Array, context: ApplyContext | MachineCall, isAwaited = true): Uint8Array {
     this.#command.context = context;
     this.#command.randomCount = 0;
@@ -127,7 +133,8 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   migrate(from: number, to: number): void {
     this.#begin();
     try {
-      // Integer property names are enumerated in ascending order.
+      // Migrations run in version order, since JavaScript enumerates integer keys in ascending
+      // order.
       for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
         if (Number(version) <= from || Number(version) > to) continue;
         const result: unknown = step(this.#fields);
@@ -219,7 +226,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     const { index, term, time, version = FIRST_VERSION } = call;
     const { emit, after, at, schedule, unschedule, cancel } = this.#timers;
     const [effect, keys, random] = [this.#effect, this.#keys, this.#random];
-    // Without the registry, only the programs that embed nodes can propose.
+    // Without the registry there is no date, and the caller is always a program that embeds a node.
     const [date, caller] = 'caller' in call ? [call.date, call.caller] : [Number.NaN, OWN_PROGRAM];
     // prettier-ignore
     return {
@@ -233,7 +240,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     if (call === undefined) return this.#state.assertOpen();
     const isNoted = 'caller' in call && call.level >= CALENDAR_LEVEL;
     this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined);
-    // An effect that `add` rejects is not counted, as in release 0.2.0.
+    // Count only after `add` has succeeded, so that effect ids match those of release 0.2.0.
     this.#effects += 1;
   };
 
@@ -293,8 +300,8 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
 }
 
 /**
- * Matches JavaScript's errors for changing a frozen object, which suggest no remedy. A match only
- * adds a hint to the message, but that is replicated state: the pattern must not change.
+ * Matches JavaScript's errors for changing a frozen object, so that a hint can be added to them.
+ * The resulting message is replicated state, so this pattern must never change.
  */
 const FROZEN = /read only property|object is not extensible|^Cannot delete property/;
 
@@ -309,9 +316,12 @@ function frozen(cause: TypeError): TypeError {
   return new TypeError(text, { cause });
 }
 
-/** Rejects an async function: each replica would resume it at a different log position. */
+/**
+ * Throws because the user's function returned a promise. Async functions are not deterministic:
+ * each replica would resume them at a different log position.
+ */
 function rejectAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
-  // The state rejects the function's later changes. Those errors must not end the process.
+  // The function will throw if it changes the state later. Avoid an unhandled rejection.
   Promise.resolve(result).catch(() => undefined);
   const text = `\`${name}\` returned a promise: it must not be async`;
   if (name === 'query') throw new HoldfastError('invalid-argument', text);

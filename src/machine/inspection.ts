@@ -16,10 +16,13 @@ import type { StateMachineOptions } from './options.ts';
 import { pageOf } from './state/pages.ts';
 import { mapIn, type State } from './state/state.ts';
 
-/** The overview omits values longer than this. */
+/** The overview of a state omits the values of properties whose JSON is longer than this. */
 const MAX_SHOWN_BYTES = 1024;
 
-/** Returns undefined for a query of another kind. `request` is untrusted client input. */
+/**
+ * Serves an inspection query, or returns undefined if `kind` is not one. `request` is untrusted
+ * client input.
+ */
 export function inspect<S extends object, I, C, R, Q, A, E, V>(
   options: StateMachineOptions<S, I, C, R, Q, A, E, V>,
   state: State<S>,
@@ -49,7 +52,10 @@ export function inspect<S extends object, I, C, R, Q, A, E, V>(
   }
 }
 
-/** Encodes an error into the response, since an error that a query throws loses its code. */
+/**
+ * Encodes the result of `compute`, or the `HoldfastError` that it throws. An error is sent as part
+ * of the response, since an error thrown from a query would lose its code.
+ */
 function respond(compute: () => unknown): Uint8Array {
   let response: Inspected<unknown>;
   try {
@@ -96,7 +102,7 @@ function encode<S extends object, I, C, R, Q, A, E, V>(
 ): EncodedCommand {
   const request = requestOf(options, command);
   if (isPromise(request)) {
-    // Its rejection must not end the process.
+    // The promise is abandoned, so avoid an unhandled rejection.
     request.catch(() => undefined);
     const remedy = 'propose the command from a program that has the definition';
     throw new HoldfastError('invalid-argument', `the machine's schema is asynchronous: ${remedy}`);

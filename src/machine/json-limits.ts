@@ -1,25 +1,33 @@
 /**
  * Limits on JSON that reaches a machine from outside, checked before it is parsed. Deep JSON would
  * overflow the stack in the user's code, which stops the node, and very many objects would block
- * its thread. From level 4 they decide which commands are rejected, so changing them needs a new
- * level.
+ * its thread. From cluster level 4 these limits decide which commands are rejected. All replicas
+ * must agree on that, so changing a limit requires a new level.
  */
 import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
-/** Below this level commands and values are not checked, since release 0.3.0 accepts them. */
+/**
+ * The cluster level from which the limits apply. Below it, nodes of release 0.3.0 may be members,
+ * and they accept such JSON.
+ */
 export const CHECKED_LEVEL = 4;
-/** Maximum depth of key values and of commands with a JSON codec. Clients do not limit it. */
+/**
+ * Maximum nesting depth of a registry key's value, and of a command with a JSON codec. Clients do
+ * not check it.
+ */
 export const MAX_VALUE_DEPTH = 256;
-/** Maximum total of objects, arrays and properties. Array elements cost far less. */
+/**
+ * Maximum total of objects, arrays and properties. Scalar array elements are far cheaper to parse,
+ * and are not counted.
+ */
 export const MAX_JSON_PARTS = 100_000;
 
 const [QUOTE, COLON] = [0x22, 0x3a];
 const [OPEN_ARRAY, CLOSE_ARRAY, OPEN_OBJECT, CLOSE_OBJECT] = [0x5b, 0x5d, 0x7b, 0x7d];
 
 /**
- * Returns `partsBefore` plus the number of objects, arrays and properties. Invalid JSON may pass,
- * and is left to the parser.
- *
+ * Checks JSON against the limits without parsing it. Returns `partsBefore` plus the number of
+ * objects, arrays and properties. Syntax errors are left to the parser.
  * @throws HoldfastError `invalid-value` if a limit is exceeded
  */
 export function checkJsonLimits(

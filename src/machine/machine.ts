@@ -60,14 +60,17 @@ export class DefinedMachine<S extends object, I, C, R, Q, A, E, V> implements St
 
   async restore(chunks: AsyncIterable<Uint8Array>): Promise<void> {
     const reader = this.hosted.reader();
-    // A hosted machine resets if it gets no chunk. Here that means a damaged snapshot, so push one.
+    // Without any chunk, the reader would restore the initial state. Push an empty chunk, so that
+    // an empty snapshot is reported as corrupt instead.
     reader.push(new Uint8Array(0));
     for await (const chunk of chunks) reader.push(chunk);
     reader.finish()();
   }
 }
 
-/** The snapshot is already captured; its chunks are encoded lazily as they are read. */
+/**
+ * Wraps the chunks of an already captured snapshot as an async iterable. They are encoded lazily.
+ */
 async function* later(chunks: Iterable<Uint8Array>): AsyncGenerator<Uint8Array, undefined> {
   yield* chunks;
 }

@@ -14,11 +14,15 @@ import { CommandKind, decodeQueryResponse, encodeMessage, QueryKind } from './me
 import type { StateMachineOptions } from './options.ts';
 import { MachineCalls, type TypedMachine } from './typed-machine.ts';
 
-/** The typed calls that `node.machine` returns: those of clients, and `effects`. */
+/**
+ * The typed API that `node.machine` returns: the calls that clients have, plus those for effects.
+ */
 export interface NodeMachine<I, R, Q, A, E, V = never>
   extends TypedMachine<I, R, Q, A, V, E>, EffectCalls<E> {}
 
-/** Every version of a machine can read an acknowledgement. */
+/**
+ * The minimum machine version for acknowledgements and failure reports: every version applies them.
+ */
 const NEEDS = 1;
 
 export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>

@@ -4,12 +4,13 @@ import type { MachineCall } from '../registry/index.ts';
 
 /** The command that is being applied. It gives the `apply` context its access to the registry. */
 export class OpenCommand {
-  /** Undefined between commands. */
+  /** The context of the command that is being applied; undefined between commands. */
   context: ApplyContext | MachineCall | undefined = undefined;
   /** How many random values the command has drawn. */
   randomCount = 0;
 
   /**
+   * Returns the context of the command that is being applied.
    * @param what the context member that `apply` uses, such as `keys`, for the error message
    * @throws HoldfastError `invalid-command` between commands
    */

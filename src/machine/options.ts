@@ -66,8 +66,7 @@ export interface CommandContext<E, C = never, V = never> extends ApplyContext {
   readonly at: (date: number | Date, command: C) => string;
   /**
    * Passes a command to `apply` repeatedly, according to a cron expression. It replaces any
-   * schedule of the same name. If `when` is unchanged, so is the next run.
-   *
+   * schedule of the same name, and keeps the time of the next run if `when` is unchanged.
    * @example
    * schedule('invoices', { cron: '0 2 * * *', timeZone: 'Europe/Berlin' }, { type: 'bill' });
    */
@@ -138,7 +137,7 @@ export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = nev
   readonly codec?: CommandCodec<C>;
   /**
    * The prefixes of the registry keys that `apply` may change; none by default, and `''` for all. A
-   * later version may add prefixes, and must write under them only once it is active.
+   * later version may add prefixes, but must not write under them until that version is active.
    */
   readonly writes?: readonly Key[];
   /** Declares the type of effects, without validating them: `ofType<Effect>()`. */

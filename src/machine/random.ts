@@ -13,7 +13,10 @@ export interface Random {
   readonly uuid: () => string;
 }
 
-/** The values become part of the state, so this algorithm must never change. */
+/**
+ * Creates `context.random` for a machine. Its values become part of the replicated state, so this
+ * algorithm must never change.
+ */
 export function randomOf(command: OpenCommand, machine: string): Random {
   const next = (): Buffer => {
     const context = command.current('random');

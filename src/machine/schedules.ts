@@ -27,8 +27,8 @@ const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
 const MAX_CACHED_RULES = 1000;
 
 /**
- * Checks only the syntax, to be deterministic: nodes may differ in time zone data and cron library.
- *
+ * Validates a schedule's options, and fills in the defaults. It checks only the syntax, so that
+ * `apply` stays deterministic: nodes may differ in time zone data and cron library.
  * @throws HoldfastError `invalid-value`
  */
 export function scheduleRule(options: string | ScheduleOptions): ScheduleRule {
@@ -54,7 +54,7 @@ function invalid(rule: string): HoldfastError {
   return new HoldfastError('invalid-value', `schedule: ${rule}`);
 }
 
-/** Caches the last result for each rule, since many schedules tend to share a rule. */
+/** Caches the last result of `nextRun` for each rule, since many schedules tend to share a rule. */
 const lastRuns = new Map<string, { readonly after: number; readonly due: number }>();
 
 /** Returns the first run after a date. Throws for a rule that is invalid, or has no further run. */

@@ -73,10 +73,10 @@ export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends Backlo
    */
   watch(options?: MachineWatchOptions): MachineWatch<V>;
   /**
-   * For operators: accepts a divergence. A node stops serving the machine when its `apply` gives
-   * other results than when a log entry was first applied. After this call, such nodes serve it
-   * again with the state that they have. If the divergence prevents a program from starting, call
-   * this first in its startup, for one start only.
+   * For operators: accepts a divergence. A node stops serving the machine when its `apply` gives a
+   * different result for a log entry than when that entry was first applied. After this call, such
+   * nodes serve the machine again, with the state that they have. If the divergence prevents a
+   * program from starting, call this first in its startup, for one start only.
    */
   accept(options?: CallOptions): Promise<void>;
 }
@@ -89,8 +89,8 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
   readonly #machine: RawMachine;
 
   constructor(definition: StateMachineOptions<S, I, C, R, Q, A, E, V>, machine: RawMachine) {
-    // Lists show commands as `apply` gets them. Unless the schema transforms them, that is type
-    // `I`.
+    // Listed commands are decoded to `C`, the type that `apply` gets. The cast to `I` is right
+    // unless the schema transforms commands.
     super(machine, definition.codec as CommandCodec<I> | undefined);
     this.#definition = definition;
     this.#machine = machine;

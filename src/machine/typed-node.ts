@@ -40,7 +40,7 @@ export type QueryArguments<Q, Options = QueryOptions> = undefined extends Q
   ? [request?: Q, options?: Options]
   : [request: Q, options?: Options];
 
-/** The typed calls of one node. */
+/** The typed API of a node whose state machine replaces the registry. */
 export interface TypedNode<I, R, Q, A, E> extends EffectCalls<E> {
   /**
    * Replicates one command. Resolves once it is durable on a majority. It is not retried after an

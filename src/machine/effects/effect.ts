@@ -7,14 +7,17 @@ export interface PendingEffect<E> {
    * work as an idempotency key, so that the work is done only once.
    */
   readonly id: string;
-  /** The log index of its command. */
+  /** The log index of the command that requested the effect. */
   readonly index: number;
-  /** Its position among the effects of its command, from 0. */
+  /** The effect's position among those that its command requested, from 0. */
   readonly number: number;
   readonly effect: E;
 }
 
-/** A pending effect in a list. From cluster level 4 it includes its date and failed attempts. */
+/**
+ * A pending effect as queries list it. From cluster level 4 it includes its date and failed
+ * attempts.
+ */
 export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
 
 /** The metadata that the state stores for an effect, from cluster level 4. */
@@ -47,7 +50,10 @@ export function pendingEffect<E>(id: string, stored: unknown): PendingEffect<E> 
   return storedEffect(id, index!, number!, stored);
 }
 
-/** An effect that is stored off-heap is decoded lazily, so it stays there while it is queued. */
+/**
+ * Builds a `PendingEffect` from a stored value. An off-heap value is decoded only when `effect` is
+ * read, so that queued effects do not fill the heap.
+ */
 export function storedEffect<E>(
   id: string,
   index: number,

@@ -1,4 +1,4 @@
-/** A non-empty queue compacts its array only after more than this many items were taken. */
+/** A non-empty queue compacts its array only after more than this many `shift` calls. */
 const MOST_TAKEN = 1024;
 
 /** A FIFO queue whose `shift` takes amortized constant time. */

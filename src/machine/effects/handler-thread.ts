@@ -1,6 +1,6 @@
 /**
- * Effects of a node that runs in a Worker. The runner stays on the node's thread, and calls the
- * handler on the program's thread through a message port.
+ * Delivers effects when the node runs in a Worker. The `EffectRunner` stays on the node's thread,
+ * and calls the user's handler on the program's thread through a message port.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
@@ -15,21 +15,25 @@ import type { HandlingParts } from './handling.ts';
 import type { EffectCall } from './options.ts';
 import { warnOfThird } from './runner.ts';
 
-/** The parts that depend on where the handler runs. */
+/** The fields of `HandlingParts` that depend on which thread runs the handler. */
 export type Handling<E> = Pick<HandlingParts<E>, 'handler' | 'options' | 'settings' | 'beforeStop'>;
 
-/** Served by the program's thread. `number` identifies one call of the handler. */
+/**
+ * The calls from the node's thread to the program's thread. `number` identifies one handler call.
+ */
 interface HandlerCalls<E> {
   handle(number: number, call: Omit<EffectCall<E>, 'signal'>): Promise<void>;
   abort(number: number, reason: SentError): void;
   retryDelayMs(attempts: number): number | Promise<number>;
 }
 
-/** Served by the node's thread. */
+/** The calls from the program's thread to the node's thread. */
 interface RunnerCalls {
   /** Called when the `signal` in the options has aborted. */
   stop(): void;
-  /** The node is about to stop: see `beforeStop`. */
+  /**
+   * Called before the node stops, to let running handlers finish: see `HandlingParts.beforeStop`.
+   */
   finish(): Promise<void> | undefined;
 }
 
@@ -49,7 +53,7 @@ export function handlingOver<E>(port: MessagePort, limits: EffectLimits): Handli
       addAbortListener(signal, abort);
       await program.call('handle', number, call).finally(() => removeAbortListener(signal, abort));
     },
-    // The program's thread calls the user's `onError`, since it has the original error.
+    // `onError` is a no-op here: the program's thread has the original error, and reports it.
     options: { signal: stopped.signal, onError: () => undefined },
     settings: {
       ...limits,
@@ -113,7 +117,7 @@ class Handlers<E> implements HandlerCalls<E> {
       if (options.signal?.aborted === true) controller.abort();
       else if (!this.#thread.leads()) controller.abort(notLeading());
     });
-    // The call may have been queued during a stall, while another leader handled the effect.
+    // While this thread was stalled, the call may have waited and a new leader handled the effect.
     signal.throwIfAborted();
     const call = { ...sent, signal };
     const settle = (isDone: boolean, error?: unknown): void => {

@@ -14,7 +14,7 @@ import { EffectRunner } from './runner.ts';
 
 const ACKNOWLEDGED_TOGETHER = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
-/** The remedy to log when a failure report is rejected, by error code. */
+/** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
   'state-full': 'The state is full: retry or discard dead letters, or give the nodes more memory',
   'invalid-command': 'Dead letters need level 4; `holdfast level` shows the level',
@@ -22,7 +22,7 @@ const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
 
 type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;
 
-/** The state machine of the node whose effects are handled. */
+/** Access to the pending effects in this node's copy of a state machine. */
 export interface EffectSource<E> {
   /**
    * Returns the currently unacknowledged effects, and passes later ones to `listener` until
@@ -45,10 +45,16 @@ export interface HandlingParts<E> {
   /** Returns the current state machine. Reinstalling a node replaces it. */
   readonly source: () => EffectSource<E>;
   readonly acknowledge: (ids: readonly string[]) => Promise<unknown>;
-  /** Absent on a node without the registry, since the registry stores the dead letters. */
+  /**
+   * Records failed attempts in the cluster. Absent on a node without the registry, since the
+   * registry stores the dead letters.
+   */
   readonly reportFailures?: ReportFailures;
   readonly warn: (text: string) => void;
-  /** While this returns false, no effect is delivered. If absent, effects are always delivered. */
+  /**
+   * Whether this node serves the machine. While it returns false, as after a divergence, no effect
+   * is delivered. Always true by default.
+   */
   readonly isServed?: () => boolean;
   readonly timers?: TimerSource;
   /**
@@ -62,8 +68,8 @@ export interface HandlingParts<E> {
 }
 
 /**
- * Calls the handler whenever this node leads. Resolves when the node has stopped or the signal of
- * the options has aborted, and the last handler has ended.
+ * Delivers effects to the handler whenever this node is the leader. Resolves after the node has
+ * stopped or `options.signal` has aborted, once the last handler call has ended.
  */
 export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const { handler, options, settings, warn, reportFailures, timers = systemTimers } = parts;
@@ -92,7 +98,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     const dropped = new AbortController();
     const signal = AbortSignal.any([lost, stop.signal, dropped.signal]);
     if (signal.aborted) return;
-    // Handlers pass the signal to all their requests. Node.js would warn of a leak above ten.
+    // Handlers pass this signal to all their requests, and Node.js warns above ten listeners.
     setMaxListeners(0, signal);
     const source = parts.source();
     const open = source.follow(
@@ -123,7 +129,10 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   await close();
 }
 
-/** Warns once if a report is rejected, since that leaves effects without attempts left stuck. */
+/**
+ * Wraps `report` to warn once when the cluster rejects the report of a last attempt. Such an effect
+ * is stuck: it is not retried, and does not become a dead letter.
+ */
 function warningIfRejected(report: ReportFailures, warn: (text: string) => void): ReportFailures {
   let hasWarned = false;
   return async (failures) => {

@@ -1,4 +1,7 @@
-/** A node's calls for delivering effects, shared by all ways to run a state machine. */
+/**
+ * A node's API for effects. It is the same whether the machine replaces the registry or runs
+ * alongside it.
+ */
 import { HoldfastError } from '../../base/index.ts';
 import type { ListedEffect } from './effect.ts';
 import { handleEffects, type HandlingParts } from './handling.ts';
@@ -28,7 +31,7 @@ export const MANY_EFFECTS = 100;
 /** The state machine instances that currently have an effect handler. */
 const handled = new WeakSet<object>();
 
-/** @param machine the state machine of one node, which has one handler at a time */
+/** Runs `handleEffects`, but throws if this state machine instance already has a handler. */
 export async function handleOnce<E>(machine: object, parts: HandlingParts<E>): Promise<void> {
   if (handled.has(machine)) {
     throw new HoldfastError('invalid-argument', 'this node already has a handler of effects');

@@ -20,7 +20,10 @@ export interface EffectCall<E> extends PendingEffect<E> {
   readonly signal: AbortSignal;
 }
 
-/** The effect is done once the handler has resolved. */
+/**
+ * Carries out an effect. The effect counts as done once the handler returns or its promise
+ * resolves.
+ */
 export type EffectHandler<E> = (effect: E, call: EffectCall<E>) => unknown;
 
 export interface EffectOptions<E> {
@@ -52,7 +55,10 @@ export interface EffectOptions<E> {
 
 /** The options with defaults applied. */
 export interface EffectSettings extends EffectLimits {
-  /** Returns a promise if the user's function is on another thread. */
+  /**
+   * Returns the delay before a retry; as a promise if the user's `retryDelay` runs on another
+   * thread.
+   */
   readonly retryDelayMs: (attempts: number) => number | Promise<number>;
 }
 

@@ -32,8 +32,8 @@ export function listedEffect(
 }
 
 /**
- * Iterates over the effects that are in the table now, except `others`. They are read lazily, since
- * there may be a million. Effects that were acknowledged meanwhile are skipped.
+ * Iterates over the effects that are in the table now, except the ids in `others`. They are read
+ * lazily, since there may be a million. Effects that are acknowledged in the meantime are skipped.
  */
 export function openEffects<E>(
   table: Table,

@@ -33,7 +33,9 @@ export class Reports<Report> {
     this.#sending ??= this.#send();
   }
 
-  /** Resolves once everything was reported, or one more attempt has failed. */
+  /**
+   * Stops retrying. Resolves once all queued reports are committed, or the next attempt has failed.
+   */
   async close(): Promise<void> {
     this.#isClosed = true;
     await this.#sending;
@@ -50,9 +52,9 @@ export class Reports<Report> {
         for (const [id, report] of batch) if (waiting.get(id) === report) waiting.delete(id);
         retries = 0;
       } catch (error) {
-        // A dropped machine no longer has effects.
+        // The machine was dropped together with its effects, so there is nothing left to report.
         if (error instanceof HoldfastError && error.code === 'no-such-machine') waiting.clear();
-        // The effects are still pending, and a later leader delivers them again.
+        // Giving up is safe: the effects stay pending, and a later leader delivers them again.
         if (this.#isClosed) break;
         await this.#pause(backoffMs(RETRY_BACKOFF, retries++));
       }

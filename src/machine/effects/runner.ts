@@ -8,12 +8,16 @@ import type { EffectCall, EffectHandler, EffectOptions, EffectSettings } from '.
 import type { Reports } from './reports.ts';
 
 /**
- * Per event loop iteration. Handlers that never wait would block it: 580 ms for 100,000 effects.
+ * The most handler calls started in one event loop iteration. Without this limit, handlers that
+ * never wait would block the loop: 580 ms for 100,000 effects.
  */
 const CALLS_PER_TURN = 256;
 /** Without `onError`, a warning is emitted when an effect has failed this many times. */
 const WARNED_ATTEMPT = 3;
-/** Without a timeout, a longer call logs a warning, at most once in `WARN_AGAIN_MS`. */
+/**
+ * If no `timeout` is set, a handler call that runs this long logs a warning, at most once in
+ * `WARN_AGAIN_MS`.
+ */
 const SLOW_MS = 30_000;
 const WARN_AGAIN_MS = 600_000;
 /** An effect without attempts left is reported at this interval until it becomes a dead letter. */
@@ -51,7 +55,8 @@ export class EffectRunner<E> {
   /** Failed effects whose retry delay has passed. */
   readonly #again = new Fifo<Job<E>>();
   /**
-   * Failed effects, by id. An effect is removed when it is done, or restored from a dead letter.
+   * The jobs of effects that have failed, by id. An entry is removed when its effect succeeds, or
+   * is restored from a dead letter and starts again with no attempts.
    */
   readonly #failing = new Map<string, Job<E>>();
   #retriesGoFirst = false;
@@ -61,7 +66,7 @@ export class EffectRunner<E> {
   #hasWarned = false;
   /** The functions that cancel the pending timers. */
   readonly #pauses = new Set<() => void>();
-  /** Callbacks for when no handler is running. */
+  /** Resolves the promises of `ended` once no handler is running. */
   readonly #idle: (() => void)[] = [];
 
   constructor(parts: RunnerParts<E>, open: Iterator<PendingEffect<E>>) {
@@ -126,12 +131,12 @@ export class EffectRunner<E> {
   }
 
   async #run(job: Job<E>): Promise<void> {
-    // The node may be in the middle of applying commands.
+    // Yield before running user code: the node may be in the middle of applying commands.
     await Promise.resolve();
     const { id } = job.pending;
     const isCurrent = job.attempts === 0 || this.#failing.get(id) === job;
     if (!this.#parts.source.has(id)) this.#failing.delete(id);
-    // A machine that has diverged may hold effects that no client's command caused.
+    // Postpone delivery: a diverged machine may hold effects that no client's command requested.
     else if (!this.#parts.isServed()) this.#queueLater(job, UNSERVED_MS);
     else if (isCurrent && this.#hasAttemptsLeft(job)) await this.#call(job);
     else if (isCurrent) this.#retryLater(job);
@@ -144,7 +149,7 @@ export class EffectRunner<E> {
     return attempts < this.#parts.settings.attempts;
   }
 
-  /** Resolves when the handler has ended, or at its timeout. */
+  /** Makes one attempt. Resolves when the handler has ended or timed out. */
   async #call(job: Job<E>): Promise<void> {
     const { settings, timers, signal: lost, onError = warnOfThird } = this.#parts;
     const { pending } = job;
@@ -172,7 +177,10 @@ export class EffectRunner<E> {
     }
   }
 
-  /** A success counts even after the timeout, so that the work is not repeated. */
+  /**
+   * Runs the handler and acknowledges the effect. A success after the timeout is acknowledged too,
+   * so that the work is not repeated.
+   */
   async #handle(call: EffectCall<E>): Promise<void> {
     handlerCalled(call);
     await this.#parts.handler(call.effect, call);
@@ -208,7 +216,8 @@ export class EffectRunner<E> {
     const { settings, source, failed } = this.#parts;
     const { pending, attempts, error } = job;
     const isLast = !this.#hasAttemptsLeft(job);
-    // An effect without a note dates from before level 4, which the cluster may not have reached.
+    // Of an effect without an `EffectNote`, report only the last failure. It was requested below
+    // level 4, so the cluster may still reject failure reports.
     if (isLast || source.noteOf(pending.id) !== undefined) {
       failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
     }

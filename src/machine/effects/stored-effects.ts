@@ -20,7 +20,7 @@ type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
 
 export class StoredEffects<E> implements EffectSource<E> {
   readonly #tables: EffectTables;
-  /** The effects of commands that are being applied, and can still be rolled back. */
+  /** The new effects of uncommitted commands. The listener gets them at `commit`. */
   #made: PendingEffect<E>[] = [];
   #listener: Listener<E> | undefined = undefined;
   #onDropped: (() => void) | undefined = undefined;
@@ -49,7 +49,10 @@ export class StoredEffects<E> implements EffectSource<E> {
     return this.#tables.effectNotes.get(id) as EffectNote | undefined;
   }
 
-  /** @param date undefined where effects have no notes: below level 4, and without the registry */
+  /**
+   * Stores an effect that the command at `index` has requested.
+   * @param date undefined if no `EffectNote` is stored: below level 4, and without the registry
+   */
   add(index: number, number: number, effect: E, date: number | undefined): void {
     const id = effectId(index, number);
     this.#made.push(storedEffect(id, index, number, this.#store(id, effect, date)));
@@ -79,7 +82,8 @@ export class StoredEffects<E> implements EffectSource<E> {
   }
 
   /**
-   * Records failed attempts. After the last, an effect becomes a dead letter if there is capacity.
+   * Records failed attempts. After its last attempt an effect becomes a dead letter, or stays
+   * pending if the registry has no capacity for one.
    */
   fail(failures: readonly EffectFailure[], call: MachineCall): void {
     for (const { id, attempts, error, isLast } of failures) {

@@ -6,7 +6,10 @@
 
 /** The hash of a longer text samples at most this many evenly spaced characters. */
 const SAMPLED_CHARS = 64;
-/** Minimum distance between samples. In 256 characters, they still hit every id or timestamp. */
+/**
+ * Minimum distance between sampled characters. In a text of up to 256 characters, every id or
+ * timestamp still contains a sample.
+ */
 const MIN_STEP = 4;
 const PRIME = 0x01000193;
 
@@ -35,7 +38,10 @@ export function currentDigest(): number {
   return digest;
 }
 
-/** Adds one change, with the hashes of its subject and of its new value. */
+/**
+ * Adds one change to the digest. `subject` is the hash of what changed, such as a key, and `value`
+ * the hash of its new value.
+ */
 export function addChange(kind: number, subject = 0, value = 0): void {
   const hash = mix(mix(kind, subject), value);
   digest = (digest + Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d)) | 0;

@@ -6,7 +6,10 @@ import type { CapturedState } from './snapshot.ts';
 /** The property name under which unacknowledged effects are listed. */
 const EFFECTS = 'pendingEffects';
 
-/** Equal states yield the same entries on all replicas, just as they yield the same snapshot. */
+/**
+ * Yields a state's properties, map entries and effects. Equal states yield the same entries on all
+ * replicas.
+ */
 export function* entriesIn({
   values,
   maps,

@@ -1,14 +1,18 @@
-/** Measures whether the heap of this process is too full for further long values. */
+/** Decides whether this process's heap is so full that further long values are stored off-heap. */
 import { KIB } from '../../base/index.ts';
 import { processMemory, usedHeapBytes } from '../../system/index.ts';
 
-/** A state within its budget takes less than half of the heap. */
+/**
+ * The heap counts as full above this fraction of its limit. A state within its memory budget takes
+ * less than half.
+ */
 const FULL_SHARE = 0.6;
 /**
- * A map below this share of the heap stays in it, since something else must have filled the heap.
+ * A map that takes less than this fraction of the heap limit never stores values off-heap: if the
+ * heap is full, something else has filled it.
  */
 const MAP_SHARE = 1 / 32;
-/** The heap is measured again after this many bytes of long entries. */
+/** Heap usage is measured again after this many bytes of long entries were stored. */
 const MEASURE_BYTES = 64 * KIB;
 
 class HeapGauge {
@@ -16,7 +20,7 @@ class HeapGauge {
   #unmeasuredBytes = Infinity;
   #isFull = false;
 
-  /** `size` is the size of the new entry, and `mapBytes` the heap usage of its map. */
+  /** Whether a new entry of `size` bytes should go off-heap. `mapBytes` is its map's heap usage. */
   isFull(size: number, mapBytes: number): boolean {
     const limitBytes = (this.#limitBytes ??= processMemory().heapBytes);
     if (mapBytes < MAP_SHARE * limitBytes) return false;

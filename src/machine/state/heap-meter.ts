@@ -1,11 +1,12 @@
 /**
- * Estimates the heap usage of state values. Commands are rejected by this estimate, so it depends
- * only on the values, and changing a figure needs a new level. The figures were measured on Node.js
- * 20 and rounded up, for the costlier of two cases: values that commands set, and restored values.
+ * Estimates the heap usage of state values. The estimate decides whether commands are rejected, so
+ * it must be the same on all replicas: it depends only on the values, and changing a constant
+ * requires a new cluster level. The constants were measured on Node.js 20 and rounded up, for the
+ * costlier of two cases: values that commands set, and values restored from a snapshot.
  */
 import { mayBeIndex } from './json.ts';
 
-/** An entry's share of the pages and the index of its map. */
+/** The overhead of one map entry, in the map's pages and index. */
 export const ENTRY_BYTES = 112;
 const SLOT_BYTES = 8;
 /** A number that is not a small integer is a separate heap object. */
@@ -16,7 +17,7 @@ const CHARACTER_BYTES = 2;
 const ARRAY_BYTES = 56;
 const OBJECT_BYTES = 64;
 const PROPERTY_BYTES = 16;
-/** Objects with more properties become hash tables. */
+/** V8 stores an object with more properties than this as a hash table. */
 const FAST_PROPERTIES = 16;
 const HASHED_PROPERTY_BYTES = 72;
 /** Properties with integer names are stored in a separate table, which may be mostly holes. */
@@ -28,18 +29,25 @@ const SHAPE_BYTES = 160;
 const SHAPE_PROPERTIES = 1024;
 /**
  * V8 stops sharing hidden classes once one of them has 1,536 transitions. So each object is also
- * charged for a class of its own: proportionally at first, and in full from this number of shapes.
+ * charged for an unshared hidden class. The charge grows with the number of shapes, and is complete
+ * at this many.
  */
 const MANY_SHAPES = 1024;
 const UNSHARED_OBJECT_BYTES = 160;
 const UNSHARED_PROPERTY_BYTES = 80;
 
-/** A node in a trie of property names: a sequence of names with which some objects begin. */
+/**
+ * Models a V8 hidden class: a sequence of property names with which at least one object begins. The
+ * shapes form a trie.
+ */
 interface Shape {
   /** The last name of the sequence. */
   readonly name: string;
   objects: number;
-  /** Most shapes have a single successor, which needs no `Map`. */
+  /**
+   * One child in the trie; further children are in `others`. Most shapes have only one child, so
+   * this saves a `Map`.
+   */
   next: Shape | undefined;
   others: Map<string, Shape> | undefined;
 }
@@ -48,7 +56,8 @@ interface Shape {
 type Sign = 1 | -1;
 
 /**
- * Estimates the heap of a set of JSON values, independent of the order of additions and removals.
+ * Estimates the heap usage of a set of JSON values. The order of additions and removals does not
+ * affect the result.
  */
 export class HeapMeter {
   #bytes = 0;
@@ -97,7 +106,10 @@ export class HeapMeter {
     return bytes + each * properties;
   }
 
-  /** Counts an object in the successor of a shape. A shape exists while it has objects. */
+  /**
+   * Returns the child `name` of a shape, after adding `sign` to its object count. The child is
+   * created on demand, and removed when its count reaches 0.
+   */
   #step(from: Shape, name: string, sign: Sign): Shape {
     let shape = from.next?.name === name ? from.next : from.others?.get(name);
     if (shape === undefined) {

@@ -6,7 +6,10 @@ import { StateMap } from './state-map.ts';
 
 export type Fields = Record<string, unknown>;
 
-/** Classes whose contents are not in properties, even if a subclass adds some. */
+/**
+ * Classes that are rejected as the state object, since a snapshot would miss their contents.
+ * Subclasses are rejected too, even if they add properties.
+ */
 const COLLECTIONS = [StateMap, SortedMap, Map, Set, WeakMap, WeakSet, Date] as const;
 
 /**
@@ -17,7 +20,7 @@ const COLLECTIONS = [StateMap, SortedMap, Map, Set, WeakMap, WeakSet, Date] as c
 export function firstState(create: () => object): Fields {
   const fields: unknown = create();
   if (isPromise(fields)) {
-    // Its rejection must not end the process.
+    // The promise is abandoned, so avoid an unhandled rejection.
     Promise.resolve(fields).catch(() => undefined);
     throw rejection('it returned a promise: it must not be async');
   }

@@ -1,15 +1,18 @@
-/** Validates and freezes JSON values, so that all replicas store the same. */
+/** Validates and freezes JSON values, so that all replicas store identical values. */
 import { messageOf, MIB } from '../../base/index.ts';
 import { hashOfNumber, hashOfText, mix } from './digest.ts';
 import { compactString } from './strings.ts';
 
 /**
- * Longer values are rejected on every replica. JavaScript cannot encode a string of 512 MiB, and
- * only the replica that responds to a command encodes its result, so it alone would fail. JSON can
- * expand one character to six.
+ * The size limit of a value, checked on every replica. JavaScript cannot build a string of 512 MiB,
+ * and JSON can expand one character to six. Only the replica that responds to a command encodes its
+ * result, so without this limit that replica alone would fail.
  */
 const MAX_MIB = 64;
-/** Strings within this many bytes of a value are compacted, which may copy them. */
+/**
+ * Only strings in the first this many bytes of a value go through `compactString`, which may copy
+ * them.
+ */
 const COMPACTED_BYTES = 8 * MIB;
 /** Deeper values are rejected. A cyclic value would otherwise overflow the stack. */
 export const MAX_DEPTH = 100;
@@ -17,10 +20,15 @@ export const MAX_DEPTH = 100;
 const SCALAR_BYTES = 5;
 /** The size in JSON of a string's quotes and comma. */
 const QUOTE_BYTES = 3;
-/** An object that has had this index stores its indexed properties in a hash table. */
+/**
+ * Setting this index makes V8 store an object's integer keys in a hash table: see `hashIndexes`.
+ */
 const FAR_INDEX = 2 ** 30;
 
-/** Arbitrary numbers that are rare as values. */
+/**
+ * The hashes of `true`, `false`, and null or a container: arbitrary numbers that are rare as
+ * values.
+ */
 const [TRUE_HASH, FALSE_HASH, OTHER_HASH] = [0x1b873593, 0x2545f491, 0x27d4eb2f];
 
 let size = 0;
@@ -171,7 +179,7 @@ function hashIndexes(object: Record<number, unknown>): void {
   delete object[FAR_INDEX];
 }
 
-/** An assignment to `__proto__` would change the prototype. */
+/** Defines an own property named `__proto__`. A plain assignment would change the prototype. */
 function define(object: object, key: string, value: unknown): void {
   Object.defineProperty(object, key, {
     value,
@@ -182,8 +190,11 @@ function define(object: object, key: string, value: unknown): void {
 }
 
 /**
- * Release 0.2.0 froze only originals that survive a JSON round trip unchanged. That must stay so: a
- * command that later changes any other original must succeed on all replicas or on none.
+ * Returns the result for a visited object or array, and freezes it as `purpose` requires.
+ *
+ * When copying, the original is frozen only if it survives a JSON round trip unchanged (`isSame`),
+ * as in release 0.2.0. Keep this rule: otherwise a command that later changes such an original
+ * would throw on some replicas and succeed on others.
  */
 function finished(original: object, copy: object, isSame: boolean, purpose: Purpose): unknown {
   isUnaltered = isSame;
@@ -193,7 +204,9 @@ function finished(original: object, copy: object, isSame: boolean, purpose: Purp
   return Object.freeze(copy);
 }
 
-/** Whether objects with this prototype are plain, in any realm. */
+/**
+ * Whether objects with this prototype are plain objects, including those from another `vm` context.
+ */
 export function isPlain(prototype: unknown): boolean {
   return prototype === null || Object.getPrototypeOf(prototype) === null;
 }

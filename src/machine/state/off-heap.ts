@@ -1,13 +1,17 @@
 /**
- * Stores long values off-heap while the heap is nearly full. Below level 4 a log may contain
- * commands that let a state outgrow the heap. No replica may reject them, so they have to fit. Each
- * process decides based on its own heap, and `apply` sees no difference.
+ * Stores long values off-heap while the heap is nearly full. Below cluster level 4, a log may
+ * contain commands that grow a state beyond the heap, and every replica has to apply them without
+ * running out of memory. Each process decides based on its own heap, and `apply` sees no
+ * difference.
  */
 import { MIB } from '../../base/index.ts';
 import { heapGauge } from './heap-gauge.ts';
 import { noteSource } from './strings.ts';
 
-/** A shorter entry takes no more heap than the objects that would refer to its bytes. */
+/**
+ * The smallest entry that is stored off-heap. For a shorter one, the `OffHeapValue` wrapper would
+ * take as much heap as the value.
+ */
 export const LONG_ENTRY_BYTES = 256;
 /** Limits the decode cache of a query, which may read all values and must not fill the heap. */
 export const QUERY_KEPT_BYTES: number = MIB;
@@ -40,7 +44,10 @@ export function storedValue(value: unknown, size: number, map: { heapBytes: numb
   return new OffHeapValue(value);
 }
 
-/** Caches the objects that the current command or query has read, so each keeps its identity. */
+/**
+ * Caches the off-heap values that the current command or query has decoded, so that reading an
+ * entry twice returns the same object.
+ */
 let decoded: Map<OffHeapValue, unknown> | undefined;
 let keptBytesLeft = 0;
 
@@ -50,7 +57,9 @@ export function keepDecoded(bytes: number): void {
   keptBytesLeft = bytes;
 }
 
-/** Returns the value that the user's code gets for a stored one. */
+/**
+ * Converts a stored value into the value that the user's code gets, decoding it if it is off-heap.
+ */
 export function readValue(stored: unknown, size: number): unknown {
   if (size < LONG_ENTRY_BYTES) return stored;
   noteSource(size);
@@ -65,7 +74,10 @@ export function readValue(stored: unknown, size: number): unknown {
   return value;
 }
 
-/** Unlike `sealedJson`, this preserves `lastSize`: a getter may read a map during `sealed`. */
+/**
+ * Deep-freezes a value. `sealedJson` would overwrite `lastSize`, which is wrong if a user's getter
+ * reads a map while `sealed` is running.
+ */
 function frozen(value: unknown): unknown {
   if (typeof value !== 'object' || value === null) return value;
   for (const part of Object.values(value)) frozen(part);

@@ -14,9 +14,12 @@ import type { SortedTable } from './sorted-table.ts';
 import { Table, type StateKey } from './table.ts';
 
 const MAX_ITEMS = 1_000;
-/** A page ends with the item that reaches this size. */
+/** A page ends with the item that brings its total size to this limit. */
 const MAX_PAGE_BYTES = MIB;
-/** A cursor has to fit into a URL. It still always has at least one key, however long. */
+/**
+ * The size limit of a cursor, which has to fit into a URL. Its first key is kept however long it
+ * is.
+ */
 const MAX_CURSOR_BYTES = 1_000;
 
 type Entries = Iterable<readonly [SortedKey, unknown]>;

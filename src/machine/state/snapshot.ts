@@ -24,7 +24,7 @@ const FIRST_FORMAT = 1;
 /** The format version of snapshots with SortedMap entries. */
 const SORTED_FORMAT = 2;
 const NOTES_FORMAT = 3;
-/** Roughly this much is encoded in one event loop iteration. */
+/** The approximate number of bytes that are encoded in one event loop iteration. */
 const STEP_BYTES = 64 * 1024;
 const CHUNK_BYTES = 256 * 1024;
 const NEWLINE = 10;
@@ -47,7 +47,7 @@ export interface CapturedState {
   readonly values: readonly (readonly [name: string, json: string | undefined])[];
   readonly maps: readonly CapturedMap[];
   readonly effects: readonly CapturedPage[];
-  /** Undefined if there are none. */
+  /** The dates and failed attempts of the effects; undefined if no effect has any. */
   readonly effectNotes: readonly CapturedPage[] | undefined;
 }
 
@@ -97,8 +97,8 @@ function* linesOf(captured: CapturedState): Generator<string, undefined> {
 }
 
 /**
- * Yields the entries as JSON, about `STEP_BYTES` at a time. Where a part ends depends only on the
- * entries, and not on the pages, which differ between replicas.
+ * Yields the entries as JSON arrays of about `STEP_BYTES` each. The split depends only on the
+ * entries, not on page boundaries, so that all replicas write the same bytes.
  */
 function* entriesOf(pages: Iterable<CapturedPage<SortedKey>>): Generator<string, undefined> {
   let entries: [SortedKey, unknown][] = [];
@@ -118,7 +118,7 @@ function* entriesOf(pages: Iterable<CapturedPage<SortedKey>>): Generator<string,
   if (entries.length > 0) yield JSON.stringify(entries);
 }
 
-/** The storage of a map. */
+/** The table into which the entries of one map are restored. */
 export interface MapTable {
   set(key: SortedKey, value: unknown, size: number): void;
 }
@@ -162,7 +162,7 @@ export class SnapshotReader {
     this.#target = target;
   }
 
-  /** The chunk may be overwritten after the call. */
+  /** Reads the next chunk. The caller may reuse the chunk's memory after the call. */
   push(chunk: Uint8Array): void {
     this.#checkFormat(chunk);
     let from = 0;
@@ -175,7 +175,7 @@ export class SnapshotReader {
     if (from < chunk.length) this.#parts.push(new Uint8Array(chunk.subarray(from)));
   }
 
-  /** To be called after the last chunk. */
+  /** Throws if the snapshot is incomplete. Call it after the last chunk. */
   finish(): void {
     if (this.#parts.length > 0) throw corrupt('it ends in the middle of a line');
     if (!this.#isComplete) throw corrupt('its end is missing');

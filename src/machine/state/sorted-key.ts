@@ -5,7 +5,7 @@ import type { StateKey } from './table.ts';
 /** A number, text, or a tuple of both. */
 export type SortedKey = StateKey | readonly StateKey[];
 
-/** Sorts after every part of a tuple. */
+/** A sentinel that sorts after every number and string, for the upper bound of a tuple prefix. */
 const ABOVE_ALL: unique symbol = Symbol('above all');
 type Part = StateKey | typeof ABOVE_ALL;
 /** A position in the key order: at a key, or between keys. */
@@ -96,6 +96,6 @@ export function endOfPrefix(prefix: string | readonly StateKey[]): Bound {
     const unit = prefix.charCodeAt(at);
     if (unit < LAST_UNIT) return prefix.slice(0, at) + String.fromCharCode(unit + 1);
   }
-  // Every greater string has this prefix, so the end is where tuples begin.
+  // The prefix is empty or all U+FFFF, so no string ends its range. Use `[]`, the lowest tuple.
   return [];
 }

@@ -10,7 +10,7 @@ const PAGE = 128;
 const SPARSE = PAGE / 4;
 const MERGED = (PAGE * 3) / 4;
 
-/** Immutable: a new value creates a new entry. */
+/** One entry of the table. It is immutable: setting a new value creates a new entry. */
 interface SortedEntry {
   readonly key: SortedKey;
   /** The value in its stored form: see `valueOf`. */
@@ -21,10 +21,16 @@ interface SortedEntry {
 
 /** Sorted entries: at least one, except in the middle of a change. */
 interface Page {
-  /** The lower bound: above the previous page's keys, at most the first key. Unused in page 0. */
+  /**
+   * The page's lower bound, for binary search. It is greater than every key of the previous page,
+   * and at most this page's first key. Unused in the first page.
+   */
   from: SortedKey;
   entries: SortedEntry[];
-  /** The table's capture count when this array was created. Later captures share the array. */
+  /**
+   * The table's `#captures` when `entries` was created. If the count has grown since, a capture
+   * shares the array, so it must be copied before a change.
+   */
   captures: number;
 }
 
@@ -93,7 +99,10 @@ export class SortedTable {
     return entries?.[entries.length - 1];
   }
 
-  /** `key` is stored without a copy. `size` is the size of key and value in a snapshot. */
+  /**
+   * Sets an entry, and records the change in the journal. `key` is stored without a copy. `size` is
+   * the size of key and value in a snapshot.
+   */
   set(key: SortedKey, value: unknown, size: number): void {
     this.#journal?.assertOpen();
     const before = this.put({ key, value: storedValue(value, size, this), size });
@@ -188,7 +197,7 @@ export class SortedTable {
     const entries = this.#own(page);
     if (at === 0) entries.shift();
     else entries.splice(at, 1);
-    // The page must not keep a long key alive that is no longer counted.
+    // `page.from` may be the removed key. Replace it, or a long key would stay in memory uncounted.
     if (present.size > LONG_ENTRY_BYTES && entries.length > 0) page.from = entries[0]!.key;
     this.#size -= 1;
     this.#count(present, -1);

@@ -57,7 +57,8 @@ export class StateMap<K extends StateKey, V> {
     } catch (cause) {
       throw notJsonError(`the value of '${key}' in a StateMap`, cause);
     }
-    // JSON has no -0, so a replica that was restored from a snapshot would have another key.
+    // Normalize -0 to 0: JSON has no -0, so a replica restored from a snapshot would have another
+    // key.
     const ownKey = key === 0 ? 0 : key;
     addChange(Change.set, hashOfKey(ownKey), lastHash());
     this.#table.set(ownKey, kept, lastSize() + plainKeySize(ownKey));

@@ -19,11 +19,17 @@ interface Value {
   value: unknown;
   size: number;
   heapBytes: number;
-  /** The uncommitted value that the current command assigned, which `check` seals; else `value`. */
+  /**
+   * The value that `apply` sees: the uncommitted one if a command has assigned it, else `value`.
+   * `check` validates and freezes it.
+   */
   next: unknown;
   nextSize: number;
   nextHeapBytes: number;
-  /** The JSON of the initial value, which snapshots omit; null if `state` lacks the property. */
+  /**
+   * The JSON of the initial value. A snapshot omits the property while it has this value. Null if
+   * the definition's `state()` lacks the property.
+   */
   readonly first: string | undefined | null;
 }
 
@@ -32,7 +38,7 @@ interface MapField {
   readonly kind: MapKind;
   readonly name: string;
   readonly table: Table | SortedTable;
-  /** Whether it is empty in the initial state. */
+  /** Whether the map is empty in the initial state. */
   readonly isEmptyAtFirst: boolean;
 }
 
@@ -52,9 +58,14 @@ interface Contents extends EffectTables {
   readonly fields: Fields;
   readonly values: readonly Value[];
   readonly maps: readonly MapField[];
-  /** The properties that have a value, but are missing from what `state` returns. */
+  /**
+   * The names of properties that came from a snapshot, but that the definition's `state()` lacks.
+   */
   readonly unknown: readonly string[];
-  /** The size of the initial state. */
+  /**
+   * The size of the initial state, in a snapshot and on the heap. `bytes` and `heapBytes` subtract
+   * it.
+   */
   readonly firstBytes: number;
   readonly firstHeapBytes: number;
 }
@@ -97,15 +108,17 @@ export class State<S extends object> {
     return this.#contents.effectNotes;
   }
 
-  /** The properties that came from a snapshot, but are missing from what `state` returns. */
+  /**
+   * The names of properties that came from a snapshot, but that the definition's `state()` lacks.
+   */
   get unknownProperties(): readonly string[] {
     return this.#contents.unknown;
   }
 
   /**
-   * The approximate size of a snapshot, including the changes that `check` has seen. As in a
-   * snapshot, properties that a newer version of the code adds do not count until they change,
-   * because replicas with either version must compute the same size.
+   * The approximate size of a snapshot, including uncommitted changes up to the last `check`. The
+   * initial state is not counted. So a property that newer code adds counts only once it changes,
+   * and replicas with old and new code compute the same size.
    */
   get bytes(): number {
     const { effects, values, maps, firstBytes } = this.#contents;
@@ -142,14 +155,14 @@ export class State<S extends object> {
   }
 
   /**
-   * Seals and measures the assigned properties. Call it after each command, before `commit`.
-   *
+   * Validates, freezes and measures the assigned properties. Call it after each command, before
+   * `commit`.
    * @throws TypeError for a value that JSON cannot express; then call `rollBack`
    */
   check(): void {
     for (const one of this.#contents.values) {
       if (Object.is(one.next, one.value)) {
-        // An earlier command of the same transaction may have assigned another value.
+        // Reset the sizes: an earlier command of this transaction may have assigned another value.
         one.nextSize = one.size;
         one.nextHeapBytes = one.heapBytes;
         continue;
@@ -220,7 +233,7 @@ export class State<S extends object> {
         }
         const map = mapIn(fields[name]);
         if (map?.kind !== kind) throw mismatch(name, KINDS[kind]);
-        // Entries of the initial state may have been removed before the snapshot.
+        // Drop the map's initial entries, which commands may have deleted before the snapshot.
         if (!begun.has(name)) map.table.clear();
         begun.add(name);
         return map.table;
@@ -247,7 +260,10 @@ export class State<S extends object> {
     };
   }
 
-  /** `given` becomes the object that `apply` changes. */
+  /**
+   * Builds the bookkeeping for a state object, and binds its maps to the journal. `given` becomes
+   * the object that `apply` changes.
+   */
   #contentsOf(given: Fields, effects: EffectTables): Contents {
     const first = firstState(this.#create);
     if (first === given) throw notNew('an object');
@@ -284,7 +300,8 @@ export class State<S extends object> {
       values.push(one);
       this.#define(fields, one);
     }
-    // Freeze what snapshots omit, such as properties named by symbols.
+    // Freeze the object, so that `apply` cannot change what snapshots omit, such as symbol
+    // properties.
     Object.freeze(fields);
     const unknown = Object.keys(fields).filter(
       (name) => !Object.hasOwn(first, name) && fields[name] !== undefined,
@@ -336,12 +353,15 @@ function unsealed(fields: Fields): Fields {
   return Object.assign(Object.create(prototype) as Fields, fields);
 }
 
-/** The size of the value that was sealed last. */
+/** Returns the size of `value`, which must be the value that was last passed to `sealed`. */
 function sizeOf(value: unknown): number {
   return value === undefined ? 0 : lastSize();
 }
 
-/** The error for a reused object: two nodes in one process, or a restored state, would share it. */
+/**
+ * The error for a `state()` that returns the same object or map twice. Two nodes in one process, or
+ * a state and its restored successor, would share that object.
+ */
 function notNew(what: string): HoldfastError {
   return new HoldfastError('invalid-argument', `state: each call must return ${what} of its own`);
 }

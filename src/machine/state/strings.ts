@@ -3,14 +3,16 @@
  * its whole source string alive, and a concatenation keeps a node for each piece.
  */
 
-/** V8 copies shorter slices and concatenations by itself. */
+/** V8 always copies slices and concatenations below this length, so they retain nothing else. */
 const SHARED_LENGTH = 13;
-/** A slice of a shorter source retains too little memory to justify a copy. */
+/**
+ * Slices are copied only if the source may be this long. A shorter source retains little memory.
+ */
 const LONG_SOURCE = 256;
 
 let longestSource = 0;
 
-/** Called when a command of this length begins. */
+/** Starts tracking for a new command of `length` bytes, from which `apply` may slice strings. */
 export function resetSources(length: number): void {
   longestSource = length;
 }
@@ -20,15 +22,19 @@ export function noteSource(length: number): void {
   if (length > longestSource) longestSource = length;
 }
 
-/** Returns an equal string. It is a copy only if it may be a small part of a long source. */
+/**
+ * Returns an equal string that retains little extra memory. It copies `text` only if that may be a
+ * small slice of a long string.
+ */
 export function compactString(text: string): string {
   const { length } = text;
   if (length < SHARED_LENGTH) return text;
   if (longestSource >= LONG_SOURCE && 2 * length < longestSource) {
     return [text.slice(0, 1), text.slice(1)].join('');
   }
-  // Reading a character flattens a concatenation in place. A string far longer than its sources is
-  // left alone: it may be a repetition that would fill the heap before it is rejected.
+  // Reading a character makes V8 flatten a concatenation in place. Skip a string far longer than
+  // anything the command has read: it may come from `repeat`, and flattening it could fill the heap
+  // before the size limit rejects it.
   if (length <= LONG_SOURCE + 8 * longestSource) flattened.character = text.charCodeAt(0);
   return text;
 }

@@ -25,7 +25,10 @@ interface Page {
   /** The size of each entry in a snapshot. */
   sizes: number[];
   entries: number;
-  /** The table's capture count when these arrays were created. Later captures share the arrays. */
+  /**
+   * The table's `#captures` when these arrays were created. If the count has grown since, a capture
+   * shares the arrays, so they must be copied before a change.
+   */
   captures: number;
 }
 
@@ -55,7 +58,7 @@ export class Table {
   /** All pages by their ids. */
   #pages: (Page | undefined)[] = [];
   #freeIds: number[] = [];
-  /** All pages in their order. */
+  /** All pages, in insertion order. */
   #order: Page[] = [];
   #size = 0;
   #bytes = 0;
@@ -93,7 +96,10 @@ export class Table {
     return slot === undefined ? undefined : valueAt(this.#pageAt(slot), slot & (PAGE - 1));
   }
 
-  /** `size` is the size of key and value in a snapshot. Returns the value in its stored form. */
+  /**
+   * Sets an entry, and returns the value in its stored form, which may be off-heap. `size` is the
+   * size of key and value in a snapshot.
+   */
   set(key: StateKey, given: unknown, size: number): unknown {
     const value = storedValue(given, size, this);
     const slot = this.#slotsOf(key).get(key);
@@ -207,9 +213,7 @@ export class Table {
     this.#put(slot, key, value, size);
   }
 
-  /**
-   * Copy-on-write: leaves the arrays to the captures that share them, and gives the page copies.
-   */
+  /** Copy-on-write: gives the page its own arrays, so that existing captures stay unchanged. */
   #copy(page: Page): void {
     page.keys = page.keys.slice();
     page.values = page.values.slice();
@@ -233,8 +237,8 @@ export class Table {
   }
 
   /**
-   * Returns the index shard of a key. A single map of a million keys takes hundreds of milliseconds
-   * to grow, in one step. Small shards grow one at a time.
+   * Returns the index shard of a key. The index is sharded because resizing a single `Map` of a
+   * million keys blocks for hundreds of milliseconds, while small shards resize one at a time.
    */
   #slotsOf(key: StateKey): Map<StateKey, number> {
     const slots = this.#slots;
@@ -257,7 +261,7 @@ export class Table {
   tidy(): void {
     for (const page of this.#sparse) {
       const at = this.#order.indexOf(page);
-      // It may have been merged or cleared since.
+      // Since it was listed, the page may have been merged, cleared or refilled.
       if (at === -1 || page.entries > SPARSE) continue;
       if (page.entries === 0) this.#drop(at);
       else if (this.#fits(at)) this.#merge(at);
@@ -390,8 +394,9 @@ export function plainKeySize(key: StateKey): number {
 }
 
 /**
- * Spreads keys over the index shards. The last characters usually differ most. An invalid key is
- * accepted, since looking it up must have the same result on every replica: nothing is found.
+ * Returns the index shard number of a key. Only the last characters are hashed, since they usually
+ * differ most. A key of an invalid type must not throw here: replicas whose index is not sharded
+ * would just find nothing, and all replicas must agree.
  */
 function hashOf(key: unknown): number {
   if (typeof key === 'number') return key & (MAPS - 1);

@@ -26,7 +26,10 @@ export class Journal {
     this.#isOpen = false;
   }
 
-  /** @throws Error outside of a command, because a change would reach this replica only */
+  /**
+   * Records a change for rollback.
+   * @throws Error outside of a command, because a change would reach this replica only
+   */
   add(change: Change): void {
     this.assertOpen();
     this.#changes.push(change);
@@ -40,7 +43,7 @@ export class Journal {
     );
   }
 
-  /** Calls `tidy` after the command. */
+  /** Schedules `one.tidy()` for after the next commit or rollback. */
   tidyLater(one: Compactable): void {
     this.#untidy.push(one);
   }
