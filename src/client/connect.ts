@@ -32,7 +32,7 @@ import type { ReplicaCare, Verification, VerifyOptions } from './api/verify.ts';
 /** A node to add to a cluster. */
 export interface NewMember {
   readonly id: string;
-  /** The address at which the other nodes reach it, as `host:port`. */
+  /** The address at which the other nodes reach the new node, as `host:port`. */
   readonly address: string;
   /** Make the node a voter automatically once it has caught up; true by default. */
   readonly promote?: boolean;
@@ -170,9 +170,10 @@ export async function statusOf(
 }
 
 /**
- * Probes the endpoints, whichever cluster they belong to: each status names its cluster. A status
- * requires no login, so a node that cannot check one still counts as reachable. With a login, the
- * status also has what that user may see, such as exhausted quotas.
+ * Requests the status of each endpoint, whichever cluster it belongs to: each status names its
+ * cluster. The first request is anonymous, so a node that cannot check a login still counts as
+ * reachable. With credentials, a second request adds what that user may see, such as exhausted
+ * quotas.
  */
 function probeAll(
   settings: ConnectSettings,
@@ -235,15 +236,16 @@ function endpointsOf(
     program: programNamed(settings.registry.name, systemClientEnvironment),
   };
   const { tls } = settings;
-  // A replica's certificate may be renewed while its client runs.
+  // Read the TLS settings for each connection: a replica's certificate may be renewed at run time.
   const open: OpenEndpoint = (address, events) =>
     tcpEndpoints({ ...shared, tls: tls && nodeTls(tls) })(address, events);
   return credentials === undefined ? open : withLogin(open, credentials);
 }
 
 /**
- * Returns the time to wait for one endpoint. Endpoints are tried one after another, so even if all
- * but the last one hang, there must be time left for the last one.
+ * Returns the connect timeout for one endpoint, in ms. Endpoints are tried one after another, so
+ * the request timeout is divided among them: even if all others hang, the last one gets its
+ * attempt.
  */
 function connectTimeoutMs({ endpoints, registry }: ConnectSettings): number {
   const share = registry.requestTimeoutMs / (endpoints.length + 1);
@@ -329,7 +331,7 @@ class ClusterClient implements HoldfastClient {
   }
 
   async transfer(to = '', options?: CallOptions): Promise<void> {
-    // A transfer to a given node does nothing once that node leads, so it can be retried.
+    // A transfer to a named node is idempotent, so it can be retried. One without a target is not.
     await this.#call({ type: 'transfer', to }, options, to !== '');
   }
 

@@ -29,7 +29,8 @@ export interface EmbeddedOptions {
   readonly environment: ClientEnvironment;
   readonly settings: RegistrySettings;
   /**
-   * For connections to the other members. Read for each connection, since certificates get renewed.
+   * TLS settings for connections to the other members. They are read again for each connection,
+   * since certificates get renewed.
    */
   readonly tls: ClientTls | undefined;
   /**
@@ -41,7 +42,10 @@ export interface EmbeddedOptions {
 /** The user on whose behalf a node queries another node. */
 export interface ActingUser {
   readonly login: number;
-  /** The login's token, if it is a token login. Otherwise the leader must recognize this node. */
+  /**
+   * The user's token, if the user logged in with one. Without it this node impersonates the user,
+   * which requires that the leader recognizes it as a node.
+   */
   readonly token?: string | undefined;
 }
 
@@ -130,7 +134,7 @@ function throughLeader(
   return new RegistryClient(link, environment, settings, members);
 }
 
-/** Sets the default name of the registry: its program and node id. */
+/** Returns the settings with a default client name, made of the program's name and the node id. */
 function named({ settings, environment, nodeId }: EmbeddedOptions): RegistrySettings {
   const { program } = environment;
   if (settings.name !== '' || program === undefined) return settings;

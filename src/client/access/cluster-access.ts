@@ -43,7 +43,10 @@ import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 import { KnownRights } from './known-rights.ts';
 import { type RoleRights, withoutRight, withRight } from './right-values.ts';
 
-/** A rights command without `at`, the revision of the rights that it is based on. */
+/**
+ * A command that changes rights, still without `at`: the revision of the rights that it is based
+ * on.
+ */
 type Change = WithoutAt<RightsCommand>;
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
 
@@ -163,7 +166,8 @@ export class ClientAccess implements ClusterAccess {
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'denied') throw error;
       const { quotas } = await this.#read(false, options, deadline);
-      // A client that forgot to log in must not conclude that there are no quotas.
+      // Rethrow for a client that forgot to log in: an empty list would suggest that no quotas
+      // exist.
       if (quotas.length === 0 && error.fields?.reason === 'anonymous') throw error;
       return quotas;
     }
@@ -183,7 +187,10 @@ export class ClientAccess implements ClusterAccess {
     await this.#putQuota({ prefix: encodePrefix(prefix), maxKeys: 0, maxBytes: 0 }, options);
   }
 
-  /** A quota depends on no other record, so concurrent changes cannot conflict with it. */
+  /**
+   * Sends a quota without reading the rights first. A quota depends on no other record, so
+   * concurrent changes cannot conflict with it.
+   */
   async #putQuota(quota: Quota, options: CallOptions | undefined): Promise<void> {
     const at = 0 as RightsCommand['at'];
     await this.#send({ type: 'putQuota', quota, at }, this.#calls.deadline(options, 'call'));
@@ -297,7 +304,9 @@ export class ClientAccess implements ClusterAccess {
     });
   }
 
-  /** A new login replaces no record, so concurrent changes cannot conflict with it. */
+  /**
+   * Adds a login and returns its id. It replaces no record, so concurrent changes cannot conflict.
+   */
   async #addLogin(
     deadline: CallDeadline,
     user: number,
@@ -315,7 +324,10 @@ export class ClientAccess implements ClusterAccess {
     await this.#change(this.#calls.deadline(options, 'call'), make);
   }
 
-  /** Returns the id of the changed record. */
+  /**
+   * Reads the rights, sends the change that `make` builds from them, and starts over on a conflict.
+   * Returns the id of the changed record. With `all` false, reads only the caller's own rights.
+   */
   async #change(
     deadline: CallDeadline,
     make: (rights: KnownRights) => Change,
@@ -332,12 +344,15 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async #send(command: RightsCommand, deadline: CallDeadline): Promise<number> {
-    // Sent with a sequence number, so that a retry does not conflict with its own first attempt.
+    // `propose` adds a sequence number, so a retry does not conflict with its own first attempt.
     const { result } = await this.#calls.propose(command, undefined, deadline, false);
     return resultOf(result, 'rights').id;
   }
 
-  /** Whether the client is logged in as this user. It then needs no right to read other users. */
+  /**
+   * Whether the client is logged in as `user`. If so, it can change that user's credentials without
+   * the right to read all users.
+   */
   async #isOwn(user: string, deadline: CallDeadline): Promise<boolean> {
     return (await this.#read(false, {}, deadline)).isOwn(user);
   }

@@ -33,7 +33,7 @@ export class KnownRights {
     this.#result = result;
   }
 
-  /** The revision of the last change. */
+  /** The revision at which the rights last changed. */
   get at(): Revision {
     return this.#result.rights.at;
   }
@@ -102,8 +102,8 @@ export class KnownRights {
   }
 
   /**
-   * The cluster rejects a name that exists, but does not compare Unicode forms.
-   *
+   * Checks that a new user or role name is not another Unicode form of an existing name. The
+   * cluster itself only rejects exact duplicates.
    * @throws HoldfastError `invalid-argument` if the name exists in another form
    */
   checkNewName(what: 'user' | 'role', name: ByteString): void {
@@ -130,7 +130,7 @@ export class KnownRights {
     return 0;
   }
 
-  /** Returns the time on the cluster's clock `ms` after the query. */
+  /** Returns the cluster time that lies `ms` milliseconds after the rights were read. */
   timeIn(ms: number): number {
     return this.#result.time + ms;
   }

@@ -18,7 +18,10 @@ const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 /** The permissions of a role. */
 export type RoleRights = Pick<Role, 'powers' | 'grants'>;
 
-/** @throws HoldfastError `invalid-argument` for an unknown right */
+/**
+ * Returns a role's permissions with `right` added.
+ * @throws HoldfastError `invalid-argument` for an unknown right
+ */
 export function withRight({ powers, grants }: RoleRights, right: Right): RoleRights {
   if (typeof right === 'string') {
     return { grants, powers: POWERS.filter((one) => one === power(right) || powers.includes(one)) };
@@ -30,7 +33,7 @@ export function withRight({ powers, grants }: RoleRights, right: Right): RoleRig
   return { powers, grants: grants.map((grant) => (grant === same ? { ...same, verbs } : grant)) };
 }
 
-/** Returns undefined if the role does not have the right. */
+/** Returns a role's permissions with `right` removed; undefined if the role does not have it. */
 export function withoutRight({ powers, grants }: RoleRights, right: Right): RoleRights | undefined {
   if (typeof right === 'string') {
     const left = powers.filter((one) => one !== power(right));

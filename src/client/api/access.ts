@@ -86,7 +86,7 @@ export interface QuotaDetails {
   readonly keys: number;
   /** Current total size of these keys and their values, in bytes. */
   readonly bytes: number;
-  /** Absent if the quota does not limit the number of keys. */
+  /** The quota's limit on the number of keys; absent if there is none. */
   readonly maxKeys?: number;
   readonly maxBytes?: number;
 }
@@ -96,7 +96,7 @@ export interface UserDetails extends UserLimits {
   /** The names of the user's roles. Every client also has the guest roles: see `AccessStatus`. */
   readonly roles: readonly string[];
   readonly logins: readonly LoginDetails[];
-  /** The number of open sessions. */
+  /** The number of sessions that the user has open. */
   readonly sessions: number;
 }
 
@@ -123,7 +123,7 @@ export interface Identity {
 
 /** The user who opened a session or wrote a revision. */
 export interface SessionOwner {
-  /** Absent for a guest, for a node, and for a user who was removed. */
+  /** The user name. Absent for a guest, for a node, and for a user who was removed. */
   readonly user?: string;
   readonly isGuest: boolean;
 }
@@ -131,7 +131,7 @@ export interface SessionOwner {
 /** Options of `addUser`. */
 export interface NewUserOptions extends CallOptions, UserLimits {
   readonly roles?: readonly string[];
-  /** Without a password, the user logs in with a certificate or a token. */
+  /** The user's password. Without one, the user logs in with a certificate or a token. */
   readonly password?: string;
   /** A name in the user's certificates: the common name, a DNS name or a URI. */
   readonly certificate?: string;

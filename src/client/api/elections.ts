@@ -13,7 +13,7 @@ export interface CampaignOptions extends Omit<LockOptions, 'mode' | 'limit' | 'p
 /** The current leader, with the value it proclaimed last. */
 export interface ElectionLeader extends LockRef {
   readonly value: Uint8Array;
-  /** The revision of the proclamation. */
+  /** The revision at which the leader wrote `value`. */
   readonly revision: number;
   /** The value as UTF-8 text. */
   text(): string;

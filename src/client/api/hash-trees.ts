@@ -63,7 +63,7 @@ export type TreeUnready =
 export type PrefixHash =
   | ({
       readonly type: 'ok';
-      /** Undefined when there are no keys under this prefix. */
+      /** The hash of the keys under the path; undefined when there are none. */
       readonly hash: TreeHash | undefined;
       /** Number of keys in the whole tree, including reserved keys and sessions. */
       readonly keys: number;
@@ -177,8 +177,10 @@ export interface HashTree {
     options: TreeNodeOptions,
   ): Promise<TreeHashes>;
   /**
-   * Reduces the differences between two replicas' trees: calls `handler` for each difference with
-   * the previous result, and resolves to the last result. The trees must be locked and rehashed.
+   * Compares two replicas' trees in the manner of `Array.reduce`: calls `handler` for each
+   * difference with the previous result, and resolves to the last result. The trees must be locked
+   * and rehashed.
+   *
    * Rejects with `not-built` unless both trees are ready at the same log index, and with `not-held`
    * if one of them is not locked.
    *

@@ -18,9 +18,10 @@ export interface Timeline {
   /** The latest revision. */
   readonly newest: RevisionDate;
   /**
-   * The revision at which the node started or received a snapshot. The node has history details
-   * that are not replicated only for later revisions. Changes up to this revision have no
-   * `session`, and sessions that had ended by then are missing from `sessions({ revision })`.
+   * The revision at which the responding node started or received a snapshot. Some details of the
+   * history are not replicated, so the node knows them only for later revisions. Changes up to this
+   * revision have no `session`, and sessions that had ended by then are missing from `sessions({
+   * revision })`.
    */
   readonly knownAfter: number;
   /**
@@ -58,7 +59,7 @@ export interface ChangesPage {
 
 /** The changes of one revision: those of one command, or expirations that happened together. */
 export interface RevisionChanges extends RevisionDate {
-  /** Cluster time in ms. */
+  /** When the revision was written, in ms of cluster time. */
   readonly time: number;
   /** Id of the node that received the command; empty for expirations. */
   readonly node: string;
@@ -111,7 +112,7 @@ export interface RegistryChange {
   readonly droppedMachine?: string;
   /** The token of a command or timer that an operator skipped. `key` is then a description. */
   readonly skippedEntry?: string;
-  /** The key after a put. */
+  /** The key's record after a put. */
   readonly record: RegistryRecord | undefined;
   /** The session that holds or held the lock, or that owned the deleted key. */
   readonly session: KnownSession | undefined;

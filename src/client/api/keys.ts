@@ -94,7 +94,7 @@ export interface RegistryRecord {
   readonly modRevision: number;
   /** Number of writes since the key was created; 1 for a new key. */
   readonly version: number;
-  /** The session whose end deletes the key; undefined when there is none. */
+  /** The session that owns the key, which is deleted when that session ends; undefined for none. */
   readonly session: number | undefined;
   /**
    * When the key expires, in ms of cluster time, which starts when the cluster is bootstrapped.

@@ -19,10 +19,10 @@ export interface RawMachineCommand {
   readonly needs: number;
 }
 
-/** A timer, a schedule or a dead letter as the registry stores it. */
+/** A timer, a schedule or a dead letter (permanently failed work), as the registry stores it. */
 export interface RawWork extends TimerRecord {
   readonly id: string;
-  /** When it fires, in ms since 1970. */
+  /** When the timer fires next, in ms since 1970. */
   readonly next: number | undefined;
   /** Pass this as `after` to continue the list after this item. */
   readonly cursor: string;
@@ -48,6 +48,6 @@ export interface RawMachine {
 /** A state machine that clients call by its name, as `defineStateMachine` returns it. */
 export interface NamedMachine<Calls> {
   readonly name: string | undefined;
-  /** Builds the typed calls on top of the untyped ones. */
+  /** Builds the machine's typed API on top of a `RawMachine`, which sends and receives bytes. */
   readonly callsOver: (machine: RawMachine) => Calls;
 }

@@ -31,7 +31,9 @@ export interface Notice {
 
 /** Options of `notices`. */
 export interface NoticeOptions {
-  /** The session whose notices to read; by default the registry's own, which traps exits. */
+  /**
+   * The session whose notices to read; by default the registry's own, which has `trapExits` set.
+   */
   readonly session?: SessionRef;
   /** Ends the iteration, without an error. */
   readonly signal?: AbortSignal;

@@ -53,7 +53,9 @@ export interface TableOptions extends WriteOptions {
 /** A table as `tables` lists it. */
 export interface TableDetails {
   readonly name: string;
-  /** The session whose end drops the table; undefined for none. */
+  /**
+   * The session that the table is tied to: when it ends, the table is dropped. Undefined for none.
+   */
   readonly session: number | undefined;
   /** The revision that created the table. */
   readonly createRevision: number;

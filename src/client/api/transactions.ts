@@ -72,7 +72,7 @@ export type TransactionOutcome<Then extends Operations, Else extends Operations>
  * Conditions and two branches of operations. Objects are immutable: each call returns a new one.
  */
 export interface Branches<Then extends Operations, Else extends Operations> {
-  /** All conditions must hold; without any the `then` branch runs. */
+  /** Adds conditions. The `then` branch runs if all of them hold, or if there are none. */
   if(...comparisons: readonly Comparison[]): Branches<Then, Else>;
   then<More extends Operations>(...operations: More): Branches<[...Then, ...More], Else>;
   else<More extends Operations>(...operations: More): Branches<Then, [...Else, ...More]>;
@@ -86,7 +86,7 @@ export interface Branches<Then extends Operations, Else extends Operations> {
  * calling `commit` is an error.
  */
 export interface Transaction<Then extends Operations, Else extends Operations> {
-  /** All conditions must hold; without any the `then` branch runs. */
+  /** Adds conditions. The `then` branch runs if all of them hold, or if there are none. */
   if(...comparisons: readonly Comparison[]): Transaction<Then, Else>;
   then<More extends Operations>(...operations: More): Transaction<[...Then, ...More], Else>;
   else<More extends Operations>(...operations: More): Transaction<Then, [...Else, ...More]>;

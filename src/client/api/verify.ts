@@ -37,9 +37,9 @@ export interface VerifyOptions {
 
 /** A key's record on one replica. */
 export interface ReplicaRecord {
-  /** The revision of its last write. */
+  /** The revision of the key's last write. */
   readonly modRevision: number;
-  /** Absent unless `values` is set. */
+  /** The key's value; absent unless `verify` was called with `values: true`. */
   readonly value?: Uint8Array;
 }
 
@@ -77,10 +77,13 @@ export interface VerifiedMember {
    * - `unreachable`: it could not be contacted.
    */
   readonly state: 'equal' | 'diverged' | 'unreachable' | 'behind';
-  /** The hash of all its data; undefined when it could not be compared. */
+  /** The root hash of all the member's data; undefined when the member could not be compared. */
   readonly root: string | undefined;
   readonly revision: number | undefined;
-  /** The first differences from the majority; without a majority, from `reference`. */
+  /**
+   * The first keys in which the member differs from the majority, or without a majority, from the
+   * member `reference`.
+   */
   readonly differences: readonly ReplicaDifference[];
   /** Number of keys that differ, counted up to 10,000. */
   readonly differing: number;
@@ -92,7 +95,10 @@ export interface VerifiedMember {
 
 /** The entries in which user-defined state machines differ between replicas. */
 export interface MachineDifferences {
-  /** At most 100. Properties include the machine's name: `orders.asks` is `asks` in `orders`. */
+  /**
+   * At most 100 differences. Property names have the machine's name as a prefix: `orders.asks` is
+   * the property `asks` of the machine `orders`.
+   */
   readonly differences: readonly StateDifference[];
   /** Whether there are more differences. */
   readonly hasMore: boolean;

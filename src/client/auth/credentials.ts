@@ -23,10 +23,16 @@ export interface Credentials {
   readonly way: SecretType;
   /** The name of the user, or the id of the token. */
   readonly name: string;
-  /** @param hash undefined for a token */
+  /**
+   * Returns the keys with which to prove the login.
+   * @param hash the salt and cost parameters that the node sent; undefined for a token
+   */
   keysFor(hash: PasswordHash | undefined): Promise<LoginKeys>;
   accepted(): void;
-  /** Called when the node rejects the proof. Returns whether a retry may use a new password. */
+  /**
+   * Called when the node rejects the login. Returns whether to retry, which is useful if the
+   * password function may now return a new password.
+   */
   rejected(): boolean;
 }
 
@@ -37,7 +43,8 @@ export interface ActsFor {
 }
 
 /**
- * Returns undefined if the client logs in with a certificate, or not at all.
+ * Returns the credentials in the options; undefined if the client logs in with a certificate, or
+ * not at all.
  * @throws HoldfastError `invalid-argument` for a malformed token
  */
 export function credentialsOf(login: LoginOptions): Credentials | undefined {

@@ -22,9 +22,15 @@ import type { EndpointEvents, OpenEndpoint, RejectionCode } from '../link/link.t
 import type { ActsFor, Credentials } from './credentials.ts';
 
 const NONCE_BYTES = 16;
-/** Login requests use ids from here on. The ids of ordinary calls begin at 1. */
+/**
+ * Login requests use ids above this number, so they never collide with those of ordinary calls,
+ * which begin at 1.
+ */
 const FIRST_ID = 2 ** 52;
-/** Maximum number of challenges per login. It restarts if rights change while it is in progress. */
+/**
+ * Maximum number of challenges per login. A login gets a new challenge if the cluster's rights
+ * change while it is in progress.
+ */
 const MAX_ROUNDS = 5;
 
 /** Wraps `open` so that each connection logs in before it sends anything else. */
@@ -32,7 +38,7 @@ export function withLogin(open: OpenEndpoint, credentials: Credentials | ActsFor
   return (address, events) => new LoginChannel(address, events, open, credentials);
 }
 
-/** A request without a final response. */
+/** A request that was sent and has no final response yet, kept in case it must be resent. */
 interface Sent {
   readonly request: Request;
   /** Whether the request failed with `not-logged-in` before, and was resent after a new login. */
@@ -55,7 +61,7 @@ class LoginChannel implements Channel, EndpointEvents {
   #id = FIRST_ID;
   #rounds = 0;
   #nonce: Uint8Array = new Uint8Array(0);
-  /** The inputs of the last proof. */
+  /** The inputs of the client's last proof, kept to verify the proof that the node returns. */
   #proven: { readonly keys: LoginKeys; readonly terms: ProofTerms } | undefined = undefined;
   /** Reports the connection as open to the client; undefined once it has been called. */
   #announce: (() => void) | undefined = undefined;

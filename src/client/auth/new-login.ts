@@ -12,11 +12,12 @@ import {
   verifierOf,
 } from '../../wire/index.ts';
 
-/** Hashes the password, which takes about 0.1 s. */
+/** Returns the login record for a new password. Hashing the password takes about 0.1 s. */
 export async function passwordLogin(password: string): Promise<LoginMethod> {
   const verifier = await newVerifier(password);
   const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
-  // Only a warning, since a program that always reads the password the same way can log in.
+  // A password that cannot be typed only causes a warning: a program that always reads it the same
+  // way can still log in.
   if (fault !== false) {
     const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
     warnOnce(
@@ -29,7 +30,7 @@ export async function passwordLogin(password: string): Promise<LoginMethod> {
 
 export interface TokenLogin {
   readonly way: LoginMethod;
-  /** Returns the token's text, given the id of its login. It cannot be recovered later. */
+  /** Returns the token's text, given the id of its login. The cluster cannot recover that text. */
   readonly textFor: (login: number) => string;
 }
 

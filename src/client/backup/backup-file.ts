@@ -19,7 +19,7 @@ import type { SaveOptions } from '../api/backup.ts';
 
 /** A backup that was read completely and is valid. */
 export interface BackupReport extends BackupMetadata, SnapshotSummary {
-  /** Size of the file. */
+  /** Size of the backup in bytes. */
   readonly bytes: number;
 }
 

@@ -15,7 +15,9 @@ import { Connection } from '../link/connection.ts';
 import type { BackupOptions } from '../api/backup.ts';
 
 export interface BackupSource {
-  /** Tried in this order. The first one that accepts the request sends the whole backup. */
+  /**
+   * Node addresses, tried in order. The first node that accepts the request sends the whole backup.
+   */
   readonly endpoints: readonly string[];
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
@@ -91,7 +93,7 @@ class BackupCall implements Exchange {
   #start: (outcome: BackupOrigin | HoldfastError) => void = () => {};
   #wake: () => void = () => {};
   #id = 0;
-  /** Undefined while the backup is being received. */
+  /** How the transfer ended; undefined while the backup is still being received. */
   #end: { readonly error: HoldfastError | undefined } | undefined = undefined;
 
   constructor(

@@ -15,7 +15,9 @@ export interface BackupTarget {
   readonly exists: boolean;
 }
 
-/** Maximum length of a chain of symbolic links. Operating systems follow no more either. */
+/**
+ * Maximum length of a chain of symbolic links. Operating systems stop at this length or earlier.
+ */
 const MOST_LINKS = 40;
 
 /** @throws HoldfastError `invalid-argument` for a path that cannot hold a backup */

@@ -33,11 +33,14 @@ export interface ClientSessions {
   readonly own: SessionId | undefined;
   /** Whether this client opened the session, and it is still live. */
   isOpenHere(id: number): boolean;
-  /** Whether the cluster has to end the session: see `SessionClock.leaveToCluster`. */
+  /**
+   * Whether the session must be left to expire on the cluster, so that its lock-delay applies: see
+   * `SessionClock.leaveToCluster`.
+   */
   isLeftToCluster(id: number): boolean;
   /**
-   * Returns the session that `ref` names, or without `ref` the registry's own. That session is
-   * opened on demand if writes get sequence numbers, or if `needed` is set, as for a lock.
+   * Returns the session that `ref` names, or without `ref` the registry's own session. The own
+   * session is opened on demand: with `exactlyOnce`, or if `needed` is set, as it is for a lock.
    */
   sessionFor(
     ref: SessionRef | undefined,
@@ -45,8 +48,8 @@ export interface ClientSessions {
     needed: boolean,
   ): ActingSession | Promise<ActingSession>;
   /**
-   * Returns the session in which a write may be retried after `error`; undefined if the failure is
-   * final.
+   * Returns a replacement session in which to retry a write that failed with `error` in the session
+   * `failed`. Returns undefined if the write must not be retried.
    */
   sessionAfter(
     error: unknown,

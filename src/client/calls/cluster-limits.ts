@@ -26,7 +26,7 @@ export class ClientLimits implements ClusterLimits {
   async set(changes: Partial<RegistryLimits>, options: CallOptions = {}): Promise<RegistryLimits> {
     checkChanges(changes);
     const calls = this.#calls;
-    // Sent with a sequence number. Without one, a retry could undo a later change by another
+    // `propose` adds a sequence number. Without one, a retry could undo a later change by another
     // client.
     const command = { type: 'changeLimits', limits: changes } as const;
     await calls.propose(command, undefined, calls.deadline(options), false);
@@ -45,7 +45,9 @@ function afterChange(error: unknown): unknown {
   return new HoldfastError(error.code, message, { outcome: 'unknown', cause: error });
 }
 
-/** Checks names and ranges only. The cluster checks whether the limits contradict each other. */
+/**
+ * Validates the names and ranges of limits. Only the cluster checks for contradictions among them.
+ */
 function checkChanges(changes: Partial<RegistryLimits>): void {
   try {
     checkNamedLimits(changes);

@@ -36,8 +36,8 @@ import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
 
 /**
- * Errors that the registry does not store as the result of a sequenced write. After such an error,
- * an earlier attempt may still have been applied, or may be applied later.
+ * Error codes that the registry does not cache for deduplication. After such an error, an earlier
+ * attempt of the same write may still have been applied, or may be applied later.
  */
 const NOT_KEPT: ReadonlySet<string> = new Set([
   'session-expired',
@@ -45,15 +45,16 @@ const NOT_KEPT: ReadonlySet<string> = new Set([
   'overloaded',
 ]);
 /**
- * The limits that fill a session's deduplication window. Acknowledging results frees the window, so
- * the write is retried. Other limits do not clear by themselves.
+ * Limits whose `overloaded` error means that the session's deduplication window (its cached
+ * results) is full. Acknowledging results frees the window, so the write is retried. Errors of
+ * other limits would only repeat.
  */
 const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
   'maxWindow',
   'maxWindowBytes',
   'maxStateBytes',
 ]);
-/** Delay before a write is retried with a new sequence number because the window was full. */
+/** Delay before retrying a write that was rejected because the deduplication window was full. */
 const WINDOW_PAUSE_MS = 5;
 
 /** The session's deduplication window is full. The write was not applied. */
@@ -79,14 +80,14 @@ interface Proposal<T> {
   /** Whether the command is idempotent, even without a sequence number. */
   readonly repeatable: boolean;
   readonly read: (applied: Applied) => T;
-  /** Whether the write may move to a new session when its own has ended. */
+  /** Whether to retry the write in a new session if `session` has ended. */
   readonly mayMove: boolean;
   readonly doubted: Doubted | undefined;
 }
 
 /**
- * Takes over an attempt whose outcome is unknown. Its sequence number stays in use until the new
- * owner calls `settle`.
+ * Callback for an attempt that failed with an unknown outcome. The callback takes ownership of the
+ * attempt: its sequence number stays reserved, for resending, until `settle` is called.
  */
 type Doubted = (prepared: Prepared) => void;
 
@@ -138,7 +139,7 @@ export class RegistryCalls {
     return this.proposeFor(command, ref, deadline, needsSession, identity);
   }
 
-  /** Like `propose`, but resolves to the result of `read`. Never throws; it rejects. */
+  /** Like `propose`, but converts the result with `read`. Rejects instead of throwing. */
   proposeFor<T>(
     command: RegistryCommand,
     ref: SessionRef | undefined,
@@ -157,7 +158,9 @@ export class RegistryCalls {
     }
   }
 
-  /** Sends a command for a session that the caller has chosen. */
+  /**
+   * Sends a command in exactly this session. Unlike `propose`, never retries it in a new session.
+   */
   proposeAs(
     command: RegistryCommand,
     session: ActingSession,
@@ -185,7 +188,8 @@ export class RegistryCalls {
   }
 
   /**
-   * Numbers and encodes a command. Returns undefined while the session has too many pending writes.
+   * Assigns the next sequence number to a command, and encodes it. Returns undefined while the
+   * session has too many pending writes.
    */
   tryPrepare(command: RegistryCommand, session: ActingSession): Prepared | undefined {
     const { sequencer } = session;
@@ -203,7 +207,9 @@ export class RegistryCalls {
     }
   }
 
-  /** Sends one prepared command. The caller calls `settle` once no attempt will follow. */
+  /**
+   * Sends a prepared command. The caller must call `settle` once it will not resend the command.
+   */
   async send(prepared: Prepared, deadline: CallDeadline): Promise<Applied> {
     const call = this.#callWith(prepared, deadline, false);
     return this.appliedBy(prepared, await this.link.call(call));
@@ -238,7 +244,8 @@ export class RegistryCalls {
       return { result, sentAtMs };
     }
     const { code, message } = result;
-    // Only a stored result also applies to all earlier attempts.
+    // An error that the registry caches for this sequence number is also the result of all earlier
+    // attempts, so none of them was applied.
     const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
     const outcome = doubted && !isKept ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
@@ -251,8 +258,8 @@ export class RegistryCalls {
   }
 
   /**
-   * Adds a hint to the error if this client holds the lock itself, but in a different session than
-   * the one that made the write.
+   * Adds a hint to the message of a write that a lock blocked, if the lock holder is another
+   * session of this same client.
    */
   #withHint(message: string, { holder }: ErrorFields): string {
     if (holder === undefined || !this.sessions.isOpenHere(holder)) return message;
@@ -273,7 +280,7 @@ export class RegistryCalls {
     return this.queryFor(query, consistency, deadline, identity);
   }
 
-  /** Like `query`, but resolves to the result of `read`. */
+  /** Like `query`, but converts the result with `read`. */
   queryFor<T>(
     query: RegistryQuery,
     consistency: Consistency,
@@ -334,8 +341,9 @@ function identity<T>(value: T): T {
 }
 
 /**
- * Returns an equal command. A put's value is retained until its result is built, so a long value is
- * replaced by a view into the encoded bytes, which avoids a second copy.
+ * Returns an equal command that needs less memory. A put's value is retained until its result is
+ * built, so a large value is replaced by a view into the encoded `bytes`, which avoids a second
+ * copy.
  */
 function withinBytes(command: RegistryCommand, bytes: Uint8Array): RegistryCommand {
   const isLong = command.type === 'put' && command.value.length >= KIB;
@@ -376,7 +384,10 @@ class ProposalCall<T> implements CallOutcome {
     this.#beginWithCapacity().catch(this.#reject);
   }
 
-  /** Begins once the session has fewer pending writes than the registry stores results for. */
+  /**
+   * Waits until the session's deduplication window has a free sequence number, then sends the
+   * write.
+   */
   async #beginWithCapacity(): Promise<void> {
     const { deadlineMs, signal } = this.#proposal.deadline;
     await this.#session.sequencer?.untilCapacity();
@@ -388,8 +399,8 @@ class ProposalCall<T> implements CallOutcome {
   }
 
   /**
-   * Retries with a new sequence number. The retry acknowledges the results received meanwhile,
-   * which frees space in the window.
+   * Pauses, then retries the write with a new sequence number. The retry acknowledges the results
+   * received meanwhile, which frees space in the deduplication window.
    */
   async #beginAfterPause(): Promise<void> {
     const { signal } = this.#proposal.deadline;
@@ -451,7 +462,7 @@ class ProposalCall<T> implements CallOutcome {
     else next.then((session) => this.#moveTo(session)).catch(this.#reject);
   }
 
-  /** Retries the command in another session. A command moves at most once. */
+  /** Retries the command in a replacement session. This happens at most once per command. */
   #moveTo(session: ActingSession): void {
     this.#session = session;
     this.#mayMove = false;

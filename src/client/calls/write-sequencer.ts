@@ -20,7 +20,7 @@ export class Sequencer {
     return this.#acknowledged;
   }
 
-  /** Returns the next number, or undefined while the window is full. */
+  /** Returns the next sequence number, or undefined while `window` numbers are unacknowledged. */
   next(): number | undefined {
     if (this.#last - this.#acknowledged >= this.#window) return undefined;
     return ++this.#last;

@@ -46,7 +46,7 @@ export async function changes(calls: RegistryCalls, options: ChangesOptions): Pr
     const page = new ChangeReader(result.clock, result.sessions);
     for (const one of result.revisions) revisions.push(page.revision(one));
     ({ next: before, revision, knownAfter } = result);
-    // A node may scan many revisions without finding a matching change.
+    // Keep reading after an empty page: a node may scan many revisions without finding a match.
   } while (before !== 0 && revisions.length < Math.max(limit, 1));
   return { revisions, revision, next: before === 0 ? undefined : before, knownAfter };
 }
@@ -75,7 +75,7 @@ function byId(sessions: readonly PastSession[]): Sessions {
   return new Map(sessions.map((session) => [session.id, session]));
 }
 
-/** `id` is 0 for none. */
+/** Returns what the response knows about the session `id`; undefined for id 0 (no session). */
 function knownSession(id: SessionId, sessions: Sessions): KnownSession | undefined {
   if (id === 0) return undefined;
   const known = sessions.get(id);

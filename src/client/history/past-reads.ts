@@ -7,7 +7,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 
-/** The first release that supports these queries. */
+/** The first release that supports history queries. */
 const FIRST_RELEASE = '0.2.0';
 
 export type Read = (query: PastQuery) => Promise<QueryResult>;
@@ -19,8 +19,8 @@ export function reader(calls: RegistryCalls, options: ReadOptions, deadline: Cal
 }
 
 /**
- * Converts an `unknown-query` error to `wrong-version`. `first` is the first release with the
- * query.
+ * Returns a `catch` handler that converts an `unknown-query` error to `wrong-version`. `first` is
+ * the first release that supports the query.
  */
 export function explainUnknown(first: string): (error: unknown) => never {
   return (error) => {

@@ -53,7 +53,7 @@ function foundRecord(result: QueryResult): RegistryRecord | undefined {
 
 export async function listKeys(calls: RegistryCalls, options: ListOptions): Promise<ListPage> {
   const isEmpty = options.limit === 0;
-  // In the protocol, 0 stands for no limit.
+  // In the protocol, limit 0 means no limit. So for `limit: 0`, read one record to compute `more`.
   const query = listQuery(isEmpty ? { ...options, limit: 1 } : options);
   const deadline = calls.deadline(options, 'list');
   const ask = (part: RangeQuery): Promise<QueryResult> =>

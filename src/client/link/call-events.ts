@@ -14,7 +14,7 @@ export interface CallEvent {
   readonly operation: string;
   /** The encoded write, which also identifies it in `CommandEvent`; absent for other calls. */
   readonly command?: Uint8Array;
-  /** Why the call failed; set at its end. */
+  /** Why the call failed; set before the end event is published. */
   error?: HoldfastError;
 }
 

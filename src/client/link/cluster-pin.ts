@@ -2,10 +2,10 @@ import { descendsFrom, lineageOf } from '../../base/index.ts';
 import type { ClientWelcome } from '../../wire/index.ts';
 import type { RejectionCode } from './link.ts';
 
-/** Why the client rejects a node that accepted it. */
+/** Why the client will not use a node, although the node accepted the connection. */
 export interface PinRejection {
   readonly reason: string;
-  /** Undefined when another attempt may succeed. */
+  /** The code of a permanent rejection; undefined when a later attempt may succeed. */
   readonly code: RejectionCode | undefined;
 }
 
@@ -28,20 +28,23 @@ export class ClusterPin {
   readonly #isConfigured: boolean;
   #clusterId: string;
   #clusterName = '';
-  /** The clusters that the pin has moved away from. */
+  /** Ids of the clusters that this client used before it followed a restore. */
   readonly #formerIds: string[] = [];
 
-  /** @param clusterId '' to accept the first cluster, and its successors */
+  /** @param clusterId the required cluster id; '' to accept the first cluster and its successors */
   constructor(clusterId: string) {
     this.#clusterId = clusterId;
     this.#isConfigured = clusterId !== '';
   }
 
-  /** Returns undefined when the client may use the node. */
+  /**
+   * Checks the cluster that a node names in its handshake. Returns why the client must not use the
+   * node, or undefined if it may.
+   */
   check({ clusterName, clusterId }: ClientWelcome): PinRejection | undefined {
     if (this.#clusterId === '') [this.#clusterId, this.#clusterName] = [clusterId, clusterName];
     if (clusterId === this.#clusterId) return undefined;
-    // The node may join any cluster later, and requests sent now would reach that one.
+    // A node without a cluster may join a different one later, which would then get our requests.
     if (clusterId === '') return { reason: 'it is in no cluster yet', code: undefined };
     if (this.#formerIds.includes(clusterId)) {
       const reason = `it belongs to the cluster ${clusterId}, which a restore has replaced`;
@@ -57,8 +60,8 @@ export class ClusterPin {
   }
 
   /**
-   * Moves the pin if this is a successor's id, and returns whether it did. Call it after the login,
-   * in which the node proves that it has the cluster's data.
+   * Moves the pin to `clusterId` if that is a successor (restored) cluster, and returns whether it
+   * did. Call this after the login, in which the node proves that it has the cluster's data.
    */
   follow(clusterId: string): boolean {
     if (!this.#isSuccessor(clusterId)) return false;

@@ -6,7 +6,10 @@ import { IdleTimer } from './idle-timer.ts';
 
 /** A request in flight, which receives the responses that carry its id. */
 export interface Exchange {
-  /** Returns the request to send. A response may arrive before `send` returns. */
+  /**
+   * Returns the request to send under `id`. Its response may arrive before `Connection.send`
+   * returns.
+   */
   request(connection: Connection, id: number): Request;
   /** Called with the response. Only watches and backups get more than one. */
   response(response: Response): void;
@@ -31,7 +34,10 @@ export interface ConnectionEvents {
   silent?(connection: Connection): void;
 }
 
-/** A timer that takes this many times its delay indicates that this process itself was stalled. */
+/**
+ * If the connect timer takes more than this multiple of its delay to fire, this process was
+ * stalled. The timer is then restarted instead of blaming the node.
+ */
 const STALLED = 1.5;
 
 /** The default `silenceMs` of network connections. */
@@ -42,11 +48,16 @@ export interface ConnectionOptions {
   readonly open: OpenEndpoint;
   readonly environment: ClientEnvironment;
   readonly events: ConnectionEvents;
-  /** Maximum time to reach the node's host. By default it also covers the handshake. */
+  /**
+   * Maximum time for the TCP connection. Without `responseTimeoutMs` it also covers the handshake.
+   */
   readonly connectTimeoutMs: number;
-  /** Maximum total time to open the connection, provided that the host was reached. */
+  /**
+   * Maximum total time to connect and complete the handshake. It applies instead of
+   * `connectTimeoutMs` once the TCP connection is established.
+   */
   readonly responseTimeoutMs?: number;
-  /** See `IdleTimer`; 0 disables the checks. */
+  /** Idle time for detecting an unresponsive node (see `IdleTimer`); 0 disables the checks. */
   readonly silenceMs: number;
 }
 
@@ -89,8 +100,8 @@ export class Connection {
   }
 
   /**
-   * Starts to connect. Not done by the constructor, because events may be called before this
-   * returns.
+   * Starts to connect. This is separate from the constructor because event handlers may run
+   * synchronously, before the caller would have a reference to the connection.
    */
   connect(): void {
     const { connectTimeoutMs, open } = this.#options;
@@ -107,7 +118,10 @@ export class Connection {
     if (this.#state === 'open') this.#options.events.opened(this);
   }
 
-  /** Times out after `leftMs`, by which time the attempt will have taken `totalMs`. */
+  /**
+   * Starts the connect timer for `leftMs`. `totalMs` is the age of the attempt when the timer
+   * fires.
+   */
   #awaitOpening(leftMs: number, totalMs: number): void {
     const { environment, connectTimeoutMs, responseTimeoutMs = connectTimeoutMs } = this.#options;
     const begunAt = environment.now();
@@ -169,7 +183,7 @@ export class Connection {
     return ++this.#rejections;
   }
 
-  /** Undoes `retire`. */
+  /** Undoes `retire`: the connection stays open when it becomes idle. */
   revive(): void {
     this.#retired = false;
   }
@@ -189,7 +203,8 @@ export class Connection {
     this.localAddress = localAddress;
     this.#state = 'open';
     this.#cancelConnectTimer();
-    // Until `open` returns there is no channel to send on. In that case `connect` emits the event.
+    // If the channel opened synchronously, `#channel` is not set yet, and `connect` emits the
+    // event.
     if (this.#channel !== undefined) this.#options.events.opened(this);
   }
 
@@ -204,7 +219,7 @@ export class Connection {
       return;
     }
     this.#silence.responded();
-    // The response may arrive after its caller gave up.
+    // There is no exchange if the response arrives after its caller gave up.
     const exchange = this.#exchanges.get(response.id);
     if (exchange === undefined) return;
     if (!finishes(response)) {
@@ -230,7 +245,7 @@ export class Connection {
     this.#options.events.arrival();
     const exchanges = this.#exchanges.entries();
     this.#exchanges.clear();
-    // Called first, so that retried calls do not get this connection.
+    // Report the close before `lost`, so that retried calls are not sent on this connection.
     this.#options.events.closed(this, reason, code);
     for (const [, exchange] of exchanges) exchange.lost(reason);
   }

@@ -15,7 +15,10 @@ import type { OpenEndpoint, RejectionCode } from './link.ts';
 export interface ConnectorOptions {
   readonly endpoints: Endpoints;
   readonly open: OpenEndpoint;
-  /** The pin that `open` checks. Absent if the client never moves to a restored cluster. */
+  /**
+   * Ties the client to one cluster; `open` checks each node against the same pin. Absent if the
+   * client never moves to a restored cluster.
+   */
   readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
   /** Whether to prefer the leader. False when there is only one endpoint. */
@@ -30,11 +33,13 @@ export interface ConnectorEvents {
   /** All endpoints were tried without success. The connector keeps trying. */
   unreachable(): void;
   arrival(): void;
-  /** See `ConnectionEvents`. */
+  /** A large value is occupying the connection: see `ConnectionEvents.slow`. */
   slow(connection: Connection): void;
   /** A former main connection is unresponsive, so its calls should move to the current one. */
   superseded(connection: Connection): void;
-  /** The next main connection leads to a cluster that was restored from the former one. */
+  /**
+   * The client is switching to a cluster that was restored from a backup of its previous cluster.
+   */
   restored(clusterId: string): void;
 }
 
@@ -45,12 +50,14 @@ interface Rejection {
 }
 
 /**
- * The response timeout doubles after each round in which no endpoint responded, up to this
- * multiple. Reconnecting sooner would only add to a busy node's load.
+ * The handshake timeout doubles after each failed round over all endpoints, up to this multiple of
+ * the connect timeout. Reconnecting sooner would only add to a busy node's load.
  */
 export const MAX_TIMEOUT_FACTOR = 8;
 const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
-/** A connection that the node closes sooner than this counts as rejected. */
+/**
+ * A main connection that closes sooner than this counts as a failed attempt, so backoff continues.
+ */
 const SHORT_LIFE_MS = 100;
 /** A leader that could not be reached is not tried again for this long. */
 const LEADER_RETRY_MS = 2_000;
@@ -73,15 +80,17 @@ export class Connector {
   #mainSince = 0;
   #candidate: Connection | undefined = undefined;
   /**
-   * The endpoints not yet tried in this round; undefined between rounds. A connection ends the
-   * round only if it lasts. Otherwise the client would reconnect without a pause to a node that
-   * accepts and then closes.
+   * The endpoints not yet tried in this round; undefined between rounds. A connection resets the
+   * round only if it lasts `SHORT_LIFE_MS`. Otherwise the client would reconnect without backoff to
+   * a node that accepts and then closes.
    */
   #round: string[] | undefined = undefined;
   #failedRounds = 0;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
-  /** Since when no main connection has reported a leader; Infinity while a leader is known. */
+  /**
+   * The time since which the main connection has reported no leader; Infinity while one is known.
+   */
   #leaderlessSince = Infinity;
   #leadersTriedAt: number[] = [];
   #cancelLeaderRetry: (() => void) | undefined = undefined;
@@ -101,15 +110,18 @@ export class Connector {
   }
 
   /**
-   * Returns the connection to use. When there is none, starts to look for one; `ready` is called
-   * later.
+   * Returns the main connection. If there is none, starts connecting and returns undefined; the
+   * event `ready` follows later.
    */
   main(): Connection | undefined {
     if (this.#main === undefined) this.#seek();
     return this.#main;
   }
 
-  /** Called with the leader address that a node reports. It may be wrong or unreachable. */
+  /**
+   * Moves the main connection to the leader address that a node reported, if possible. The address
+   * may be wrong or unreachable.
+   */
   leaderAt(address: string): void {
     this.#leader = address;
     if (!this.#options.followLeader || address === '' || this.#closed) return;
@@ -150,9 +162,9 @@ export class Connector {
   }
 
   /**
-   * Tries another node if this one knows no leader for a long time, even if it rejects no request.
-   * A watch would receive nothing from a node that is partitioned or was removed. Repeats until
-   * there is a leader, since the other node may reject the client.
+   * Fails over to another node if the connected node knows no leader for `LEADERLESS_MS`, even if
+   * it rejects no request: a watch would receive nothing from a node that is partitioned or was
+   * removed. Repeats until there is a leader, since the other node may reject the client.
    */
   #watchForLeader(connection: Connection, isLeaderless: boolean): void {
     this.#cancelLeaderWatch?.();
@@ -173,7 +185,7 @@ export class Connector {
     const leaderlessMs = this.#options.environment.now() - this.#leaderlessSince;
     if (leaderlessMs >= LEADERLESS_MS) this.#markClusterLost(true);
     const { endpoints, environment } = this.#options;
-    // The node may have been removed long ago, and know none of the current members.
+    // Rediscover: a leaderless node may have been removed long ago, and know no current member.
     if (leaderlessMs >= LEADERLESS_MS) void endpoints.rediscover();
     const isNarrow = leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
     const known = isNarrow ? endpoints.preferred : endpoints.all;
@@ -199,7 +211,8 @@ export class Connector {
   }
 
   /**
-   * Returns the error fields of each endpoint's rejection. The handshake only carries them as text.
+   * Returns the error fields of each endpoint's rejection, parsed from its message, because the
+   * handshake carries only text.
    */
   rejections(): ErrorFields[] {
     return [...this.#rejections.values()].map(({ code, reason }) =>
@@ -211,7 +224,7 @@ export class Connector {
    * Returns the code with which all endpoints rejected the client; undefined if the codes differ.
    */
   commonRejection(): RejectionCode | undefined {
-    // Spare replicas cannot check a login, so the leader's rejection counts for all endpoints.
+    // Replicas without data cannot check a login, so a login that the leader rejected is final.
     if (this.#rejections.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
     const { named } = this.#options.endpoints;
     const codes = named.map((address) => this.#rejections.get(address)?.code);
@@ -280,7 +293,8 @@ export class Connector {
 
   #connectTo(address: string): void {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
-    // While there is a main connection, this attempt must not block later attempts for long.
+    // Extend the timeout only while there is no main connection. Otherwise a hanging attempt would
+    // block later attempts for too long.
     const rounds = this.#main === undefined ? this.#failedRounds : 0;
     const timeouts = { firstMs: connectTimeoutMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
     const connection = new Connection({
@@ -300,7 +314,7 @@ export class Connector {
   readonly #connectionEvents: ConnectionEvents = {
     opened: (connection) => {
       if (this.#options.pin?.follow(connection.clusterId) === true) this.#moveTo(connection);
-      // A listener of a lost session may have closed the client.
+      // `#moveTo` ends all sessions, and one of their abort listeners may have closed the client.
       if (!connection.isOpen) return;
       if (this.#candidate === connection) this.#candidate = undefined;
       this.#rejections.delete(connection.address);
@@ -318,7 +332,8 @@ export class Connector {
   };
 
   /**
-   * Disconnects from the former cluster before anything is sent. Some of its nodes may still run.
+   * Switches to a restored cluster. Closes all connections to the former cluster before anything
+   * more is sent, since some of its nodes may still run.
    */
   #moveTo(restored: Connection): void {
     this.#main = undefined;
@@ -333,7 +348,9 @@ export class Connector {
   }
 
   /**
-   * Silence alone does not move calls to another node, since this one may just be a slow leader.
+   * Handles a node that does not respond to pings. Calls leave a former main connection. For the
+   * current one, only ask another node which node leads, since the silent node may be a slow
+   * leader.
    */
   #silent(connection: Connection): void {
     if (this.#main !== connection) this.#options.events.superseded(connection);

@@ -32,14 +32,17 @@ export function discoveryOf(discover: Discover): Discovery {
   }
   const { host, port } = parseAddress(name);
   return async () => {
-    // A replica listens on one address, so use only IPv4 if the name has both address families.
+    // Prefer IPv4, and use IPv6 only as a fallback: a replica listens on just one of its addresses.
     const first = await addressesOf(host, 4, resolver);
     const hosts = first.length > 0 ? first : await addressesOf(host, 6, resolver);
     return checked(hosts.map((one) => formatAddress({ host: one, port })));
   };
 }
 
-/** Without a DNS server, uses the system resolver, which knows search domains and `/etc/hosts`. */
+/**
+ * Resolves a host name with `resolver`, or else with the system resolver, which knows search
+ * domains and `/etc/hosts`.
+ */
 async function addressesOf(
   host: string,
   family: 4 | 6,
@@ -62,7 +65,7 @@ function resolverAt(server: string): Resolver {
   return resolver;
 }
 
-/** Treats a name without records as an empty list: it has no replicas yet. */
+/** Treats a DNS name without records as an empty list: no replica is registered yet. */
 async function orNone<T>(records: Promise<T[]>): Promise<T[]> {
   try {
     return await records;

@@ -7,7 +7,8 @@ const DISCOVER_AGAIN_MS = 1_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 
 /**
- * The addresses at which a client may find its cluster: configured, discovered, and the members'.
+ * The addresses at which a client may find its cluster: the configured ones, the discovered ones,
+ * and the member addresses that nodes report.
  */
 export class Endpoints {
   readonly #given: readonly string[];
@@ -34,7 +35,8 @@ export class Endpoints {
   }
 
   /**
-   * The members' addresses once one was reached, else `named`: the client may be behind a proxy.
+   * The addresses to try first: the members' own, once the client has reached a member at its own
+   * address. Until then `named`, since the client may be behind a proxy.
    */
   get preferred(): readonly string[] {
     return this.#reachesMembers ? this.#members : this.named;
@@ -52,8 +54,9 @@ export class Endpoints {
   }
 
   /**
-   * The addresses to try last in this round. If no member was ever reached, each round tries only
-   * one: behind a firewall each costs a timeout, while the proxy may recover at any moment.
+   * Returns the addresses to try after the preferred ones in this round. If no member was ever
+   * reached directly, returns only one member address per round: behind a firewall each attempt
+   * costs a timeout, while the proxy may recover at any moment.
    */
   fallbacks(round: number): readonly string[] {
     const others = this.#others;
@@ -61,7 +64,10 @@ export class Endpoints {
     return [others[round % others.length]!];
   }
 
-  /** A backup comes from the first endpoint that works, so the configured addresses come first. */
+  /**
+   * The addresses to request a backup from. The first that works is used, so the configured
+   * addresses come first.
+   */
   get forBackup(): readonly string[] {
     return [...new Set([...this.#given, ...this.all])];
   }

@@ -13,8 +13,8 @@ import { withRemedy } from './limit-remedy.ts';
 import type { StopSignal } from '../time/waiting.ts';
 
 /**
- * A code that this version does not know becomes `internal`. The error's message then contains the
- * code.
+ * Converts an error response to a `HoldfastError`. A code that this release does not know becomes
+ * `internal`, and is included in the message.
  */
 export function errorFromWire(response: Extract<Response, { type: 'error' }>): HoldfastError {
   const { code, message, outcome, leader } = response;
@@ -43,8 +43,8 @@ export function copyOf(error: HoldfastError, outcome: Outcome = error.outcome): 
 }
 
 /**
- * Rethrows the error of a step that follows an applied write in the same call. The outcome becomes
- * `unknown`: the step may have had no effect, but the call has.
+ * Rethrows an error with the outcome `unknown` instead of `not-applied`. For calls with several
+ * steps: the failed step had no effect, but an earlier write of the same call did.
  */
 export function throwAsUnknown(error: unknown): never {
   const isUntrue = error instanceof HoldfastError && error.outcome === 'not-applied';

@@ -1,7 +1,7 @@
 /** Detects that a node has stopped sending on a connection. */
 import type { ClientEnvironment } from '../time/environment.ts';
 
-/** The connection is checked this many times in `silenceMs`. */
+/** Number of times that the connection is checked per `silenceMs`. */
 const CHECKS = 4;
 
 export interface IdleTimerHooks {
@@ -18,8 +18,8 @@ export interface IdleTimerHooks {
 }
 
 /**
- * With the usual `silenceMs` of 1 s, a node is pinged after 250 ms of silence, counts as silent
- * after 500 ms, and as dead after 2 s.
+ * Detects an unresponsive node while requests are pending. With the default `silenceMs` of 1 s, the
+ * node is pinged after 250 ms without data, counts as silent after 500 ms, and as dead after 2 s.
  */
 export class IdleTimer {
   readonly #silenceMs: number;
@@ -85,7 +85,8 @@ export class IdleTimer {
       this.#events.slow();
       return;
     }
-    // This process itself was stalled. A response may be waiting, since I/O runs after the timers.
+    // A late timer means that this process was stalled, so the check does not count. A response may
+    // be waiting unread, since Node.js runs I/O after timers.
     if (lateMs > this.#silenceMs / 2) return;
     this.#silentChecks++;
     if (this.#silentChecks === 1) this.#events.ping();

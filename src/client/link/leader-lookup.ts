@@ -13,7 +13,10 @@ export interface LeaderLookupOptions {
   readonly named: (address: string) => void;
 }
 
-/** One of the endpoints may be down, or be an alias of the unresponsive node. */
+/**
+ * Number of endpoints to try in parallel. A single one might be down, or be an alias of the
+ * unresponsive node.
+ */
 const ENDPOINTS_AT_ONCE = 2;
 /** How long the lookup connection is kept for reuse. On a slow network, lookups are frequent. */
 const KEEP_MS = 5_000;
@@ -21,8 +24,9 @@ const KEEP_MS = 5_000;
 const RETRY_MS = 1_000;
 
 /**
- * A frozen leader keeps its connections, and cannot report its successor. Every other node reports
- * each new leader to all its clients, so a connection without any request is enough to learn of it.
+ * Learns of a new leader through a second connection. A frozen leader keeps its connections open,
+ * but cannot report its successor. Every other node pushes each new leader to all its clients, so
+ * the second connection needs no request.
  */
 export class LeaderLookup {
   readonly #options: LeaderLookupOptions;
@@ -35,7 +39,10 @@ export class LeaderLookup {
     this.#options = options;
   }
 
-  /** Connects to a node other than `silent`, or reports the leader that such a node last named. */
+  /**
+   * Looks up the leader through a node other than the address `silent`. If such a connection is
+   * already open, reports the leader that its node named last.
+   */
   ask(silent: string): void {
     const { environment, named } = this.#options;
     this.#cancelClosing?.();

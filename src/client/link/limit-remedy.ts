@@ -2,7 +2,7 @@
 import type { ErrorFields } from '../../base/index.ts';
 import { defaultLimits } from '../../registry/schema/index.ts';
 
-/** The messages about these limits already include a remedy. */
+/** Limits that get no hint appended, because their error messages already include a remedy. */
 const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
   'maxStateBytes',
   'writesPerSecond',
@@ -12,12 +12,13 @@ const WITHOUT_REMEDY: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * The client adds the remedy because the registry stores its errors as results, which must be
- * identical on all replicas and in all releases.
+ * Appends the command that changes the exceeded limits to an error message. This is done in the
+ * client because the registry stores its errors as results, which must be identical on all replicas
+ * and in all releases.
  * @param errors the fields of each error that the message describes
  */
 export function withRemedy(message: string, ...errors: readonly ErrorFields[]): string {
-  // Several nodes may name the same limit.
+  // Deduplicate, since the errors of several nodes may name the same limit.
   const limits = new Set(errors.flatMap(({ limit }) => limit ?? []));
   const names = [...limits].filter((limit) => !WITHOUT_REMEDY.has(limit));
   const [name] = names;

@@ -77,14 +77,17 @@ export interface WatchSubscriber {
    * reattached.
    */
   detached?(): void;
-  /** Whether the link should reattach it automatically. Otherwise `WatchAttachment.resume` does. */
+  /**
+   * Whether the link should reattach the subscriber automatically. If false, the subscriber calls
+   * `WatchAttachment.resume` when it is ready.
+   */
   readonly wanted: boolean;
   /** The link is closed, or the request was permanently rejected: nothing more will arrive. */
   ended(error: HoldfastError): void;
 }
 /** Controls a subscriber that was passed to `Link.watch`. */
 export interface WatchAttachment {
-  /** Allows the node to send this many more bytes. */
+  /** Grants flow control credit: the node may send this many more bytes. */
   credit(bytes: number): void;
   /**
    * Asks the current connection for a progress mark at a revision. Must be repeated when the
@@ -104,18 +107,18 @@ export interface WatchAttachment {
  */
 export interface Link {
   call(call: LinkCall): Promise<LinkResult>;
-  /** Like `call`, but without a promise, for calls that are made often. */
+  /** Like `call`, but reports to `outcome`, which saves a promise on hot paths. */
   begin(call: LinkCall, outcome: CallOutcome): void;
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;
-  /** The client's local address on that connection; undefined for an in-process channel. */
+  /** The client's local address on the current connection; undefined for an in-process channel. */
   readonly localAddress?: string | undefined;
   /** Sets a function to call before each incoming message is processed. */
   onArrival(check: () => void): void;
   /**
-   * Adds a function to call when the link moves to a cluster that was restored from its own, before
-   * anything is sent there. Absent if the link never does.
+   * Adds a listener for when the link moves to a cluster restored from a backup. It is called
+   * before anything is sent to that cluster. Absent if the link never follows a restore.
    */
   onRestore?(listener: () => void): void;
   /** Rejects all calls in progress. */

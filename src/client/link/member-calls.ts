@@ -58,8 +58,8 @@ export class MemberCalls {
       try {
         return await this.#send(id, known, request, deadline);
       } catch (error) {
-        // The connection may predate a restart of the node, or the login that the node now
-        // requires. Reconnect.
+        // Reconnect and retry once: the cached connection may predate a restart of the node, or
+        // have been opened before the node required a login.
         if (isDenied(error)) this.#leave(id, known);
         else if (!isLostUnsent(error)) throw error;
       }
@@ -68,7 +68,7 @@ export class MemberCalls {
     return await this.#send(id, link, request, deadline);
   }
 
-  /** Stops using the link, but lets its pending calls finish. */
+  /** Removes a member's link from the cache, and closes it once its pending calls have finished. */
   #leave(id: string, link: NodeLink): void {
     if (this.#links.get(id) === link) this.#links.delete(id);
     link.retire();

@@ -16,7 +16,7 @@ export interface NodeLinkOptions {
   /** Whether to close the connection as soon as no request is pending. */
   readonly isTemporary?: boolean;
   readonly arrival?: () => void;
-  /** The connection has ended. Later calls need another link. */
+  /** Called when the connection has ended. A `NodeLink` does not reconnect, so create a new one. */
   readonly closed?: () => void;
 }
 

@@ -7,14 +7,14 @@ import { type Connection, type Exchange } from './connection.ts';
 import { abortedBy, copyOf, errorFromWire, TRANSIENT_CODES } from './errors.ts';
 import { attemptOf, type CallOutcome, type LinkCall } from './link.ts';
 
-/** The part of the link that a call in progress uses. */
+/** The methods of a link that a `PendingCall` uses. */
 export interface CallHost {
   now(): number;
-  /** Returns how long the node may work on one attempt. */
+  /** Returns the timeout in ms that is sent to the node with one attempt. */
   attemptTimeoutMs(call: PendingCall): number;
   /**
-   * Retries the call over the connection that is current then. With `pause` it waits first, for
-   * `pauseMs` if the node sent a retry-after time.
+   * Retries the call. With `pause` it waits first: `pauseMs` if the node sent a retry-after time,
+   * otherwise a backoff. The retry uses whichever connection is current by then.
    */
   again(call: PendingCall, pause: boolean, pauseMs?: number): void;
   /** The connection's node rejected a call. The error may name the leader. */
@@ -51,7 +51,7 @@ export class PendingCall implements Exchange, Expiring {
   failures = 0;
   /**
    * Number of attempts that may have been applied. It is incremented on send, and decremented only
-   * by an error with the outcome `not-applied`. So it is correct whenever the call ends.
+   * by an error with the outcome `not-applied`, so it is accurate at whatever moment the call ends.
    */
   #possibleAttempts = 0;
   /** The last rejection, which becomes the cause of the call's error. */

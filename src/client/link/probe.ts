@@ -7,7 +7,7 @@ import { callOnce } from './node-link.ts';
 /** The status of one endpoint, or why it could not be reached. */
 export interface EndpointStatus {
   readonly endpoint: string;
-  /** Undefined when the endpoint cannot be reached; `error` then has the reason. */
+  /** The node's status; undefined when it cannot be reached, and `error` then has the reason. */
   readonly status: StatusReport | undefined;
   readonly error: string | undefined;
   /** Why the login failed. `status` then has only what a client without a login may see. */

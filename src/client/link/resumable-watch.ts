@@ -5,7 +5,7 @@ import type { Connection, Exchange } from './connection.ts';
 import { errorFromWire, TRANSIENT_CODES } from './errors.ts';
 import type { WatchAttachment, WatchSubscriber } from './link.ts';
 
-/** The part of the link that a watch uses. */
+/** The methods of a link that a `ResumableWatch` uses. */
 export interface ResumableWatchHost {
   /** Attaches the watch to the main connection, unless it is already attached or not `isWanted`. */
   attach(watch: ResumableWatch): void;

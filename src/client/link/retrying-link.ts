@@ -31,7 +31,7 @@ import {
 export interface RetryingLinkOptions {
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
-  /** See `ConnectorOptions`. */
+  /** Ties the client to one cluster: see `ConnectorOptions.pin`. */
   readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
   /**
@@ -42,21 +42,21 @@ export interface RetryingLinkOptions {
   /** Maximum number of calls in progress. Further calls are rejected with `overloaded`. */
   readonly maxInFlight: number;
   readonly connectTimeoutMs: number;
-  /** See `IdleTimer`; 0 disables the checks. */
+  /** Idle time for detecting an unresponsive node (see `IdleTimer`); 0 disables the checks. */
   readonly silenceMs: number;
 }
 
 const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
 /**
- * The fraction of the remaining time that the node may use. The rest lets its error, which is more
- * informative than a local timeout, arrive in time.
+ * The fraction of a call's remaining time that the node gets as its timeout. The margin lets the
+ * node's error, which is more informative than a local timeout, arrive before the deadline.
  */
 const ATTEMPT_SHARE = 0.9;
 /** Minimum time for one attempt when there are other endpoints to try. */
 const MIN_ATTEMPT_MS = 1_000;
 const LONG_COMMAND_BYTES = 64 * 1024;
 const REJECTIONS_BEFORE_MOVING = 2;
-/** A call that times out sooner than this does not count against the node. */
+/** A call that times out sooner than this does not count towards failing over to another node. */
 const MIN_NO_RESPONSE_MS = 500;
 
 /**
@@ -69,7 +69,7 @@ export class RetryingLink implements Link {
   readonly #connector: Connector;
   /**
    * A second connection to a node, for session renewals that would queue behind a large value on
-   * the first one.
+   * the main connection.
    */
   #renewalLink: NodeLink | undefined = undefined;
   readonly #deadlines: Deadlines<PendingCall>;
@@ -198,7 +198,7 @@ export class RetryingLink implements Link {
     if (ended !== undefined) return ended;
     const inFlight = this.#deadlines.size + this.#batcher.size;
     if (inFlight < this.#options.maxInFlight) return undefined;
-    // Renewals of sessions are always sent, so that a busy client does not lose its sessions.
+    // Session renewals are exempt from `maxInFlight`, so that a busy client keeps its sessions.
     if (call.request.type === 'leaderQuery') return undefined;
     const limit = `maxInFlight of ${this.#options.maxInFlight} calls`;
     const fields = limitFields('maxInFlight', this.#options.maxInFlight);
@@ -214,7 +214,8 @@ export class RetryingLink implements Link {
   }
 
   /**
-   * Moves the retryable calls to the main connection. The rest stay: their node may still respond.
+   * Moves the idempotent calls from an unresponsive connection to the main one. Other calls cannot
+   * be resent safely, and stay in case their node still responds.
    */
   #moveCallsFrom(connection: Connection): void {
     for (const exchange of connection.exchanges()) {
@@ -223,10 +224,13 @@ export class RetryingLink implements Link {
     }
   }
 
-  /** Moves renewals to a second connection: behind a large value, their sessions could expire. */
+  /**
+   * Moves pending session renewals to a second connection to the same node. Queued behind a large
+   * value, they could arrive after their sessions have expired.
+   */
   #divertRenewals(connection: Connection): void {
     const { address } = connection;
-    // Closing a second connection to another node returns its renewals to the main connection.
+    // Close a renewal connection to a different node. Its renewals are retried on the main one.
     if (this.#renewalLink?.address !== address) this.#renewalLink?.close();
     for (const call of this.#deadlines.all()) {
       if (call.call.request.type !== 'leaderQuery' || !call.leave(connection)) continue;
@@ -260,16 +264,17 @@ export class RetryingLink implements Link {
       else this.#waiting.add(call);
     }
     for (const watch of this.#watches) {
-      // Watches on other connections move too: their node may be partitioned, and would go silent.
+      // Move watches off older connections: on a partitioned node they would get no more events.
       if (watch.isWanted && connection.isOpen) watch.leave(connection);
       this.#attachWatch(watch);
     }
   }
 
   /**
-   * Fails the writes that the former cluster may have applied. The backup may contain them, but the
-   * restored cluster has no session with which to deduplicate a retry. Watches need no handling
-   * here: their revisions precede its history, so it ends them with `compacted`.
+   * Handles the move to a restored cluster: fails the writes that the former cluster may have
+   * applied. The backup may contain them, but the restored cluster has no session with which to
+   * deduplicate a retry. Watches need no handling here: their revisions precede the restored
+   * cluster's history, so it ends them with `compacted`.
    */
   #restored(clusterId: string): void {
     const news = `the cluster was restored from a backup, as ${clusterId}`;
@@ -386,7 +391,7 @@ function isLong(request: LinkCall['request']): boolean {
   return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
 }
 
-/** Returns the error code for a call whose attempts were all rejected. */
+/** Returns the error code for a call that reached its deadline, given its last rejection. */
 function finalCode({ code }: HoldfastError): ErrorCode {
   const isOfNode = code === 'quarantined' || code === 'removed-node' || code === 'wiped-node';
   if (isOfNode) return code;

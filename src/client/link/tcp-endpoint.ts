@@ -46,11 +46,16 @@ import {
 import type { ClientTls } from '../api/connect.ts';
 
 export interface TcpEndpointOptions {
-  /** '' accepts any cluster. */
+  /** The name that the node's cluster must have; '' accepts any cluster. */
   readonly clusterName: string;
-  /** Shared by the endpoints of one cluster. Undefined to accept any cluster. */
+  /**
+   * Checks the node's cluster id, and is shared by all connections of a client. Undefined to accept
+   * any cluster.
+   */
   readonly pin: ClusterPin | undefined;
-  /** Maximum time to wait for the response to the hello. */
+  /**
+   * Maximum time to wait for the node's response to the hello, the first message of the handshake.
+   */
   readonly connectTimeoutMs: number;
   readonly environment: ClientEnvironment;
   /** Identifies the connecting program to nodes; undefined to send no such information. */
@@ -73,7 +78,7 @@ class TcpEndpoint implements Channel {
   readonly #address: string;
   readonly #events: EndpointEvents;
   readonly #options: TcpEndpointOptions;
-  /** Undefined when the address was invalid; the endpoint is then closed. */
+  /** The current socket; undefined if the address was invalid, and the endpoint is then closed. */
   #socket: Socket | undefined;
   /** The version of the client protocol in use. */
   #version = CLIENT_PROTOCOL_VERSION;
@@ -87,14 +92,17 @@ class TcpEndpoint implements Channel {
     this.#socket = this.#dial(PROTOCOL_VERSION);
   }
 
-  /** @param version the highest protocol version to offer */
+  /**
+   * Opens a socket and starts the handshake. Returns undefined if the address is invalid.
+   * @param version the highest protocol version to offer
+   */
   #dial(version: number): Socket | undefined {
     const { tls } = this.#options;
     let socket: Socket;
     try {
       socket = open(parseAddress(this.#address), tls);
     } catch (error) {
-      // The address may come from a node, and need not be valid.
+      // The address may be malformed: it can come from a node's redirect instead of the options.
       this.#end(error instanceof Error ? error.message : String(error));
       return undefined;
     }
@@ -167,8 +175,8 @@ class TcpEndpoint implements Channel {
   }
 
   /**
-   * Returns a hint for the error: a port that closes the connection at once may expect TLS, or may
-   * not support it.
+   * Returns a hint for the error of a connection that the peer closed at once. The likely causes
+   * are that only one side uses TLS, or that the node is overloaded.
    */
   #tlsHint(): string {
     const speech =
@@ -243,7 +251,7 @@ function servernameOf(host: string): { servername?: string } {
   return isIP(host) === 0 ? { servername: host } : {};
 }
 
-/** Undefined when the socket has just been closed. */
+/** Returns the socket's local `host:port`; undefined when the socket has just been closed. */
 function localAddressOf({ localAddress, localPort }: Socket): string | undefined {
   if (localAddress === undefined || localPort === undefined) return undefined;
   return formatAddress({ host: localAddress, port: localPort });

@@ -11,7 +11,8 @@ import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
 /**
- * Maximum size of a batch. It is below the link's `LONG_COMMAND_BYTES`, so it is retried normally.
+ * Maximum size of a batch. It stays below the link's `LONG_COMMAND_BYTES`, above which a request is
+ * no longer retried early on another node.
  */
 const MAX_REQUEST_BYTES = 60 * 1024;
 /** Maximum difference between the timeouts of batched calls. The batch uses the longest one. */
@@ -51,7 +52,8 @@ class Part {
   }
 
   /**
-   * Marks the write as over, and returns where to report its outcome; undefined if it already was.
+   * Marks the write as finished, and returns the callbacks for its outcome. Returns undefined if
+   * the write had already finished.
    */
   leave(): CallOutcome | undefined {
     if (this.isOver) return undefined;
@@ -90,16 +92,19 @@ export class WriteBatcher {
   #waiting: Part[] = [];
   #waitingBytes = 0;
   #isDue = false;
-  /** Number of buffered calls, plus the calls in flight beyond the first of each batch. */
+  /**
+   * Calls that the link's own count misses: buffered writes, and all but one write of each batch in
+   * flight, since the link counts a batch as one call.
+   */
   #beyond = 0;
 
-  /** `send` sends a call at once; it returns undefined if the call has failed already. */
+  /** @param send sends a call immediately; returns undefined if the call has already failed */
   constructor(now: () => number, send: Send) {
     this.#now = now;
     this.#send = send;
   }
 
-  /** Number of calls in progress that the link does not count itself. */
+  /** Number of calls in progress that the link must add to its own count for `maxInFlight`. */
   get size(): number {
     return this.#beyond;
   }
@@ -139,8 +144,8 @@ export class WriteBatcher {
   #sendTogether(batch: readonly Part[]): void {
     let sent = batch;
     const request = requestFor(batch);
-    // A retry omits aborted writes, which could otherwise overwrite later writes that replaced
-    // them.
+    // A retry omits aborted writes. Otherwise an aborted write could overwrite a newer one that its
+    // caller has made since.
     const renewed = (): LinkRequest => {
       const left = sent.filter(({ isOver }) => !isOver);
       if (left.length === batch.length) return request;
@@ -187,7 +192,7 @@ export class WriteBatcher {
     try {
       const split = (payload: Uint8Array): readonly Uint8Array[] =>
         splitResults(payload, batch.length);
-      // Any other response is treated as having no results.
+      // A response other than `ok` is treated as an empty payload, which has no results.
       const payload = response.type === 'ok' ? response.payload : new Uint8Array(0);
       results = readResponse(split, payload, 'unknown');
     } catch (error) {
@@ -201,7 +206,8 @@ export class WriteBatcher {
         outcome.onResponse({ ...result, response: { type: 'ok', id: response.id, payload } });
         return;
       }
-      // The result was omitted from the response. The registry has stored it, so a retry gets it.
+      // The node left this write's result out of the response. Resend the write alone: the registry
+      // deduplicates it, and returns the cached result.
       this.#send(shortened(batch[i]!.call, tookMs), afterAttempt(outcome));
     });
   }
