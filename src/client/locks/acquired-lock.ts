@@ -31,8 +31,8 @@ export class AcquiredLock implements Lock {
   }
 
   /**
-   * Ignores errors: the session is no longer renewed, so it expires on the cluster after its TTL.
-   * Does not wait for the cluster if the lock is already lost.
+   * Releases the lock and ignores errors: the session is no longer renewed, so it expires on the
+   * cluster after its TTL. Does not wait for the cluster if the lock is already lost.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isLost = this.signal.aborted;

@@ -69,13 +69,16 @@ export class RegistryElection implements Election {
     }
   }
 
-  /** Acquires the lock for the session of this campaign, or for the one in the options. */
+  /**
+   * Acquires the election's lock in `own`, the session opened for this campaign, or else in the
+   * session from the options.
+   */
   async #lock(own: Session | undefined, request: LockRequest): Promise<HeldLockHandle> {
     const { options } = request;
     const deadline = this.#calls.deadline(options, 'campaign');
     const acting = await this.#calls.sessions.sessionFor(own ?? options.session, deadline, true);
     const name = encodeKey(this.#name, 'name');
-    // Candidates in one process may wait for each other indefinitely: no deadlock warning.
+    // Disable the deadlock warning: candidates in one process may wait for each other indefinitely.
     const patient = { ...request, mayBlockItself: false };
     return await this.#locks.lock(name, acting, patient);
   }
@@ -118,8 +121,8 @@ export class RegistryElection implements Election {
   }
 
   /**
-   * Converts an event of the key to one of the election. Returns undefined when the session that
-   * wrote the key was not the leader.
+   * Converts a watch event on the election's key to an election event. Returns undefined if the
+   * leadership is unaffected, as when the session that wrote the key was not the leader.
    */
   async #follow(
     event: WatchEvent,
@@ -168,7 +171,7 @@ class LeadershipHandle implements Leadership {
   readonly #own: Session | undefined;
   /** Whether the lock was lost, so that nothing is left to release. */
   #isLost = false;
-  /** The revision of the last proclamation. */
+  /** The revision at which this leader last wrote its value. */
   #proclaimedAt = 0;
   readonly #controller = new AbortController();
   #resigned: Promise<void> | undefined = undefined;
@@ -249,8 +252,9 @@ class LeadershipHandle implements Leadership {
   }
 
   /**
-   * Closing the session removes the key and the lock together. If the user passed the session, the
-   * key is deleted first, then the lock released.
+   * Removes the proclaimed value and releases the lock. Closing the campaign's own session does
+   * both at once. A session that the user passed stays open: the key is deleted first, then the
+   * lock released.
    */
   async #resign(options: CallOptions): Promise<void> {
     this.end();
@@ -271,9 +275,10 @@ class LeadershipHandle implements Leadership {
     this.#controller.abort(loss);
     this.#lock.endWatch();
     this.#lock.forget();
-    // An expired session is not closed, because that would skip the lock-delay.
+    // Do not close an expired session: that would release the lock without its lock-delay.
     if (loss.code === 'session-expired') return;
-    // An operator may have broken the lock. Closing the session also deletes the proclaimed value.
+    // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
+    // either directly or by closing the campaign's own session.
     if (this.#own === undefined) void this.#locks.persistently(() => this.#withdraw());
     else this.#own.close().catch(() => undefined);
   }
@@ -297,8 +302,8 @@ class LeadershipHandle implements Leadership {
 }
 
 /**
- * Returns the leader that a record names: the holder of the lock, if the same session wrote the
- * record.
+ * Returns the leader from the record of the election's key. Returns undefined unless the session
+ * that owns the key also holds the lock.
  */
 function leaderOf(record: RegistryRecord | undefined): ElectionLeader | undefined {
   const lock = record?.lock;

@@ -19,8 +19,8 @@ import { type Locks, runHolding } from './locks.ts';
 const RELEASE_MS = 500;
 
 /**
- * The calls of the `Registry` that acquire and release locks. Each checks its arguments and chooses
- * the session that holds the lock. `Locks` then does the work.
+ * Implements the lock methods of `Registry`. Each method validates its arguments, chooses the
+ * session that holds the lock, and delegates to `Locks`.
  */
 export class LockCalls {
   readonly #calls: RegistryCalls;

@@ -20,10 +20,11 @@ export interface Claim {
 }
 
 /**
- * A session that lost its queue entry may have a new one by now, so claimants' tokens can differ.
+ * A caller with a claim. Tokens can differ between callers of one session, because a session that
+ * lost its queue entry may have a new one by now.
  */
 interface Claimant {
-  /** Undefined until the registry has responded. */
+  /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined;
 }
 
@@ -48,7 +49,7 @@ const NONE: readonly Removal[] = [];
  * only when the last caller gives up, and a new caller waits until a removal has finished.
  */
 export class LockClaims {
-  /** Keyed by lock name, then by session. */
+  /** The claimed queue entries, by lock name and then by session. */
   readonly #entries = new Map<ByteString, Map<SessionId, ClaimedEntry>>();
 
   /** Adds a claim. Waits while the queue entry is being removed. */
@@ -76,7 +77,10 @@ export class LockClaims {
     return this.#claim(name, session, entry);
   }
 
-  /** Whether another session of this client has a claim to the lock, or with `isHeld`, holds it. */
+  /**
+   * Whether a session of this client other than `session` waits for the lock or holds it. With
+   * `isHeld`, only a holder counts.
+   */
   hasOther(name: ByteString, session: SessionId, isHeld = false): boolean {
     for (const [other, entry] of this.#entries.get(name) ?? []) {
       if (other !== session && (entry.isHeld || !isHeld)) return true;
@@ -143,7 +147,10 @@ function isSamePlace(one: Claimant, other: Claimant): boolean {
   return one.token !== undefined && one.token === other.token;
 }
 
-/** Whether any claim may refer to the queue entry that is to be removed. Unknown tokens match. */
+/**
+ * Whether any claim may still refer to the queue entry that is to be removed. A token that is not
+ * known yet counts as a match.
+ */
 function isShared({ token }: Removal, claims: ReadonlySet<Claimant>): boolean {
   for (const other of claims) {
     if (token === undefined || other.token === undefined || token === other.token) return true;

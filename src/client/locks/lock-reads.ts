@@ -83,7 +83,7 @@ async function allPlaces(read: (after: number) => Promise<QueryResult>): Promise
   return { queue, time, revision };
 }
 
-/** One page of the locks that were held at a revision. */
+/** Reads one page of the locks that were held at a revision. */
 async function locksAt(
   calls: RegistryCalls,
   range: Pick<Extract<PastQuery, { type: 'pastLocks' }>, 'start' | 'end' | 'limit' | 'revision'>,
@@ -95,7 +95,7 @@ async function locksAt(
   for (;;) {
     const result = resultOf(await read({ ...range, type: 'pastLocks', start }), 'pastLocks');
     const { locks, revision, time, next } = result;
-    // A node may scan many names without finding a lock that was held.
+    // Keep reading after an empty page: a node may scan many names without finding a held lock.
     if (locks.length > 0 || next === undefined) {
       return { locks, revision, time, more: next !== undefined };
     }

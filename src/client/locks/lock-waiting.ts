@@ -23,16 +23,16 @@ export interface Queued extends Place, PlaceState {}
 /** Timeout after which a query for a queue entry is retried. */
 const QUERY_TIMEOUT_MS = 5_000;
 /**
- * How long to wait for a grant from the node before querying the cluster. A partitioned node keeps
- * its connections and would never respond.
+ * How long to wait for the connected node to report a grant before querying the cluster. A
+ * partitioned node keeps its connections open and would never report it.
  */
 const TRUST_NODE_MS = 10_000;
 
 /**
- * Waits until a queue entry is granted the lock, and returns a revision at which it held it. A node
- * responds when it has applied the log entry with the grant. That log entry is committed, and a
- * grant lasts until the session leaves the queue, so no further query is needed. Nodes only notify
- * sessions whose queue entry was granted or removed.
+ * Waits until a queue entry is granted the lock, and returns a revision at which it held the lock.
+ * A node reports the grant once it has applied the log entry that contains it. That log entry is
+ * committed, and a grant lasts until the session leaves the queue, so no confirming query is
+ * needed. Nodes only notify sessions whose queue entry was granted or removed.
  */
 export async function untilHeld(
   calls: RegistryCalls,
@@ -48,8 +48,9 @@ export async function untilHeld(
 }
 
 /**
- * Waits for a node to report that the queue entry is granted or gone; undefined on timeout. It runs
- * as a watch, since a link moves only watches away from a node that may be partitioned.
+ * Waits for the connected node to report that the queue entry is granted or gone. Returns undefined
+ * after `TRUST_NODE_MS`. The request is sent as a watch, because the link moves watches, but not
+ * ordinary calls, away from a node that may be partitioned.
  */
 async function awaitNode(
   calls: RegistryCalls,

@@ -21,14 +21,23 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
 const CLEANUP_TIMEOUT_MS = 5_000;
-/** A lock is only watched once it has been held this long, so short holds cost no watch. */
+/**
+ * A lock is watched for loss only after it has been held this long, so short holds need no watch.
+ */
 const UNWATCHED_MS = 50;
-/** The usual cause is a nested acquisition of the same lock, which deadlocks. */
+/**
+ * Hint for a call that waits for a lock of its own client. The usual cause is a nested acquisition
+ * of the same lock, which deadlocks.
+ */
 const REMEDY = 'to take a lock again inside itself, pass { session: lock.session }';
 const TAKEN_HERE = `another call of this client has it, or waits for it: ${REMEDY}`;
-/** A call that waits longer than this may be deadlocked with its own caller. */
+/**
+ * After waiting this long, a call checks whether its own client holds the lock (a likely deadlock).
+ */
 const SUSPICIOUS_MS = 5_000;
-/** Only this many long waits are checked for a deadlock: that mistake shows early in a program. */
+/**
+ * Maximum number of long waits to check for a deadlock. Such a bug shows early in a program's run.
+ */
 const MOST_SUSPECTED = 100;
 
 /**
@@ -83,8 +92,9 @@ export class Locks {
       }
     } catch (error) {
       const isInDoubt = error instanceof HoldfastError && error.outcome === 'unknown';
-      // Until it is removed, the queue entry may exist and hold the lock. `lock-timeout` keeps its
-      // outcome, since that code only promises that the entry is abandoned.
+      // Report the outcome `unknown`: the queue entry may exist and hold the lock until it is
+      // removed in the background. `lock-timeout` keeps its own outcome, since that code only
+      // promises that the entry is abandoned.
       if (isInDoubt && end.error?.code !== 'lock-timeout') throwAsUnknown(end.error ?? error);
       throw end.error ?? error;
     } finally {
@@ -173,8 +183,8 @@ export class Locks {
   }
 
   /**
-   * Calls `lost` if a held lock is lost because an operator broke it or its session ended. End the
-   * returned `WaitEnd` to stop.
+   * Watches a held lock, and calls `lost` if an operator breaks it or its session ends. To stop
+   * watching, end the returned `WaitEnd`.
    */
   watchOver(
     lock: HeldLockHandle,
@@ -182,8 +192,8 @@ export class Locks {
     lost: (error: HoldfastError) => void,
   ): WaitEnd {
     const end = this.#waitEnd(acting, undefined, lock.name);
-    // Called synchronously and not through a promise, so that the lock's user learns of the loss
-    // before any other code runs.
+    // Calls `lost` synchronously and not through a promise, so that the lock holder learns of the
+    // loss before any other code runs.
     const ended = (): void => {
       if (end.error !== undefined && end.error.code !== 'aborted') lost(end.error);
     };
@@ -253,8 +263,8 @@ export class Locks {
   }
 
   /**
-   * Retries `work` until it succeeds or fails permanently. After a permanent failure, the queue
-   * entry is released when its session ends.
+   * Retries the cleanup `work` until it succeeds or fails permanently. Never rejects: after a
+   * permanent failure, the queue entry is still released when its session ends.
    */
   async persistently(work: () => Promise<void>): Promise<void> {
     const { environment } = this.#calls;
@@ -269,8 +279,9 @@ export class Locks {
   }
 
   /**
-   * Leaves the queue when the entry's token is unknown. Resending an attempt with a sequence number
-   * returns the token. Without a sequence number, the token is looked up in the queue.
+   * Leaves the lock's queue after a `lock` command with an unknown outcome, whose token the client
+   * never received. If the command has a sequence number, resending it returns the token. Otherwise
+   * the token is looked up in the queue.
    */
   async #findAndLeave(prepared: Prepared, name: ByteString): Promise<void> {
     const calls = this.#calls;
@@ -294,7 +305,8 @@ export class Locks {
 }
 
 /**
- * Returns the error that stops a lock holder which can no longer learn whether it holds the lock.
+ * Converts a failure to watch a lock into the abort reason for its holder, which can no longer know
+ * whether it holds the lock.
  */
 function asLoss(error: unknown, name: string): HoldfastError {
   if (error instanceof HoldfastError) return error;
@@ -320,10 +332,15 @@ export interface HeldPlace extends Place {
 
 /** A lock that was granted. */
 export class HeldLockHandle implements Lock {
-  /** Created when `signal` is first read, or once the lock has been held for `UNWATCHED_MS`. */
+  /**
+   * Watches the lock for loss. Created when `signal` is first read, or once the lock has been held
+   * for `UNWATCHED_MS`.
+   */
   #loss: LossSignal | undefined = undefined;
   #cancelWatch: (() => void) | undefined = undefined;
-  /** Whether an earlier release may have been applied. */
+  /**
+   * Whether an earlier `unlock` failed with an unknown outcome, and so may have released the lock.
+   */
   #mayBeReleased = false;
   readonly name: string;
   readonly session: number;
@@ -350,7 +367,7 @@ export class HeldLockHandle implements Lock {
     return this.#watch().signal;
   }
 
-  /** Starts watching the lock for loss unless it is released soon. Returns this handle. */
+  /** Schedules watching the lock for loss after `UNWATCHED_MS`. Returns this handle. */
   watched(): this {
     this.#cancelWatch = this.#locks.watchLater(() => this.#watch());
     return this;
@@ -384,7 +401,7 @@ export class HeldLockHandle implements Lock {
     return this.#loss;
   }
 
-  /** Can be called again after a failure. */
+  /** Releases the lock. Can be called again after a failure. */
   unlock(options?: CallOptions): Promise<void> {
     if (this.#released === undefined) {
       this.#cancelWatch?.();
@@ -412,7 +429,10 @@ export class HeldLockHandle implements Lock {
     }
   }
 
-  /** Drops the claim without a release, because the end of the session releases the lock. */
+  /**
+   * Drops this handle's local claim to the queue entry, and sends no unlock. For locks that are
+   * released by the end of their session.
+   */
   forget(): void {
     this.#claim.leave();
   }
@@ -454,7 +474,7 @@ export async function runHolding<T>(
   } catch (error) {
     failure = error;
   }
-  // If the body blocked the event loop, a deadline may have passed unnoticed.
+  // If the body blocked the event loop, the session's deadline may have passed unnoticed.
   if (acting instanceof ClientSession) acting.check();
   lock.endWatch();
   if (signal.aborted) throw lostError(signal.reason as HoldfastError, failure);

@@ -6,15 +6,16 @@ import type { WaitEnd } from '../time/waiting.ts';
 type WatchOver = (lost: (error: HoldfastError) => void) => WaitEnd;
 
 /**
- * The signal of a lock handle. It aborts when the lock is lost, but not when its holder releases
- * it. So the watch is suspended during a release, which itself removes the queue entry.
+ * Provides the signal of a lock handle, which aborts when the lock is lost but not when its holder
+ * releases it. A release also removes the queue entry and would look like a loss, so the watch is
+ * suspended during a release.
  */
 export class LossSignal {
   readonly #controller = new AbortController();
   readonly #watchOver: WatchOver;
   #watching: WaitEnd | undefined = undefined;
 
-  /** `check` ends the lock's session if its deadline has passed. */
+  /** @param check called when the signal is read; expires the lock's session if it is overdue */
   constructor(watchOver: WatchOver, check: () => void) {
     this.#watchOver = watchOver;
     this.#begin();
@@ -25,7 +26,10 @@ export class LossSignal {
     return this.#controller.signal;
   }
 
-  /** Runs a release. If it fails, the handle may still hold the lock, and is watched again. */
+  /**
+   * Runs `release` with the watch suspended. If it fails, the lock may still be held, so the watch
+   * resumes.
+   */
   async during(release: () => Promise<void>): Promise<void> {
     this.stop();
     try {

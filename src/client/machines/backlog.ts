@@ -15,13 +15,16 @@ import {
 export interface MachineTimer<C> {
   readonly id: string;
   readonly command: C;
-  /** When it fires next; undefined while the leader has not computed that date yet. */
+  /** When the timer fires next; undefined while the leader has not computed that date yet. */
   readonly next: number | undefined;
   /** The name of the schedule, if this is a schedule or one of its runs. */
   readonly schedule?: string;
   readonly cron?: string;
   readonly timeZone?: string;
-  /** How often it was postponed. `error` is the code of the last rejection. */
+  /**
+   * How often the timer was postponed. `error` is the code with which its command was last
+   * rejected.
+   */
   readonly attempts: number;
   readonly error?: string;
 }
@@ -31,7 +34,7 @@ export type DeadLetter<C, E> = {
   readonly id: string;
   readonly error: string;
   readonly attempts: number;
-  /** In ms since 1970. */
+  /** When the work failed permanently, in ms since 1970. */
   readonly failedAt: number;
 } & (
   | { readonly type: 'timer'; readonly command: C }

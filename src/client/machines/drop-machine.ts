@@ -22,7 +22,8 @@ export async function dropMachine(
   const command = { type: 'dropMachine', machine: utf8ToByteString(name) } as const;
   const deadline = calls.deadline(options, 'call');
   await calls.propose(command, undefined, deadline, false);
-  // The drop has been applied, so no error from here on may suggest otherwise.
+  // Ignore errors from here on: the drop was applied, and a rejection would suggest that it was
+  // not.
   const all = await members.members(deadline).catch(() => []);
   await Promise.allSettled(all.map(({ id }) => untilSaved(members, id, name, deadline)));
 }

@@ -12,28 +12,31 @@ export interface Inspected<T> {
 }
 
 export interface PageRequest {
-  /** The `next` of the previous page. */
+  /** The cursor to continue from: `next` of the previous page. */
   readonly after?: string | undefined;
   /** Maximum number of items. A page of large items has fewer. */
   readonly limit: number;
 }
 
-/** Each page is read from the latest state, so concurrent changes may skip or repeat items. */
+/**
+ * One page of a list. Each page is read from the latest state, so concurrent changes may cause
+ * items to be skipped or repeated.
+ */
 export interface Page<Item> {
   readonly items: readonly Item[];
-  /** Absent on the last page. */
+  /** The cursor for the next page; absent on the last page. */
   readonly next?: string;
 }
 
-/** A property in the overview of a state. */
+/** A summary of one top-level property of a state machine's state. */
 export interface StateProperty {
   readonly name: string;
   readonly type: 'value' | 'StateMap' | 'SortedMap';
-  /** Its approximate size as JSON. */
+  /** The property's approximate size as JSON, in bytes. */
   readonly bytes: number;
   /** The number of entries of a map. */
   readonly entries?: number;
-  /** Absent for a map, and for a value that is long or undefined. */
+  /** The property's value. Absent for a map, and for a value that is large or undefined. */
   readonly value?: unknown;
 }
 

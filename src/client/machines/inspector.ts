@@ -1,4 +1,7 @@
-/** Calls a state machine for tools that lack its definition. The node encodes their commands. */
+/**
+ * Calls a state machine on behalf of tools that lack its definition. The node, which has the
+ * definition, encodes the commands.
+ */
 import { HoldfastError } from '../../base/index.ts';
 import { QueryKind } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
@@ -31,7 +34,10 @@ import {
 /** A page of timers or dead letters ends at this size. */
 const MAX_PAGE_BYTES = 1 << 20;
 
-/** Returns a definition for `client.machine`. `options` apply to all its reads. */
+/**
+ * Returns a stand-in definition: `client.machine` turns it into a `MachineInspector` for the
+ * machine `name`. `options` apply to all of the inspector's reads.
+ */
 export function inspectorOf(
   name: string,
   options: ReadOptions = {},
@@ -93,7 +99,7 @@ export class MachineInspector {
     { after, limit }: PageRequest,
     itemOf: (work: RawWork, command: () => Promise<unknown>) => Promise<Item>,
   ): Promise<Page<Item>> {
-    // This also rejects a misspelled machine name, whose lists would otherwise be empty.
+    // This query also fails for a misspelled machine name, which would otherwise list as empty.
     const hasCodec = await this.#hasCodec();
     const items: Item[] = [];
     let [bytes, next] = [0, ''];
@@ -110,7 +116,8 @@ export class MachineInspector {
   }
 
   /**
-   * A command that the codec cannot decode often becomes a dead letter, so it is shown as bytes.
+   * Asks the node to decode a command. Falls back to base64, since commands that the codec cannot
+   * decode often become dead letters.
    */
   async #decode(body: Uint8Array): Promise<unknown> {
     try {
@@ -121,7 +128,10 @@ export class MachineInspector {
     }
   }
 
-  /** Also checks the node's release: a node before 0.4.0 rejects this query. */
+  /**
+   * Asks the node whether the machine has a custom command codec. Throws `wrong-version` for a node
+   * before release 0.4.0, which rejects this query.
+   */
   async #hasCodec(): Promise<boolean> {
     try {
       return await this.#ask(QueryKind.decode, undefined);
@@ -137,6 +147,7 @@ export class MachineInspector {
       return await this.#ask(kind, request);
     } catch (error) {
       // An older node rejects an unknown query kind with the same code as an invalid request.
+      // `#hasCodec` distinguishes the two.
       if (isInvalid(error)) {
         await this.#hasCodec().catch((other: HoldfastError) => {
           if (other.code === 'wrong-version') throw other;

@@ -47,8 +47,9 @@ function rangeOf(machine: ByteString, topic: string | undefined): KeyRange {
 }
 
 /**
- * Each record holds the events of one revision and topic. If topics were interleaved, an extra
- * record restores the order: it lists the topic index of each event.
+ * Appends a machine's events of one revision in the order in which they were emitted. Each record
+ * holds the events of one topic. If topics were interleaved, an extra record lists the topic index
+ * of each event.
  */
 function appendMachineEvents(items: MachineEvent[], { revision, events }: RevisionEvents): void {
   const records = events.map(({ record }) => record);
@@ -76,7 +77,7 @@ function eventsIn({ value }: KeyRecord): readonly unknown[] {
     const made: unknown = JSON.parse(Buffer.from(value).toString());
     if (Array.isArray(made)) return made;
   } catch {
-    // Reported by the throw below.
+    // Invalid JSON is reported by the throw below.
   }
   throw new MalformedBytesError('events of a state machine that are no list');
 }

@@ -18,7 +18,10 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf } from '../values/arguments.ts';
 
 const PAGE_RECORDS = 500;
-/** A cursor begins with the kind of its record. Records with a header and a date come first. */
+/**
+ * The first character of a cursor, which gives the kind of timer record. `DATED` records have a
+ * header and a date, and are listed first. `PLAIN` records hold only the command.
+ */
 const [DATED, PLAIN] = ['d', 'p'];
 
 export async function* readWork(
@@ -48,7 +51,10 @@ function idOf({ key }: KeyRecord): string {
   return byteStringToUtf8(suffixAfterName(key));
 }
 
-/** Each page is read at the latest revision, so a slow consumer cannot run into a compaction. */
+/**
+ * Yields the records under a prefix. Each page is read at the latest revision, so that a slow
+ * consumer cannot fail with `compacted`.
+ */
 async function* recordsUnder(
   calls: RegistryCalls,
   prefix: ByteString,

@@ -30,7 +30,7 @@ export type Decode<T> = (value: Uint8Array) => Decoded<T>;
 
 const NO_TEXT_ISSUES = [{ path: [], message: 'the key is not UTF-8 text' }];
 
-/** The fields of a record that are used here. */
+/** The fields of a key record that describe a map entry. */
 interface StoredEntry {
   /** The key in the registry, with the map's prefix. */
   readonly key: ByteString;
@@ -114,10 +114,16 @@ export interface EntryKey {
   readonly isText: boolean;
 }
 
-/** An unpaired surrogate, with which no valid text begins. */
+/**
+ * Prefix for the ids of keys that are not valid UTF-8. It is an unpaired surrogate, so such an id
+ * cannot equal a valid key.
+ */
 const NO_TEXT = '\ud800';
 
-/** @param whole the key in the registry, with the map's prefix */
+/**
+ * Extracts an entry's key from its registry key.
+ * @param whole the key in the registry, with the map's prefix
+ */
 export function entryKey(map: ByteString, whole: ByteString): EntryKey {
   const bytes = whole.slice(mapEntryPrefix(map).length);
   try {

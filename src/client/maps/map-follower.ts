@@ -35,7 +35,10 @@ export class MapFollower<T> {
     this.#replica.replace(changes, revision);
   }
 
-  /** Follows the map until it is dropped or closed locally, then resolves to the reason. */
+  /**
+   * Applies changes to the local copy until the map is dropped or closed, then resolves to the
+   * error that describes why.
+   */
   async follow(): Promise<HoldfastError> {
     for (;;) {
       try {

@@ -17,7 +17,7 @@ import type {
   RegistryMap,
 } from '../api/maps.ts';
 
-/** The parts of an open map. */
+/** The components and settings from which a `MapHandle` is built. */
 export interface OpenedMap<Out, In> {
   readonly opening: MapOpening;
   readonly values: MapValues<Out, In>;
@@ -49,7 +49,7 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
     checkOnRead(controller.signal, () => opening.check());
   }
 
-  /** Loads all entries, then starts to follow the map. */
+  /** Loads all entries into the local copy, then keeps it up to date with a watch. */
   static async load<Out, In>(
     opened: OpenedMap<Out, In>,
     options: CallOptions,
@@ -163,7 +163,10 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
     this.end(this.#opened.opening.access.noSuchMap());
   }
 
-  /** Ignores errors: if the cluster cannot be reached, the end of the session detaches the map. */
+  /**
+   * Detaches the map and ignores errors: if the cluster cannot be reached, the map is detached when
+   * the session ends.
+   */
   async [Symbol.asyncDispose](): Promise<void> {
     await this.detach().catch(() => undefined);
   }

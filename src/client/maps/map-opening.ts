@@ -25,8 +25,9 @@ interface Wanted {
 }
 
 /**
- * Keeps a map open for a session. When the registry's own session ends, its replacement reopens the
- * map, unless the map was dropped meanwhile. When a user-supplied session ends, the map closes.
+ * Keeps a map open for a session. When the registry's own session ends, the map is reopened in the
+ * replacement session, unless it was dropped meanwhile. When a user-supplied session ends, the map
+ * closes.
  */
 export class MapOpening {
   readonly access: MapAccess;
@@ -66,8 +67,8 @@ export class MapOpening {
   }
 
   /**
-   * Reacts to the end of the session. A session that is known only by its id has no signal; its end
-   * shows when a write fails.
+   * Reopens or closes the map when the session `acting` ends. A session that is known only by its
+   * id has no signal, so its end is noticed only when a write fails.
    */
   #guard(acting: ActingSession): void {
     this.#acting = acting;
@@ -92,7 +93,7 @@ export class MapOpening {
       const deadline = calls.deadline({ signal });
       const acting = await calls.sessions.sessionFor(undefined, deadline, true);
       if (signal.aborted) return;
-      // From here on, `detach` must use this session.
+      // Set before the open is sent, so that a concurrent `detach` uses the new session.
       this.#acting = acting;
       await this.access.open(options, acting, deadline);
       this.#guard(acting);

@@ -50,7 +50,7 @@ export class RawMapClient implements RawMap {
     return this.#access.drop(options);
   }
 
-  /** Converts an entry to a record with the entry's own key. */
+  /** Converts a stored entry to a public record, with the map's prefix removed from its key. */
   #entry(record: KeyRecord): RegistryRecord {
     const key = record.key.slice(mapEntryPrefix(this.#access.ref.map).length);
     return toReadRecord({ ...record, key }, undefined);

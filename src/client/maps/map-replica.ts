@@ -5,9 +5,10 @@ import type { MapChange } from './map-changes.ts';
 import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
 
 /**
- * Maximum number of tombstones (removals) to keep until the watch has passed their revision.
- * Removing an absent key causes no event, so in an otherwise idle map that may take a long time. If
- * a tombstone is dropped too early, an older event may make the key reappear briefly.
+ * Maximum number of tombstones. A tombstone remembers a removal until the watch has passed its
+ * revision, so that an older event cannot bring the key back. Removing an absent key causes no
+ * event, so in an idle map tombstones pile up. If one is dropped early, its key may reappear
+ * briefly.
  */
 const MAX_UNCONFIRMED = 1_024;
 
@@ -19,7 +20,9 @@ const MAX_UNCONFIRMED = 1_024;
 export class MapReplica<T> {
   readonly #onInvalid: (entry: InvalidMapEntry) => void;
   #known = new Map<string, MapChange<T>>();
-  /** Keys of removals in `#known`, oldest first. */
+  /**
+   * The keys of the tombstones in `#known`: removals that the watch has not reached, oldest first.
+   */
   readonly #unconfirmed = new Set<string>();
   #size = 0;
   #order: readonly string[] | undefined = undefined;
@@ -29,7 +32,7 @@ export class MapReplica<T> {
     this.#onInvalid = onInvalid;
   }
 
-  /** All changes up to this revision have arrived by loading or by the watch. */
+  /** The revision up to which the copy has all changes, from loading or from the watch. */
   get revision(): number {
     return this.#revision;
   }
@@ -107,7 +110,9 @@ export class MapReplica<T> {
     if (this.#applyIfNewer(change)) this.#report(change);
   }
 
-  /** Returns false when the replica already has this or a newer change of the key. */
+  /**
+   * Applies a change and returns true, unless the copy already has it or a newer change of the key.
+   */
   #applyIfNewer(change: MapChange<T>): boolean {
     // The watch has already delivered this change, and possibly newer ones.
     if (change.revision <= this.#revision) return false;

@@ -63,7 +63,7 @@ export class MapFeed<T> implements MapSubscription<T> {
     this.#source = source;
     this.#signal = options.signal;
     const end = (): void => this.#controller.abort();
-    // A map also closes when it is dropped. The changes received until then are still yielded.
+    // When the map closes, as after a drop, still yield the changes that were already received.
     const endWithMap = (): void => this.#controller.abort(KEEP_RECEIVED);
     if (options.signal?.aborted === true) end();
     if (source?.signal.aborted === true) endWithMap();
@@ -75,7 +75,7 @@ export class MapFeed<T> implements MapSubscription<T> {
     };
     this.#beginning = options.initial === true ? this.#beginWhole() : this.#beginAt(from);
     this.started = this.#beginning.then(({ revision }) => ({ revision }));
-    // The iteration throws the error too, so `started` may be ignored.
+    // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.
     this.started.catch(() => undefined);
   }
 
@@ -111,8 +111,9 @@ export class MapFeed<T> implements MapSubscription<T> {
     const { createRevision, asOf } = await this.#access.details({
       signal: this.#controller.signal,
     });
-    // Starts at a revision at which the map exists, so that its end is not missed, and not before
-    // its creation, because earlier entries belonged to another map of this name.
+    // The watch starts no later than `asOf + 1`, so that it cannot miss the map being dropped. It
+    // starts no earlier than the map's creation, since older entries belong to a former map of this
+    // name.
     const wanted = from === 0 ? asOf + 1 : Math.max(from, createRevision);
     const watch = this.#watch(Math.min(wanted, asOf + 1));
     return { snapshot: [], revision: wanted - 1, watch };
@@ -152,8 +153,8 @@ export class MapFeed<T> implements MapSubscription<T> {
   }
 
   /**
-   * Whether the error was caused by the map being dropped: that revision may be too large to send,
-   * or already compacted.
+   * Whether a watch error only means that the map was dropped. The revision of the drop may be too
+   * large to send (`overrun`), or already compacted.
    */
   async #isOver(error: unknown): Promise<boolean> {
     if (!(error instanceof HoldfastError) || !ENDED_BY_SIZE_OR_AGE.has(error.code)) return false;

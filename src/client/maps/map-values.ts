@@ -26,21 +26,25 @@ function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
   };
 }
 
-/** Rejects properties that are undefined, since they would be missing when the value is read. */
+/**
+ * The default codec. It rejects undefined properties, which would be missing when the value is
+ * read.
+ */
 const json = jsonCodec(false);
 /**
- * Omits properties that are undefined, as schemas and validators with optional properties expect.
+ * The default codec of a map with a schema or validator. It omits undefined properties, as schemas
+ * with optional properties expect.
  */
 const jsonUnderRules = jsonCodec(true);
 
 /** Encodes, decodes and checks the values of one map. */
 export class MapValues<Out, In> {
   readonly #schema: AnySchema | undefined;
-  /** Provided by the user, so it may return anything. */
+  /** The user's `validate` function. Its result is `unknown` because it may return anything. */
   readonly #validate: ((value: unknown) => unknown) | undefined;
   readonly #codec: Codec<unknown>;
 
-  /** `RegistryMaps.map` makes sure that the rules match `Out` and `In`. */
+  /** The overloads of `RegistryMaps.map` ensure that the schema and codec match `Out` and `In`. */
   constructor({ schema, validate, codec }: ValueRules) {
     this.#schema = schema;
     this.#validate = validate as ((value: unknown) => unknown) | undefined;
@@ -69,7 +73,7 @@ export class MapValues<Out, In> {
   decode(bytes: Uint8Array): Decoded<Out> {
     try {
       const checked = this.#check(unawaited('a codec', this.#codec.decode(bytes)));
-      // Freezing runs the value's getters, which may throw.
+      // Freeze inside the `try`: freezing runs the value's getters, which may throw.
       if (checked.type === 'value') deepFreeze(checked.value);
       return checked;
     } catch (cause) {
@@ -78,8 +82,8 @@ export class MapValues<Out, In> {
   }
 
   /**
-   * Returns the value of a decoding that succeeded.
-   * @throws HoldfastError `invalid-value` that begins with `what`
+   * Unwraps a decoded value.
+   * @throws HoldfastError `invalid-value` if it is invalid, with a message that begins with `what`
    */
   accept(decoded: Decoded<Out>, what: string): Out {
     if (decoded.type === 'invalid') throw rejection(what, decoded);

@@ -46,11 +46,12 @@ const SETTINGS = [
 ] as const satisfies readonly (keyof Settings)[];
 
 /**
- * Codes of errors that concern only the call that opened the map, not other calls that wait for it.
+ * Error codes that concern only the call that began to open a map. Other calls that wait for the
+ * same map retry instead of failing.
  */
 const ENDED_BY_CALLER: ReadonlySet<string> = new Set(['aborted', 'timeout']);
 
-/** Opens maps, and keeps the maps that are open in this process through one registry. */
+/** Opens maps, and caches the open maps of one registry client by name. */
 export class Maps {
   readonly #calls: RegistryCalls;
   readonly #opened = new Map<ByteString, Opened>();
@@ -80,7 +81,7 @@ export class Maps {
         return (await this.#open(map, settings, options).handle) as MapHandle<Out, In>;
       }
       const found = (await this.#join(known, options)) as MapHandle<Out, In> | undefined;
-      // Another client may have dropped the map a moment ago.
+      // Confirm that the cached map still exists: another client may have just dropped it.
       if (found !== undefined && (await found.exists(callOptions(options)))) return found;
     }
   }
@@ -150,9 +151,10 @@ export class Maps {
       if (signal.aborted) throw signal.reason as HoldfastError;
       return handle;
     } catch (error) {
-      // The map is not open locally. If the detach fails, the end of the session detaches it.
+      // Loading failed, so undo the open on the cluster. If that fails too, the map is detached
+      // when the session ends.
       opening.detach(undefined).catch(() => undefined);
-      // The call may have created the map.
+      // The outcome is `unknown`, because the open may have created the map.
       return throwAsUnknown(error);
     }
   }
@@ -166,8 +168,9 @@ export class Maps {
   }
 
   /**
-   * Waits for a promise until the call's own signal or timeout ends the wait. A call without a
-   * timeout relies on that of the awaited work, whose error is more informative.
+   * Waits for a promise, at most until the call's signal aborts or its `timeout` passes. Without an
+   * explicit `timeout` no timer is set: the awaited work has its own, with a more informative
+   * error.
    */
   async #within<T>(call: CallOptions, promise: Promise<T>): Promise<T> {
     const { environment } = this.#calls;

@@ -22,7 +22,7 @@ export interface OpenedSession {
   readonly trapExits: boolean;
 }
 
-/** Maximum number of pending writes. The registry stores the results of twice as many. */
+/** Maximum number of pending writes per session. The registry caches twice as many results. */
 const WINDOW = 4_096;
 /**
  * The fraction of the TTL by which the client expires the session early, to allow for clock drift.
@@ -86,8 +86,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.deadlineMs = opened.sentAtMs;
     this.#confirmed(opened.sentAtMs);
     checkOnRead(this.signal, () => {
-      // `SessionClock.check` is not reentrant: it does nothing in a listener of a session it
-      // expires.
+      // Check the deadline directly: `SessionClock.check` is not reentrant, so it would do nothing
+      // if the signal is read in the abort listener of another expiring session.
       if (calls.environment.now() >= this.deadlineMs) this.expire();
     });
   }
@@ -124,7 +124,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
 
   close(options?: CallOptions): Promise<void> {
     this.#closing ??= this.#close(options).catch((error: unknown) => {
-      // The next call tries again.
+      // Forget the failed attempt, so that the next `close` tries again.
       this.#closing = undefined;
       throw error;
     });
@@ -132,8 +132,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   /**
-   * Ignores errors: if the cluster is unreachable, the session expires there and releases
-   * everything. Does not wait for the cluster if the session is already lost.
+   * Closes the session and ignores errors: if the cluster is unreachable, the session expires there
+   * and releases everything. Does not wait for the cluster if the session is already lost.
    */
   async [Symbol.asyncDispose](): Promise<void> {
     const isLost = !this.isLive && this.#closing === undefined;
@@ -158,7 +158,10 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     );
   }
 
-  /** Renews the session immediately, unless `keepAlive` is false and the user renews it. */
+  /**
+   * Renews the session immediately after the host resumed from suspension. Does nothing with
+   * `keepAlive: false`, where the user renews the session.
+   */
   confirm(): void {
     if (this.#keepsAlive) this.#renewals.renew(this);
   }
@@ -186,7 +189,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
       if (this.#keepsAlive) await this.#renew(deadline);
       else if ((await timeLeft(this.#calls, this.id, deadline)) === undefined) this.gone();
     } catch {
-      // The next renewal or the deadline decides.
+      // The check failed. The next renewal, or the deadline, will show whether the session has
+      // ended.
     }
   }
 

@@ -30,8 +30,8 @@ export class OwnSession {
   }
 
   /**
-   * Returns the session, opening one if necessary. If that fails, the write that needed it was not
-   * applied.
+   * Returns the live session, opening one if necessary. Errors have the outcome `not-applied`,
+   * since the write that needed the session was never sent.
    */
   async acquire(deadline: CallDeadline): Promise<ClientSession> {
     const leftMs = deadline.deadlineMs - this.#environment.now();
@@ -51,7 +51,7 @@ export class OwnSession {
   }
 
   /**
-   * Whether another session can replace this one when it has ended: it was never used for locks or
+   * Whether `session` can be replaced silently after it has ended: it was never used for locks or
    * ephemeral keys, so nothing is lost.
    */
   isReplaceable(session: ClientSession): boolean {
@@ -78,8 +78,8 @@ export class OwnSession {
         const now = openingError(error, end);
         if (end.error === error && now.code === 'timeout') throw lastError ?? now;
         lastError = now;
-        // Gives up when the registry is closed, since no attempt can succeed. Repeated attempts
-        // would keep the event loop busy, and the timer that ends the wait could not fire.
+        // Do not retry once the registry is closed. Attempts would fail at once and keep the event
+        // loop busy, so the timer that ends the wait could never fire.
         const isFinal = this.#closed || !TRANSIENT_CODES.has(lastError.code);
         if (end.error === error || isFinal) throw lastError;
       }
@@ -108,7 +108,7 @@ function openingError(error: unknown, end: WaitEnd): HoldfastError {
   if (!(error instanceof HoldfastError)) throw error;
   if (error === end.error) return error;
   const { code, message, leader, fields } = error;
-  // Whether the session was opened or not, the write was not sent.
+  // The new error has the outcome `not-applied`: even if a session was opened, no write was sent.
   const text = code === 'closed' ? message : `no session to write with: ${message}`;
   const options = { cause: error, fields, ...(leader === undefined ? {} : { leader }) };
   return new HoldfastError(code, text, options);

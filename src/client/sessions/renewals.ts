@@ -12,7 +12,7 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
-/** Maximum number of sessions per request, which keeps it far below the limit `maxQueryBytes`. */
+/** Maximum number of sessions per renewal request. It keeps requests far below `maxQueryBytes`. */
 const MAX_TOGETHER = 512;
 /** A session is added to a batch early if its renewal is due within this fraction of its TTL. */
 const EARLY_SHARE = 1 / 12;
@@ -22,9 +22,11 @@ export interface Renewable {
   readonly id: SessionId;
   readonly ttlMs: number;
   readonly deadlineMs: number;
-  /** When its next renewal is due; `Infinity` while none is scheduled. */
+  /**
+   * When the next renewal is due, in ms of the monotonic clock; `Infinity` while none is scheduled.
+   */
   readonly renewAtMs: number;
-  /** Called when a request to renew it is sent. */
+  /** Called when a renewal request that includes this session is sent. */
   renewing(request: RenewalRequest): void;
   /** Called with the result of a renewal, and the time at which its request was sent. */
   renewed(isOpen: boolean, sentAtMs: number): void;
@@ -100,7 +102,10 @@ export class RenewalRequest {
   }
 }
 
-/** Asks the leader to renew sessions. Resolves to which are open, and when the request was sent. */
+/**
+ * Asks the leader to renew sessions. Resolves to whether each session is still open, and the time
+ * at which the request was sent.
+ */
 export async function renewLeases(
   calls: RegistryCalls,
   sessions: readonly SessionId[],

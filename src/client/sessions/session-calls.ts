@@ -55,7 +55,7 @@ function openSessions(
   });
 }
 
-/** Reads pages of sessions until the range or the sessions end. */
+/** Reads pages of sessions until `limit` sessions were read or there are no more. */
 async function inPages<Session extends { readonly id: number }>(
   { after, limit }: SessionRange,
   read: (piece: SessionRange) => Promise<{ sessions: readonly Session[]; more: boolean }>,
@@ -69,7 +69,7 @@ async function inPages<Session extends { readonly id: number }>(
   }
 }
 
-/** Sessions that were open at a revision. */
+/** Reads the sessions that were open at a revision. */
 async function sessionsAt(
   calls: RegistryCalls,
   revision: Revision,

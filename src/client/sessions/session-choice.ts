@@ -32,11 +32,14 @@ const CLOSE_TIMEOUT_MS = 1_000;
  */
 const OPENING_SHARE = 0.9;
 /**
- * Maximum length of the label of a session that the client opens for a lock or an election, whose
- * names may be longer.
+ * Maximum length of the label of a session opened for a lock or an election. The label contains the
+ * lock's name, and is truncated to this length.
  */
 export const MAX_LABEL_LENGTH = 256;
-/** How long writes go without a session after the cluster had no capacity to open one. */
+/**
+ * After opening a session failed with `overloaded`, writes are sent without a session for this
+ * long.
+ */
 const FULL_PAUSE_MS = 1_000;
 const NO_METADATA = new Uint8Array(0);
 
@@ -61,8 +64,8 @@ export class SessionChoice implements ClientSessions {
     });
     const label = utf8ToByteString('holdfast client');
     const timeout = Math.max(1, settings.requestTimeoutMs * OPENING_SHARE);
-    // The registry's own session traps exits. Otherwise the removal of one table entry could end
-    // the session and everything it owns, although the user never chose to use a session.
+    // The registry's own session sets `trapExits`. Otherwise the removal of one linked table entry
+    // would end the session and everything it owns, although the user never chose to use a session.
     const own = { ttlMs: settings.sessionTtlMs, label, metadata: NO_METADATA, trapExits: true };
     const open = (): Promise<ClientSession> => this.#open(own, true, { timeout });
     this.#own = new OwnSession(open, environment);
@@ -88,7 +91,7 @@ export class SessionChoice implements ClientSessions {
     if (ref instanceof ClientSession) return ref;
     if (ref !== undefined) {
       const session = wholeNumber(typeof ref === 'number' ? ref : ref.id, 'session') as SessionId;
-      // Writes in this client's sessions get sequence numbers, even if the session is given by id.
+      // Look the id up among this client's sessions, so that their writes get sequence numbers.
       return this.#clock.find(session) ?? { ...NO_SESSION, session };
     }
     const isNumbered = this.#calls.settings.exactlyOnce || needed;
@@ -99,8 +102,8 @@ export class SessionChoice implements ClientSessions {
   }
 
   /**
-   * Returns the registry's own session. While the cluster has no capacity for it, a write that
-   * requires no session is sent without a sequence number.
+   * Returns the registry's own session. Returns `NO_SESSION` while the cluster is too full to open
+   * one, so that the write is still sent, but without deduplication.
    */
   async #ownOrNone(deadline: CallDeadline): Promise<ActingSession> {
     const { environment } = this.#calls;
@@ -157,8 +160,8 @@ export class SessionChoice implements ClientSessions {
   }
 
   /**
-   * Opens a session. The command may be sent twice: an extra session does no harm and expires after
-   * its TTL.
+   * Opens a session. The command is retried without deduplication: a duplicate session does no
+   * harm, and expires after its TTL.
    */
   async #open(
     wanted: WantedSession,
@@ -169,8 +172,8 @@ export class SessionChoice implements ClientSessions {
     const applied = await this.#propose(wanted, deadline);
     const { session: id, ttlMs } = resultOf(applied.result, 'session');
     let { sentAtMs } = applied;
-    // Renew now if the command waited long, as for a leader election. The TTL counts from when the
-    // command was sent, so little of it would be left.
+    // Renew at once if the command took long, for example during a leader election. The TTL counts
+    // from when the command was sent, so little of it would be left.
     if (this.#calls.environment.now() - sentAtMs > ttlMs / RENEWALS_PER_TTL) {
       ({ sentAtMs } = await renewLeases(this.#calls, [id], deadline).catch(throwAsUnknown));
     }
@@ -183,7 +186,10 @@ export class SessionChoice implements ClientSessions {
     });
   }
 
-  /** Omits the description of this client if it would exceed the cluster's size limit. */
+  /**
+   * Sends `openSession` with a description of this client in the metadata. Retries without the
+   * description if that exceeds the cluster's size limit.
+   */
   async #propose(wanted: WantedSession, deadline: CallDeadline): Promise<Applied> {
     const { metadata } = wanted;
     const client = describeClient(this.#calls);

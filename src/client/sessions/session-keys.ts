@@ -9,7 +9,7 @@ import { encodeKey, textOf } from '../values/records.ts';
 import { timeLeft } from './renewals.ts';
 import { sessionDetails } from './session-details.ts';
 
-/** Resolves to undefined if the session is not open. */
+/** Implements `Registry.session`. Resolves to undefined if the session is not open. */
 export async function sessionWithKeys(
   calls: RegistryCalls,
   id: number,

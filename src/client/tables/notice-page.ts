@@ -23,8 +23,8 @@ export interface PendingNotice {
 }
 
 /**
- * The read position: all notices up to `revision` were read. If `after` is set, the notices of that
- * revision were only read up to this connection.
+ * The read position: all notices up to `revision` were read. If `after` is set, the notices of
+ * `revision` itself were only read up to the edge with that id.
  */
 export interface NoticeCursor {
   readonly revision: number;
@@ -120,7 +120,7 @@ export class NoticeAcknowledger {
   readonly #send: (connections: readonly ConnectionId[]) => Promise<void>;
   readonly #failed: (error: unknown) => void;
   #gathered: ConnectionId[] = [];
-  /** The notices of the current command, or of one that failed. */
+  /** The edge ids in the acknowledgement that is in flight, or in the last one if it failed. */
   #batch: readonly ConnectionId[] = [];
   #working: Promise<void> | undefined = undefined;
 

@@ -33,8 +33,9 @@ class ConsumerEnded extends HoldfastError {}
 
 /**
  * Yields the notices of one session. It reads them from the cluster with a cursor that only moves
- * forward, so each is read once. When it has read all, it waits for a watch to report new ones,
- * then reads again. That also recovers from a lost connection or a compacted history.
+ * forward, so each notice is read once. At the end of the list it waits for a watch to report new
+ * notices, then reads again. Since the watch only triggers reads, a lost connection or a compacted
+ * history loses nothing.
  */
 export class NoticeStream implements Notices {
   /** Resolves when the stream has ended and acknowledged the notices it delivered. */
@@ -125,8 +126,8 @@ export class NoticeStream implements Notices {
     try {
       await before;
       while (!this.ended && this.#queue.length === 0) await this.#untilWoken();
-      // No `await` follows before delivery, so a later disconnect or drop finds the notice already
-      // consumed.
+      // There must be no `await` between dequeuing and delivery. Otherwise a `disconnect` or
+      // `flush` in between would miss the notice, which would still be delivered.
       const pending = this.ended ? undefined : this.#queue.shift();
       if (pending !== undefined) return { done: false, value: this.#deliver(pending) };
       await this.left;
@@ -159,7 +160,10 @@ export class NoticeStream implements Notices {
     if (this.#queue.length <= REFILL_AT) this.#onCapacity?.();
   }
 
-  /** Throws the error that ended the stream, the first time only. */
+  /**
+   * Returns the end of the iteration. If an error ended the stream, the first call throws it
+   * instead.
+   */
   #endResult(): IteratorResult<Notice, undefined> {
     const { error } = this.#end;
     if (this.#hasThrown || error === undefined || error instanceof ConsumerEnded) return DONE;
@@ -192,7 +196,8 @@ export class NoticeStream implements Notices {
     const acting = await this.#end.race(Promise.resolve(chosen));
     const unsettled = await this.#board.claim(acting.session, this, this.#end);
     this.#session = acting.session;
-    // Queued before the first page is read, so that the page does not contain them again.
+    // Acknowledge what the previous stream delivered before reading the first page, so that those
+    // notices are not delivered again.
     this.#acknowledger.add(unsettled);
     if (acting instanceof ClientSession) {
       this.#end.onAbortOf(acting.signal, () => sessionEnded(acting.session, acting.signal.reason));
@@ -205,7 +210,7 @@ export class NoticeStream implements Notices {
     const calls = this.#calls;
     const { session } = acting;
     const deadline = this.#deadline(this.#end.signal);
-    // A session that another process renews has no signal here, so its end has to be queried.
+    // A session that another process opened has no local signal, so query whether it has ended.
     if (!(acting instanceof ClientSession)) await checkSession(calls, session, deadline);
     // Waits for acknowledgements, so that unacknowledged notices cannot accumulate without limit.
     await this.#end.race(this.#acknowledger.settled());
@@ -309,15 +314,15 @@ export class NoticeConsumers {
     this.#calls = calls;
   }
 
-  /** Adds a stream when it is created. `left` removes it. */
+  /** Registers a new stream, so that `close` can end it. `left` removes it. */
   joined(stream: NoticeStream): void {
     this.#all.add(stream);
   }
 
   /**
-   * Makes the stream the consumer of a session. If the previous one has ended, waits until it has
-   * acknowledged its notices. Resolves to delivered notices that are still unacknowledged, which
-   * must not be delivered again.
+   * Makes `stream` the consumer of a session's notices. If the previous consumer has ended, waits
+   * for its final acknowledgements. Resolves to the notices that it delivered but could not
+   * acknowledge, which must not be delivered again.
    */
   async claim(
     session: SessionId,
@@ -364,14 +369,17 @@ export class NoticeConsumers {
   }
 
   /**
-   * Discards the notices of a connection that has no notice on the cluster, and will never have
-   * one.
+   * Discards the locally queued notice of a disconnected edge. No acknowledgement is needed: the
+   * cluster has no notice for that edge, and will never create one.
    */
   forget(session: SessionId, connection: ConnectionId): void {
     this.#streams.get(session)?.forget(connection);
   }
 
-  /** Deletes notices on the cluster. A session that has ended has none. */
+  /**
+   * Deletes notices on the cluster. Succeeds if the session has ended, since its notices are gone
+   * too.
+   */
   async acknowledge(
     session: SessionId,
     connections: readonly ConnectionId[],

@@ -29,7 +29,7 @@ export function encodeTableName(name: Key): ByteString {
   throw new HoldfastError('invalid-key', `${JSON.stringify(shown)}: ${NAME_RULE}`);
 }
 
-/** @throws HoldfastError `invalid-argument` unless it is one of the four types */
+/** @throws HoldfastError `invalid-argument` unless `type` is one of the four `EDGE_TYPES` */
 export function checkEdgeType(type: EdgeType): EdgeType {
   const known = EDGE_TYPES.find((one) => one === type);
   if (known !== undefined) return known;
@@ -62,13 +62,13 @@ export function noticeOf(notice: TableNotice, revision: number): Notice {
   return { type, table: textOf(table), connection: connectionOf(notice), reason, revision };
 }
 
-/** Converts an entry to a record with the entry's own key. */
+/** Converts a stored entry to a public record, with the table's prefix removed from its key. */
 export function entryRecord(table: ByteString, record: KeyRecord): RegistryRecord {
   const key = record.key.slice(tableEntryPrefix(table).length);
   return toReadRecord({ ...record, key }, undefined);
 }
 
-/** Rejects with `no-such-table` unless the table is open. Reads with the given consistency. */
+/** Checks that a table exists, and rejects with `no-such-table` if it does not. */
 export async function findTable(
   calls: RegistryCalls,
   name: ByteString,

@@ -162,7 +162,7 @@ export class TableHandle implements Table {
       await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'no-such-table') throw error;
-      // The edge ended with its table, and its notice remains.
+      // The table was dropped, which ended the edge but left its notice. Delete that notice.
       await this.#board.acknowledge(session, [id], deadline);
     }
     this.#board.forget(session, id);
@@ -200,7 +200,8 @@ export class TableHandle implements Table {
   }
 
   /**
-   * Sends the command that `commandFor` makes for the peer's id, which is 0 when there is no peer.
+   * Resolves `peer` to a session id (0 without a peer), and sends the command that `commandFor`
+   * builds for that id.
    */
   async #change(
     options: WriteOptions,

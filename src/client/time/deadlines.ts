@@ -3,7 +3,9 @@ import type { ClientEnvironment } from './environment.ts';
 /** Something that expires at a deadline. */
 export interface Expiring {
   readonly deadlineMs: number;
-  /** The index in the list of `Deadlines`, which maintains it; -1 when it is not in the list. */
+  /**
+   * This item's index in the array of `Deadlines`, which maintains it; -1 when it is not listed.
+   */
   slot: number;
   /** Called at the deadline, after the item was removed from the list. */
   expire(): void;
@@ -69,7 +71,7 @@ export class Deadlines<T extends Expiring> {
     const now = this.#environment.now();
     let earliestMs = Infinity;
     for (const one of this.all()) {
-      // An earlier item's `expire` may have removed this one from the list.
+      // Skip an item that an earlier item's `expire` has removed from the list.
       if (one.slot < 0) continue;
       if (one.deadlineMs <= now) {
         this.delete(one);

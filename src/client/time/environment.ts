@@ -18,8 +18,8 @@ export interface ClientEnvironment {
    */
   onWake?(listener: () => void): () => void;
   /**
-   * Returns how many ms the event loop was last blocked, if that ended after `sinceMs`, and
-   * otherwise 0. If absent, the event loop is never blocked.
+   * Returns the duration in ms of the last event loop stall, or 0 if none has ended after
+   * `sinceMs`. If this method is absent, the event loop never stalls.
    */
   stallSince?(sinceMs: number): number;
   /** Returns a random number, uniform in [0, 1). */

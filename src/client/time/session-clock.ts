@@ -1,6 +1,9 @@
 import type { ClientEnvironment } from './environment.ts';
 
-/** Maximum number of lost sessions to remember. Older ones have long expired on the cluster. */
+/**
+ * Maximum number of session ids that `leaveToCluster` remembers. Older sessions have long expired
+ * on the cluster.
+ */
 const MAX_LEFT = 1_024;
 
 /** Something that ends at a deadline unless it is renewed, such as a session. */
@@ -9,9 +12,12 @@ export interface Lease {
   readonly deadlineMs: number;
   /** Called when the deadline has passed. */
   expire(): void;
-  /** Called after the host may have been suspended, for a time that no local clock shows. */
+  /**
+   * Checks with the cluster that the lease is still valid. Called after the host may have been
+   * suspended, for a time that no local clock shows.
+   */
   confirm(): void;
-  /** Called when the client closes and stops renewing it. */
+  /** Called when the client closes and stops renewing the lease. */
   abandon(): void;
 }
 
@@ -80,8 +86,8 @@ export class SessionClock<L extends Lease = Lease> {
   }
 
   /**
-   * Confirms the remaining leases with the cluster. The clocks of a paused virtual machine may not
-   * have counted the pause.
+   * Runs when the host resumes from suspension, and confirms the unexpired leases with the cluster.
+   * The clocks of a paused virtual machine may not have counted the pause.
    */
   #woken(): void {
     this.check();

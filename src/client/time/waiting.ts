@@ -14,7 +14,7 @@ export function sharedController(): AbortController {
   return controller;
 }
 
-/** The part of `AbortSignal` that waiting uses. */
+/** The subset of `AbortSignal` that the client's waits use. */
 export interface StopSignal {
   readonly aborted: boolean;
   readonly reason: unknown;
@@ -23,8 +23,8 @@ export interface StopSignal {
 }
 
 /**
- * A lightweight replacement for `AbortController`. Each lock request creates one, and it is rarely
- * aborted.
+ * A cheaper replacement for `AbortController`, used because each lock request creates a signal that
+ * is rarely aborted.
  */
 class EndSignal implements StopSignal {
   reason: HoldfastError | undefined = undefined;
@@ -102,7 +102,7 @@ export class WaitEnd {
     return this.whenLasting(delayMs, environment, () => this.end(error()));
   }
 
-  /** Calls `callback` unless the wait is disposed within `delayMs`. */
+  /** Calls `callback` after `delayMs`, unless `dispose` is called first. */
   whenLasting(delayMs: number, environment: ClientEnvironment, callback: () => void): this {
     this.#releases.push(environment.setTimer(delayMs, callback));
     return this;

@@ -13,7 +13,7 @@ import type { SessionRef } from '../api/sessions.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { Comparable, Comparison, Keys } from '../api/transactions.ts';
 
-/** A `Lock`, or a description of one. */
+/** A `Lock`, or any object with a lock's name, session and token. */
 type LockHandle = LockRef & { readonly name: Key };
 
 const KEYS_RULE = 'give a key, { prefix }, or { from, to }';
@@ -67,18 +67,18 @@ function ofNumber(
  * compare.value({ prefix: 'flags/' }).notEquals('off')
  */
 export const compare = {
-  /** The number of writes since the key was created, which is 1 for a new key. */
+  /** Compares the number of writes since the key was created, which is 1 for a new key. */
   version: (keys: Keys): Comparable<number> => ofNumber('version', keys),
   createRevision: (keys: Keys): Comparable<number> => ofNumber('createRevision', keys),
   modRevision: (keys: Keys): Comparable<number> => ofNumber('modRevision', keys),
-  /** The value, compared byte by byte. */
+  /** Compares the value, byte by byte. */
   value: (keys: Keys): Comparable<Value> => {
     const range = keyRange(keys);
     return comparable((operator, operand) => {
       return { ...range, target: 'value', operator, operand: encodeValue(operand) };
     });
   },
-  /** The session whose end deletes the key; 0 for none. */
+  /** Compares the session that owns the key; 0 for none. */
   session: (keys: Keys): Comparable<SessionRef> => {
     const range = keyRange(keys);
     return comparable((operator, operand) => {
@@ -87,8 +87,8 @@ export const compare = {
     });
   },
   /**
-   * The lock is still held by this session with this fencing token. Takes a `Lock`; if the lock's
-   * name is not text, give `name` as bytes.
+   * Tests that a lock is still held by this session with this fencing token. Takes a `Lock`; if the
+   * lock's name is not text, give `name` as bytes.
    */
   held: ({ name, session, token }: LockHandle): Comparison => {
     const place = queueKey(encodeKey(name, 'lock'), wholeNumber(session, 'session') as SessionId);

@@ -109,7 +109,7 @@ export function machineOperation(command: MachineCommand): Operation<Uint8Array>
  * op.deletePrefix('jobs/done/')
  */
 export const op = {
-  /** The result is the new record. */
+  /** Creates or replaces a key. The result is the new record. */
   put: (key: Key, value: Value, options: OperationPutOptions = {}): Operation<RegistryRecord> => {
     knownOptions('op.put', options);
     return putOperation(key, value, options);
@@ -125,12 +125,12 @@ export const op = {
     }
     return operation({ type: 'increment', key: encodeKey(key), by }, readPut);
   },
-  /** The result is the deleted record. */
+  /** Deletes a key. The result is the deleted record, or undefined if there was none. */
   delete: (key: Key): Operation<RegistryRecord | undefined> =>
     operation({ type: 'delete', key: encodeKey(key) }, (result) =>
       viewToReadRecord(viewIn(result)),
     ),
-  /** The result is the number of deleted keys. */
+  /** Deletes all keys with a prefix. The result is their number. */
   deletePrefix: (prefix: Key): Operation<number> => {
     const start = encodeKey(prefix, 'prefix');
     return deleteRange(start, prefixEnd(start));
@@ -138,10 +138,12 @@ export const op = {
   /** Deletes the keys from `from` (inclusive) to `to` (exclusive). The result is their number. */
   deleteRange: (from: Key, to: Key): Operation<number> =>
     deleteRange(encodeKey(from, 'from'), encodeKey(to, 'to')),
-  /** The result is the record after the preceding operations. */
+  /** Reads a key, including the effects of earlier operations in the transaction. */
   get: (key: Key): Operation<RegistryRecord | undefined> =>
     operation({ type: 'get', key: encodeKey(key) }, (result) => viewToReadRecord(viewIn(result))),
-  /** The result is the records, and whether `limit` or the size limit left out further ones. */
+  /**
+   * Lists keys. The result has the records, and `more` if `limit` or the size limit left some out.
+   */
   list: (
     options: OperationListOptions = {},
   ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> =>
@@ -154,9 +156,7 @@ export const op = {
     }),
   count: (options: CountOptions = {}): Operation<number> =>
     operation(countQuery(options), (result) => resultAs(result, 'count').count),
-  /**
-   * A nested transaction. Its conditions, too, check the state before the outermost transaction.
-   */
+  /** Nests a transaction. Its conditions also check the state before the outermost transaction. */
   txn: <Then extends Operations, Else extends Operations>(
     branches: Branches<Then, Else>,
   ): Operation<BranchOutcome<Then, Else>> => ({

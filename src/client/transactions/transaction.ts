@@ -48,7 +48,7 @@ class BranchBuilder<Then extends Operations, Else extends Operations> implements
     return this.withElse(operations);
   }
 
-  /** Takes an array, since spreading 100,000 arguments overflows the stack. */
+  /** Like `if`, but takes an array, since spreading 100,000 arguments overflows the stack. */
   withIf(comparisons: readonly Comparison[]): BranchBuilder<Then, Else> {
     return new BranchBuilder([...this.#comparisons, ...comparisons], this.#then, this.#else);
   }
@@ -97,7 +97,7 @@ function checkNoAwait(operations: readonly unknown[]): void {
 function checkNoPromises(operations: readonly unknown[]): void {
   const promises = operations.filter((one) => one instanceof Promise);
   if (promises.length === 0) return;
-  // These promises are never awaited, so an unhandled rejection would end the process.
+  // Mark the promises as handled: they are never awaited, and a rejection would end the process.
   for (const promise of promises) promise.catch(() => undefined);
   const text = 'an operation of the transaction is a promise: write `await machine.op(command)`';
   throw new HoldfastError('invalid-argument', text);
@@ -147,7 +147,8 @@ class SentByCommit<Then extends Operations, Else extends Operations> implements 
       const result = await this.#commit(encode, builder.needsSession, options);
       return { ...builder.read(result), revision: result.revision };
     } catch (error) {
-      // A stack overflow while encoding a transaction that is nested thousands of levels deep.
+      // A `RangeError` is a stack overflow from encoding a transaction nested thousands of levels
+      // deep.
       if (!(error instanceof RangeError)) throw error;
       const rule =
         'far beyond the limits maxTxnOps and maxTxnDepth, which `holdfast limits list` shows';
@@ -169,7 +170,10 @@ export function transaction(commit: Commit): Transaction<[], []> {
   return new SentByCommit(new BranchBuilder<[], []>([], [], []), commit);
 }
 
-/** Checked in the client: nodes cannot decode such a transaction, so could not name the limit. */
+/**
+ * Whether a transaction is nested more than `levels` deep. The client checks this because a node
+ * cannot decode such a transaction, so its error could not name the limit.
+ */
 function isTooDeep({ success, failure }: TxnCommand, levels = MAX_TXN_DEPTH): boolean {
   if (levels === 0) return true;
   const isDeeper = (op: TxnOp): boolean => op.type === 'txn' && isTooDeep(op, levels - 1);

@@ -67,7 +67,10 @@ function jsonDecoder<T>(convert: (json: unknown) => T): (bytes: Uint8Array) => T
   return decode;
 }
 
-/** Whether the codec decodes as `codecs.json` or one of `codecs.schema` does. */
+/**
+ * Whether the codec is known to parse its bytes as JSON: `codecs.json`, or one from
+ * `codecs.schema`.
+ */
 export function readsJson(codec: { readonly decode: object }): boolean {
   return jsonDecoders.has(codec.decode);
 }
@@ -109,7 +112,8 @@ function checked<T>(check: () => Checked<T>): T {
   try {
     result = check();
   } catch (cause) {
-    // The schema is asynchronous or converts one way only, so no value can ever pass.
+    // A check that throws means that the schema is asynchronous or converts one way only, so no
+    // value can ever pass.
     throw unusableSchema(cause);
   }
   if (result.type === 'value') return result.value;
@@ -127,7 +131,8 @@ function schemaCodec<T>(schema: AnySchema<T>): Codec<T> {
   }
   const encode = (value: T): Uint8Array => {
     const bytes = jsonBytes(parse(value), true);
-    // Standard Schema cannot convert back, so a transform would run again on each read.
+    // Check that the value survives a round trip. Standard Schema cannot reverse a transform, so
+    // the transform would run again on each read.
     if (isDeepStrictEqual(jsonIn(jsonBytes(decode(bytes), true)), jsonIn(bytes))) return bytes;
     throw unusableSchema(new Error('it changes a value each time, so values cannot be read back'));
   };

@@ -4,6 +4,7 @@
  */
 
 /**
+ * Serializes a value as JSON.
  * @throws TypeError that names the part that JSON cannot express. That includes `undefined` in an
  * object, unless `undefinedIsAbsent`.
  */
@@ -15,17 +16,20 @@ export function jsonText(value: unknown, undefinedIsAbsent = false): string {
 }
 
 /**
- * A replacer for `JSON.stringify`. `this` contains the original of `value`, before its `toJSON` was
- * called.
+ * A replacer for `JSON.stringify` that throws for values that JSON cannot express. It checks
+ * `this[name]`, the original value, because `value` has already passed through `toJSON`.
  */
 function reject(this: unknown, name: string, value: unknown): unknown {
   const original = (this as Readonly<Record<string, unknown>>)[name];
-  // The caller checks the value as a whole, for a better message.
+  // The name '' is the root value, which `jsonText` checks itself for a better message.
   if (name !== '' && original === undefined) throw new TypeError(`'${name}' is undefined`);
   return checkKind(name, original, value);
 }
 
-/** Like `reject`, but allows `undefined` in objects. In an array it would become null. */
+/**
+ * Like `reject`, but allows undefined properties. Still throws for an undefined array item, which
+ * JSON would turn into null.
+ */
 function rejectExceptUndefined(this: unknown, name: string, value: unknown): unknown {
   const original = (this as Readonly<Record<string, unknown>>)[name];
   if (original === undefined && Array.isArray(this)) throw new TypeError(`[${name}] is undefined`);

@@ -214,7 +214,7 @@ const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
   saveBackup: optionNames<SaveOptions>(saveBackup),
 };
 
-/** Groups that are not the name of a call, and so do not appear in messages. */
+/** Kinds that stand for a group of calls. They are no method names, so error messages omit them. */
 const SHARED: ReadonlySet<KindOfCall> = new Set<KindOfCall>([
   'call',
   'read',
@@ -229,7 +229,8 @@ const OF_ANY: OptionNames = new Set([
 ]);
 
 /**
- * @param kind undefined in code that several calls share: then the options of all calls are
+ * Checks that all option names are valid for this kind of call.
+ * @param kind undefined in code that several calls share: the options of all calls are then
  * accepted
  * @throws HoldfastError `invalid-argument` for an unknown option
  */

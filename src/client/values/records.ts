@@ -26,7 +26,7 @@ const KEY_RULE = 'a key is a string or Uint8Array of at least one byte';
 const VALUE_RULE = 'a value is a string, a Uint8Array, or something JSON can say';
 const SURROGATE_RULE = 'half of a surrogate pair has no UTF-8: give bytes as Uint8Array';
 const LONE_SURROGATE = /\p{Surrogate}/u;
-/** A key or value may begin with U+FEFF, which the decoder would drop as a byte order mark. */
+/** `ignoreBOM` keeps a leading U+FEFF in a key or value, which the decoder would otherwise drop. */
 const decoder = new TextDecoder('utf-8', { ignoreBOM: true });
 const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array(0);
@@ -89,7 +89,7 @@ export function pageRange(options: {
   const { start: first, end } = prefixRange(options.prefix);
   const after = options.after === undefined ? '' : `${encodeKey(options.after, 'after')}\0`;
   const start = after > first ? after : first;
-  // A page after the last key of the prefix is empty.
+  // If `after` lies beyond the prefix, clamp `start` to `end`, which gives an empty range.
   return { start: end !== undefined && start > end ? end : start, end };
 }
 
@@ -205,7 +205,10 @@ export function viewToReadRecord(view: KeyView, now?: number): RegistryRecord | 
   return view.record === undefined ? undefined : toReadRecord(view.record, view.lock, now);
 }
 
-/** Converts the view that a put returned. The record's time is the current cluster time. */
+/**
+ * Converts the result of a put to a public record. The remaining TTL counts from the record's own
+ * time, since the record was just written.
+ */
 export function putViewToReadRecord({ record, lock }: KeyView): RegistryRecord {
   if (record === undefined) throw new HoldfastError('internal', 'a put left no record');
   // A decoded value is a view into a message, and never begins at offset 0. A value at offset 0 is

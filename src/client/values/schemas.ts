@@ -14,13 +14,19 @@ export type Checked<T> =
   | { readonly type: 'value'; readonly value: T }
   | { readonly type: 'invalid'; readonly issues: readonly ValueIssue[]; readonly cause: unknown };
 
-/** @throws HoldfastError `invalid-argument` that begins with `what` */
+/**
+ * Checks that `schema` implements Standard Schema.
+ * @throws HoldfastError `invalid-argument`, with a message that begins with `what`
+ */
 export function checkSchema(what: string, schema: unknown): void {
   if (isStandardSchema(schema)) return;
   throw new HoldfastError('invalid-argument', `${what} is not a schema: take ${SCHEMA_LIBRARIES}`);
 }
 
-/** zod 4 can also encode, and its errors have more detail than Standard Schema exposes. */
+/**
+ * Whether a schema is from zod 4, which gets special handling: it can also encode, and its errors
+ * have more detail than Standard Schema exposes.
+ */
 export function isZod4<T>(schema: AnySchema<T>): schema is z.core.$ZodType<T> {
   return '_zod' in schema;
 }
@@ -30,7 +36,7 @@ export function parseWith<T>(schema: AnySchema<T>, value: unknown): Checked<T> {
   if (isZod4(schema)) return checkedOf(z.safeParse(schema, value));
   const outcome = schema['~standard'].validate(value);
   if (isPromise(outcome)) {
-    // zod 3 also returns a rejected promise if a check throws.
+    // Avoid an unhandled rejection: zod 3 returns a rejected promise if a check throws.
     outcome.catch(() => undefined);
     throw new Error('a check waits for a promise or throws, and values are checked synchronously');
   }

@@ -24,10 +24,10 @@ import type {
 } from '../api/connect.ts';
 
 export interface RegistrySettings {
-  /** '' to use the program's name. */
+  /** The client's name as operators see it; '' to use the program's name. */
   readonly name: string;
   readonly requestTimeoutMs: number;
-  /** 0 when keys have no TTL by default. */
+  /** The TTL of keys that are put without one; 0 if such keys never expire. */
   readonly defaultTtlMs: number;
   readonly sessionTtlMs: number;
   readonly exactlyOnce: boolean;
@@ -37,14 +37,14 @@ export interface ConnectSettings {
   readonly endpoints: readonly string[];
   readonly discovery: Discovery | undefined;
   readonly clusterName: string;
-  /** '' to accept the first cluster that is reached. */
+  /** The id that the cluster must have; '' to accept the first cluster that is reached. */
   readonly clusterId: string;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;
   readonly registry: RegistrySettings;
 }
 
-/** Limited because the cluster stores the name with each session. */
+/** Maximum length of the client's name, which the cluster stores with each session. */
 const MAX_NAME_CHARS = 255;
 
 function duration(what: string, defaultMs: number, parse = parseDuration): z.ZodType<number> {

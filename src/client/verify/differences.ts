@@ -27,7 +27,7 @@ export async function replicaDifferences(
 ): Promise<Pick<VerifiedMember, 'differences' | 'differing' | 'more'>> {
   const differences: ReplicaDifference[] = [];
   let differing = 0;
-  // If one side lacks a whole prefix, its keys follow, so the prefix itself can be skipped.
+  // Skip `missingPrefix` items: the keys under such a prefix follow as `keyDiffs`.
   for await (const found of treeDifferences(reference, replica)) {
     if (found.type !== 'keyDiffs') continue;
     for (const { key, how } of found.keys) {

@@ -28,7 +28,10 @@ export async function withRecords(
   return [...(await Promise.all(read)), ...differences.slice(MOST_READ)];
 }
 
-/** Ignores a failed read: a quarantined member serves none, and the revision may be compacted. */
+/**
+ * Resolves to undefined if the read fails: a quarantined member serves no reads, and the revision
+ * may be compacted.
+ */
 async function readable(
   record: Promise<ReplicaRecord | undefined>,
 ): Promise<ReplicaRecord | undefined> {

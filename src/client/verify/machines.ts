@@ -8,7 +8,10 @@ import type { Reading } from './majority-state.ts';
 /** Asks the member with this id to compare the state machines of all members. */
 export type CompareMachines = (id: string) => Promise<StateVerification | undefined>;
 
-/** Returns undefined if the member's release does not support user-defined state machines. */
+/**
+ * Asks the member `id` to compare the state machines of all members. Returns undefined if its
+ * release does not support user-defined state machines.
+ */
 export async function compareMachines(
   members: Pick<MemberCalls, 'call' | 'environment'>,
   id: string,
@@ -27,13 +30,16 @@ export async function compareMachines(
   }
 }
 
-/** The readings, extended by each member's state machine hash, and how the machines differ. */
+/** Each member's tree state with its state machine hash added, and how the machines differ. */
 export interface WithMachines {
   readonly readings: readonly Reading[];
   readonly machines?: MachineDifferences;
 }
 
-/** Uses the first member that responds. A member without a machine hash is reported as `behind`. */
+/**
+ * Adds state machine hashes to the readings, from a comparison run by the first member that
+ * responds. A member without a machine hash is reported as `behind`.
+ */
 export async function withMachines(
   readings: readonly Reading[],
   compare: CompareMachines,

@@ -71,8 +71,8 @@ export class ReplicaRepair implements ReplicaCare {
   async reinstall(id: string, options?: CallOptions): Promise<void> {
     const deadline = this.#deadline(options, DEFAULT_TIMEOUT_MS);
     const before = await this.#members.status(id, deadline);
-    // After an interrupted reinstallation the member's role may still be that of a learner, though
-    // it will be a voter in the end.
+    // The roles that count as finished. After an interrupted reinstall, a member that starts as a
+    // learner may end as a voter.
     const roles = [roleIn(before, id), 'voter'];
     await this.#maintain(id, 'reinstall', deadline);
     for (;;) {

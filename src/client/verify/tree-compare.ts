@@ -23,9 +23,9 @@ export interface ComparedTree {
 }
 
 /**
- * Yields the differences in the order of the tree, comparing only as far as they are requested.
- * Throws `not-built` when a tree does not exist or describes another log index, and `not-held` when
- * a tree is not locked.
+ * Yields the differences in tree order. It is lazy: the trees are queried only as the caller
+ * iterates. Throws `not-built` when a tree does not exist or describes another log index, and
+ * `not-held` when a tree is not locked.
  */
 export async function* treeDifferences(
   local: ComparedTree,
@@ -49,7 +49,8 @@ export async function* treeDifferences(
 async function resultOf(tree: ComparedTree, query: TreeQuery): Promise<TreeResponse> {
   for (let round = 0; ; round++) {
     const result = await tree.ask(query);
-    // The root must be ready when the comparison begins. The keys of a part are hashed on demand.
+    // Retry while the tree is hashing, since a subtree's keys are hashed on demand. A `treeHash`
+    // query is not retried: the root must be ready when the comparison begins.
     if (result.state.type !== 'ongoing_update' || query.type === 'treeHash') return result;
     await tree.pause(round);
   }

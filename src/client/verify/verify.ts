@@ -43,8 +43,8 @@ const POLL_BACKOFF: Backoff = { firstMs: 5, maxMs: 250 };
 /** Number of failures in a row after which a member counts as unreachable. */
 const MAX_FAILURES = 3;
 /**
- * Number of queries after which to give up on a member that has applied the lock, but has no tree
- * for it.
+ * Number of queries after which to give up on a member that has applied the command that locks the
+ * trees, but has no locked tree for that log index.
  */
 const MAX_UNBUILT = 8;
 
@@ -54,7 +54,7 @@ interface Point {
   readonly revision: number;
 }
 
-/** One verification. */
+/** One run of `verify`. */
 export class Verify {
   readonly #host: VerifyHost;
   readonly #settings: VerifySettings;
@@ -74,7 +74,8 @@ export class Verify {
     } catch (error) {
       const isOver = error instanceof HoldfastError && error.code === 'timeout';
       if (!isOver || this.#leftMs() >= 1) throw error;
-      // The original error shows the time left for the last call, not the caller's timeout.
+      // Replace the error, whose message shows the last call's remaining time, not the total
+      // timeout.
       const late = `the replicas were not compared within ${this.#timeoutMs} ms`;
       throw new HoldfastError('timeout', `${late}: allow more time`, { cause: error });
     }
@@ -92,7 +93,7 @@ export class Verify {
       const confirmed = await this.#confirm(session, point, readings);
       return await this.#compare(point, await withMachines(confirmed, this.#host.machines));
     } finally {
-      // If this fails, the end of the session releases the lock.
+      // Ignore a failed release: closing the session releases the tree lock too.
       const given = { session, timeout: MEMBER_QUERY_MS };
       await this.#host.hashTree.release(given).catch(() => undefined);
     }
@@ -120,8 +121,8 @@ export class Verify {
   }
 
   /**
-   * Makes every reachable member build its tree again from its stored data. A member whose tree is
-   * still locked does so before its tree describes a later lock.
+   * Makes every reachable member rebuild its tree from its stored data. A member whose tree is
+   * still locked postpones the rebuild, but completes it before serving the next lock.
    */
   async #reset(): Promise<void> {
     const resets = this.#members.map(async ({ id }) => {
@@ -136,8 +137,8 @@ export class Verify {
   }
 
   /**
-   * A member whose tree is unlocked has only diverged if the lock was held the whole time.
-   * Otherwise it is `behind`.
+   * Rechecks members whose tree was found unlocked. They have diverged only if this session held
+   * the tree lock the whole time. Otherwise they are reported as `behind`.
    */
   async #confirm(
     session: Session,
@@ -152,7 +153,10 @@ export class Verify {
     });
   }
 
-  /** Whether the lock was held the whole time: locking again then returns the same log index. */
+  /**
+   * Whether the session held the tree lock the whole time. If so, locking again returns the same
+   * log index.
+   */
   async #holds(session: Session, point: Point): Promise<boolean> {
     try {
       const given = {
@@ -191,8 +195,8 @@ export class Verify {
     attempts: Attempts,
   ): Promise<Compared | undefined> {
     try {
-      // Read before the tree, so that a member that has applied the lock is known to have done so
-      // when its tree is read.
+      // Read the applied index before the tree. If the index shows that the member has applied the
+      // lock command, the tree that is read next must reflect that command.
       const { appliedIndex: applied } = await this.#host.members.status(id, this.#askDeadline());
       const query = { type: 'treeHash', path: [] } as const;
       const reply = await this.#host.hashTree.ask(id, query, this.#askDeadline());
@@ -206,8 +210,8 @@ export class Verify {
       attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
       if (applied < point.index || reply.type === 'ongoing_update') return undefined;
       if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
-      // A correct replica begins to hash when it applies the lock. This one rejected the lock, so
-      // its state differs.
+      // A correct replica begins to hash when it applies the lock command. This replica rejected
+      // the command, so its state differs.
       if (reply.type === 'ok') return { type: 'unlocked', note: 'its tree did not take the lock' };
       return { type: 'behind', note: 'it has no tree for this index: history was not kept' };
     } catch (error) {
@@ -236,7 +240,7 @@ export class Verify {
     { revision }: Point,
   ): Promise<VerifiedMember> {
     const { state, id, root, note } = member;
-    // A note here means that the keys are equal, and something else differs.
+    // Nothing to list if `note` is set: the keys are then equal, and something else differs.
     if (state !== 'diverged' || root === undefined || note !== '' || id === reference)
       return member;
     const { hashTree } = this.#host;
@@ -292,7 +296,7 @@ export class Verify {
   }
 }
 
-/** The attempts to read one member's tree. */
+/** Counts the failed attempts to read one member's tree, and keeps the last reason. */
 class Attempts {
   failures = 0;
   unbuilt = 0;

@@ -12,7 +12,7 @@ import { wholeNumber } from '../values/arguments.ts';
 import { toReadRecord, encodeKey, prefixRange } from '../values/records.ts';
 import type { WatchCause, WatchEvent, WatchOptions, WatchProgress } from '../api/watches.ts';
 
-/** All causes. The type makes sure that none is missing. */
+/** The valid values of the option `causes`. The `Record` type ensures that none is missing. */
 const CAUSES: Readonly<Record<WatchCause, true>> = {
   request: true,
   expired: true,
@@ -20,7 +20,7 @@ const CAUSES: Readonly<Record<WatchCause, true>> = {
   broken: true,
 };
 
-/** The part of a watch's request that does not depend on the connection. */
+/** What a watch observes: its key range and filter. These stay the same across reconnects. */
 export interface WatchSubject {
   readonly start: ByteString;
   readonly end: ByteString | undefined;

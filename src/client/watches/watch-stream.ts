@@ -27,7 +27,10 @@ interface Batch<Item> {
   /** The revision before the first one in the message. */
   readonly after: number;
   readonly bytes: number;
-  /** The number of the attachment that delivered it. Only that attachment gets the credit back. */
+  /**
+   * The value of `#placement`, which counts attachments to a node, when the message arrived. Flow
+   * control credit is returned only if that attachment is still the current one.
+   */
   readonly placement: number;
 }
 
@@ -44,7 +47,8 @@ interface ProgressWaiter {
 }
 
 /**
- * A node that has not started the watch after this time has lost it, even if the connection is up.
+ * If a node has not confirmed a watch within this time, the request is considered lost and is
+ * resent, even if the connection is up.
  */
 const START_TIMEOUT_MS = 10_000;
 /** An abort reason that lets the consumer still read the items that were already received. */
@@ -77,8 +81,8 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   readonly #batches: Batch<Item>[] = [];
   #bufferedBytes = 0;
   /**
-   * The revision before the message whose item the consumer is processing; undefined when it is
-   * processing none.
+   * The `after` of the batch whose item the consumer is processing: all changes up to that revision
+   * are consumed. Undefined while the consumer is processing no item.
    */
   #processingAfter: number | undefined = undefined;
   readonly #waiters: Waiter<Item>[] = [];
@@ -92,7 +96,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       this.#resolveStarted = resolve;
       this.#rejectStarted = reject;
     });
-    // The iteration throws the error too, so `started` may be ignored.
+    // Avoids an unhandled rejection if `started` is ignored. The iteration throws the error too.
     this.started.catch(() => undefined);
     this.#attachment = options.calls.link.watch(this);
     addAbortListener(options.signal, this.#abort);
@@ -213,7 +217,8 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
 
   #received(payload: Uint8Array): void {
     if (this.#end !== undefined) return;
-    // A consumer that has received a progress mark has processed everything up to it.
+    // The revision that counts as consumed while this batch is pending. Progress marks at the start
+    // of the message advance it, since they leave nothing to process.
     let after: number | undefined;
     const items: Item[] = [];
     for (const revision of decodeEvents(payload)) {
@@ -258,7 +263,10 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     this.#finish(new HoldfastError(code, message, { resumeFrom }));
   }
 
-  /** Drops the buffered items, unless the abort reason is `KEEP_RECEIVED`. */
+  /**
+   * Ends the watch when its signal aborts. Drops the buffered items, unless the abort reason is
+   * `KEEP_RECEIVED`.
+   */
   readonly #abort = (): void => {
     if (this.#options.signal?.reason !== KEEP_RECEIVED) this.#batches.length = 0;
     this.#finish(undefined);

@@ -3,7 +3,7 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { StopSignal, WaitEnd } from '../time/waiting.ts';
 import type { Watch, WatchEvent } from '../api/watches.ts';
 
-/** Opens a watch from a revision on, which ends with a signal. */
+/** Opens a watch that begins at revision `from`, and ends when `signal` aborts. */
 export type OpenWatch = (from: number, signal: StopSignal) => Watch;
 
 /**
