@@ -71,7 +71,7 @@ interface Part {
 }
 
 export class Engine {
-  /** In order of creation. */
+  /** The components, in order of creation, which is also the order in which their hooks run. */
   readonly parts: Part[] = [];
   readonly context: EngineContext;
   readonly raft: Raft;
@@ -189,7 +189,9 @@ export class Engine {
     this.context.options.transport.flush();
   }
 
-  /** Restores the state that the store holds. This node votes meanwhile, and does not campaign. */
+  /**
+   * Restores the state from the store's snapshot. Meanwhile this node votes, but does not campaign.
+   */
   restore(snapshot: SnapshotMeta): void {
     this.permit.forbid('restore');
     this.applier.restore(snapshot);
@@ -332,7 +334,7 @@ export class Engine {
         const isNew = this.level.isUnused();
         this.machines.tick();
         this.level.tick();
-        // A new cluster needs the date before its first command.
+        // The note holds the wall-clock date, which a new cluster needs before its first command.
         if (isNew) this.notes.tick(stamp());
       },
       machines: () => this.machines.ready(),

@@ -117,17 +117,17 @@ export class Lifecycle {
     return this.#storeId;
   }
 
-  /** The start is complete, so the state is at least that of the stored snapshot. */
+  /** Whether the start is complete, so that the state includes the stored snapshot. */
   get hasRestored(): boolean {
     return this.#hasRestored;
   }
 
-  /** What this node does while its store is being opened, as a phrase to follow its name. */
+  /** "Opens its store" as a phrase to follow the node's name; undefined at any other time. */
   get opening(): string | undefined {
     return this.#phase === 'starting' && this.#storeId === '' ? OPENS_STORE : undefined;
   }
 
-  /** Undefined until this node takes part in a cluster. */
+  /** The running components; undefined until this node has bootstrapped or joined a cluster. */
   get engine(): Engine | undefined {
     return this.#engine;
   }
@@ -151,7 +151,7 @@ export class Lifecycle {
     return this.#fatal ?? new HoldfastError('stopped', `node ${id} is not running`);
   }
 
-  /** The reason given to `sitOut`: this node must not lead. */
+  /** Why this node must not lead, as given to `sitOut`; undefined if it may. */
   get sitsOut(): string | undefined {
     return this.#sitsOut;
   }
@@ -263,7 +263,7 @@ export class Lifecycle {
     return initializeCluster(this.#options, recovered, seed, outcome.record);
   }
 
-  /** Other nodes and clients can reach this node while it restores a large state. */
+  /** Restores the state from the snapshot. The node stays reachable meanwhile. */
   async #restore(snapshot: SnapshotMeta | undefined): Promise<void> {
     if (snapshot === undefined || snapshot.index === 0) return;
     const { applier } = this.#engine!;
@@ -292,7 +292,7 @@ export class Lifecycle {
       for (const line of lines) environment.log('warn', line);
     }
     checkVersion(stateMachine, raft.membership);
-    // After any other snapshot, the state machine learns its level once it is restored.
+    // Only the empty bootstrap snapshot needs this: a restore announces the level itself.
     const isBootstrap = snapshot?.index === 0;
     const version = isBootstrap ? notifyVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
     const engine = new Engine({
@@ -470,7 +470,7 @@ export class Lifecycle {
     }
   }
 
-  /** The node cannot continue: it writes and sends nothing more. */
+  /** Stops the node after a fatal error: it writes and sends nothing more. */
   #die(error: HoldfastError): void {
     if (this.#phase === 'stopped') return;
     this.#fatal = error;
@@ -483,7 +483,7 @@ export class Lifecycle {
   }
 }
 
-/** A node that was stopped while it joined a cluster may have stored a term, but no membership. */
+/** Whether the store has a membership. A node stopped while joining may have only a term. */
 function knowsCluster({ snapshot, membershipEntries }: RecoveredLog): boolean {
   return snapshot !== undefined || membershipEntries.length > 0;
 }

@@ -17,11 +17,14 @@ export interface MainLoopHooks {
 
 const LEADER_REST_MS = 80;
 /**
- * With the default settings a follower sleeps longer than the heartbeat interval, and each
- * heartbeat postpones its timer. So an idle follower runs half as many iterations.
+ * The longest sleep of a follower. With the default settings it exceeds the heartbeat interval, and
+ * each heartbeat postpones the timer. So an idle follower runs half as many iterations.
  */
 const FOLLOWER_REST_MS = 120;
-/** A sleep lasts at most this fraction of a short election timeout, so that stalls are detected. */
+/**
+ * A follower sleeps at most this fraction of the election timeout, so that stalls are detected when
+ * that timeout is short.
+ */
 const FOLLOWER_REST_SHARE = 0.3;
 
 interface Arrival {
@@ -38,7 +41,7 @@ export class MainLoop {
   #inbox: Arrival[] = [];
   #lostPeers: NodeId[] = [];
   #afterIteration: (() => void)[] = [];
-  /** The last term whose leader this node knew. A term has only one. */
+  /** The last term in which this node knew a leader, so that each leader change is counted once. */
   #ledTerm: Term | undefined;
 
   constructor(engine: Engine, scheduler: LoopScheduler, hooks: MainLoopHooks) {
@@ -57,7 +60,10 @@ export class MainLoop {
     this.#scheduler.schedule();
   }
 
-  /** A peer's message has begun to arrive. This needs no iteration: it only postpones timeouts. */
+  /**
+   * Called when a peer's message has begun to arrive. It only postpones timeouts, so no iteration
+   * is scheduled.
+   */
   arriving(peer: PeerIdentity): void {
     this.#engine.peers.alive(peer);
     this.#engine.raft.peerSending(peer.id);
@@ -131,7 +137,8 @@ export class MainLoop {
       // Applying may have made a command due, which is proposed and written in this iteration.
     } while (!unfinished && raft.hasOutput());
     if (unfinished) this.#carryOut();
-    // Committed entries free capacity for commands that had to wait.
+    // Committed entries no longer count against `maxUncommittedBytes`, so queued commands may fit
+    // now.
     const hasCapacity = calls.queues.propose.length > 0 && applier.index > before;
     if (unfinished || hasCapacity) this.#scheduler.schedule();
   }
@@ -143,7 +150,7 @@ export class MainLoop {
     if (due <= 0) return;
     this.#tickedAt += due * tickMs;
     const hasStalled = due > this.#longestRestMs() / tickMs + 1;
-    // After a stall this many ticks suffice: they end every lease and every timeout.
+    // Cap the ticks made up after a stall: this many already expire every lease and timeout.
     const mostTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
     for (let i = Math.min(due, mostTicks); i > 0; i--) {
       if (hasStalled) this.#excuseSilence();
@@ -153,7 +160,9 @@ export class MainLoop {
     for (const part of this.#engine.parts) part.expire?.(now);
   }
 
-  /** A removed node gets no further entries, so its calls fail at once and clients try a member. */
+  /**
+   * Fails all calls on a removed node, which gets no further entries, so that clients try a member.
+   */
   #failCallsIfRemoved(): void {
     const { raft, applier, ownMembership, parts } = this.#engine;
     if (raft.leader !== undefined || applier.index < raft.commitIndex) return;
@@ -162,8 +171,8 @@ export class MainLoop {
   }
 
   /**
-   * A stalled process receives nothing: messages may be waiting in its sockets. So a stall does not
-   * count as silence of connected peers, though it does count against leases.
+   * Treats all connected peers as just heard. Their messages may be waiting in the sockets of this
+   * stalled process, so a stall must not count as their silence. It still counts against leases.
    */
   #excuseSilence(): void {
     const { peers, raft } = this.#engine;
@@ -242,17 +251,17 @@ export class MainLoop {
     const { raft, applier } = this.#engine;
     while (raft.hasOutput()) {
       this.#perform(raft.takeOutput());
-      // A synchronous write has already finished.
+      // If the store wrote synchronously, handle the completion in this iteration.
       this.#scheduler.runCompletions();
     }
     if (!applier.hasBacklog) this.#engine.entryReader.resume();
   }
 
-  /** The order of effects, as drawn in ARCHITECTURE.md. */
+  /** Carries out one Raft output. The numbered steps are those drawn in ARCHITECTURE.md. */
   #perform(output: Output): void {
     const { writer, applier, reads, entryReader } = this.#engine;
     const { snapshotSender, snapshotReceiver } = this.#engine;
-    // Encoded once: the same bytes are sent and stored.
+    // Encode the entries once, so that the same bytes are sent and stored.
     if (output.persist !== undefined) {
       encodeRecords(output.persist.entries);
       this.#engine.proposals.encoded(output.persist.entries);

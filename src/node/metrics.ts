@@ -14,7 +14,10 @@ const ROLES: readonly NodeStatus['role'][] = [
   'stopped',
 ];
 
-/** A snapshot of all metrics. Metrics of the engine are absent until the node takes part. */
+/**
+ * Returns the current values of all metrics. Those of the engine are absent until the node has
+ * bootstrapped or joined a cluster.
+ */
 export function nodeMetrics(
   status: NodeStatus,
   { engine, instruments }: Lifecycle,

@@ -219,8 +219,8 @@ class HoldfastNode implements RaftNode {
   }
 
   /**
-   * A separate function, because a function that contains a closure is slower even when it creates
-   * none.
+   * Calls `done` with the error, asynchronously. Split from `#accepting`, because a function that
+   * contains a closure is slower even when it creates none.
    */
   #rejectLater(done: (result: CallResult) => void, rejection: HoldfastError | undefined): void {
     const error = rejection ?? new HoldfastError('stopped', `node ${this.id} is not running`);
@@ -323,7 +323,7 @@ class HoldfastNode implements RaftNode {
   }
 }
 
-/** The status of a node that does not take part in a cluster yet. */
+/** The status of a node that has not bootstrapped or joined a cluster yet. */
 function bootstrapStatus({
   phase,
   bootstrap,

@@ -1,4 +1,7 @@
-/** On the leader, adjusts the membership to the replicas that send offers to join. */
+/**
+ * On the leader, adjusts the membership to the running replicas. Each replica regularly sends the
+ * leader an offer: its address, zone, versions and state.
+ */
 import { releaseOf, type ReplicaSummary } from '../../base/index.ts';
 import { isJoint, levelOf, memberOf } from '../../raft/index.ts';
 import type { Member, NodeId, Raft, RaftStatus, Term } from '../../raft/index.ts';
@@ -19,7 +22,10 @@ const STALL_MS = 1_000;
 /** A leadership transfer delays writes, so a failed one is retried only after this long. */
 const TRANSFER_AGAIN_MS = 5_000;
 
-/** Placeholder for spares whose offers may still arrive, so that no version rises without them. */
+/**
+ * Stands in for spares whose offers may still arrive, so that the cluster does not move to a level
+ * or machine version that they lack.
+ */
 const UNKNOWN_SPARE: Known = { id: 'a spare' as NodeId, identity: undefined, isSpare: true };
 
 /** The leader's state for one term. It is never persisted. */
@@ -51,7 +57,7 @@ export class Autopilot implements AutopilotCalls {
     this.#stamp = stamp;
   }
 
-  /** Undefined unless this node leads. */
+  /** Returns the state for the current term, or undefined if this node is not the leader. */
   #leadership(): Leadership | undefined {
     const { role, term } = this.#raft;
     if (role !== 'leader') return undefined;
@@ -96,11 +102,15 @@ export class Autopilot implements AutopilotCalls {
     this.#peers.hint(id as NodeId, address);
   }
 
-  /** Versions rise only when the spares support them too, since any spare may become a member. */
+  /**
+   * Lists the spares with their versions. The cluster moves to a newer version only when the spares
+   * support it too, since any spare may become a member.
+   */
   spares(): Known[] {
     const leadership = this.#leadership();
     if (leadership === undefined) return [];
-    // A sole member either has just bootstrapped the cluster, or is its last replica.
+    // A sole member does not wait for offers: it has just bootstrapped the cluster, or is its last
+    // replica.
     const isAlone = Object.keys(this.#raft.membership.members).length === 1;
     if (!isAlone && this.#options.environment.now() < leadership.planFromMs) return [UNKNOWN_SPARE];
     return leadership.roster.spares(this.#raft).map((offer) => {
@@ -128,7 +138,10 @@ export class Autopilot implements AutopilotCalls {
     if (!this.#propose(status, leadership.replicas, next)) this.#passOnIfLeaving(leadership, nowMs);
   }
 
-  /** Returns false if nothing is to change. A rejected change is planned again. */
+  /**
+   * Proposes the planned membership. Returns false if it equals the current one. If Raft rejects
+   * the change, a later tick plans it again.
+   */
   #propose({ membership }: RaftStatus, replicas: readonly Candidate[], next: Plan): boolean {
     const { voters, standbys: learners } = next;
     const members: Record<NodeId, Member> = {};
@@ -161,7 +174,7 @@ export class Autopilot implements AutopilotCalls {
     this.#raft.transfer(staying[0].id);
   }
 
-  /** The members in the log, which may be newer than the last plan. */
+  /** Lists the members of the current Raft membership, which may be newer than the last plan. */
   #members({ replicas }: Leadership): ReplicaSummary[] {
     const { members, voters, outgoing } = this.#raft.membership;
     return Object.entries(members).map(([id, { address }]) => {
@@ -172,7 +185,10 @@ export class Autopilot implements AutopilotCalls {
     });
   }
 
-  /** Returns the level or machine version that keeps a replica from holding the data, or ''. */
+  /**
+   * Explains which cluster level or machine version the replica lacks to hold the data. Returns ''
+   * if it lacks none.
+   */
   #lacks({ release, newestLevel, machines }: Offer): string {
     const level = levelOf(this.#raft.membership);
     if (newestLevel < level) {

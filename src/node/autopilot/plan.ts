@@ -4,7 +4,7 @@ import type { NodeId } from '../../raft/index.ts';
 
 /** An orchestrator stops the old replicas within this time after their successors became ready. */
 const DEPLOY_MS = 60_000;
-/** This many of a deploy's new replicas hold the data before the first of them is ready. */
+/** During a deploy, this many new replicas must hold the data before any of them reports ready. */
 const NEW_COPIES = 2;
 const ROLE_ORDER: readonly ReplicaRole[] = ['voter', 'standby', 'spare'];
 
@@ -41,7 +41,7 @@ export function plan(replicas: readonly Candidate[], seats: number): Plan {
   const wanted = wantedMembers(replicas, seats);
   const successors = wanted.slice(0, seats);
   const voters = nextVoters(replicas, successors, seats);
-  // Two members at one address would get each other's connections.
+  // A standby must not share a voter's address: each would get the other's connections.
   const isFree = (one: Candidate): boolean =>
     voters.every(({ address }) => address !== one.address);
   const isPending = (one: Candidate): boolean =>
@@ -59,7 +59,7 @@ function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate
     return state === 'up' || (state === 'quiet' && role !== 'spare');
   });
   const voters = staying.filter(({ role }) => role === 'voter');
-  // A vote moves to a better zone only while every voter responds.
+  // While a voter is unresponsive, keep the current voters instead of rebalancing across zones.
   const wanted = voters.some(({ state }) => state === 'quiet')
     ? voters.toSorted(byPreference([])).slice(0, seats)
     : [];
@@ -79,8 +79,9 @@ function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate
 }
 
 /**
- * Prefers the zone with the fewest members, then replicas that hold the data already, then the
- * oldest, which is least likely to run a release that crashes.
+ * Orders candidates for membership. Prefers the zone with the fewest `chosen` members, then
+ * replicas that hold the data already, then the oldest, which is least likely to run a release that
+ * crashes.
  */
 function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate) => number {
   const isInDoubt = ({ state, role }: Candidate): number =>
@@ -107,7 +108,10 @@ function newestOf(replicas: readonly Candidate[]): Candidate[] {
   return recent.filter(({ readyMs }) => readyMs <= sinceMs);
 }
 
-/** The voters change once all successors have caught up, or when a leaving voter cannot wait. */
+/**
+ * Returns the next voters. They change once all `successors` have caught up, or when a leaving
+ * voter cannot wait.
+ */
 function nextVoters(
   replicas: readonly Candidate[],
   successors: readonly Candidate[],
@@ -120,7 +124,7 @@ function nextVoters(
     return isFilled || (role === 'voter' && !(isLate && state === 'up'));
   });
   if (next.length === successors.length || isLate) {
-    // An unresponsive voter alone never shrinks the cluster: it may return.
+    // Dead voters keep the seats that no successor fills, since they may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
       if (next.length < seats && hasMajority([...next, one], serves)) next.push(one);
     }

@@ -31,7 +31,7 @@ export class Roster {
     this.#isConnected = isConnected;
   }
 
-  /** Returns false if there are too many replicas. */
+  /** Records a replica's latest offer. Returns false if there are too many replicas. */
   add(offer: Offer, nowMs: number): boolean {
     const id = offer.id as NodeId;
     if (!this.#offers.has(id) && this.#offers.size >= MAX_REPLICAS) return false;
@@ -81,7 +81,10 @@ export class Roster {
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
 
-  /** A member's state follows from its responses to Raft, since it may send no offers. */
+  /**
+   * Describes a member. Its liveness follows from its responses to Raft, since it may send no
+   * offers. `isTaken`: another replica now has its address.
+   */
   #member(
     raft: RaftStatus,
     id: NodeId,
@@ -102,7 +105,8 @@ export class Roster {
     const holdsLog = isSelf || (progress?.state === 'replicate' && hasStore(member));
     let state: Candidate['state'] = offered;
     if (!responds && isTaken) state = 'replaced';
-    // A silent leaving replica may have been killed, and others may be next, so the plan hurries.
+    // A leaving replica that falls silent may have been killed, and more may follow. `late` makes
+    // the plan replace it at once.
     else if (offered !== 'up') state = silentMs > QUIET_MS ? 'late' : offered;
     else if (silentMs > DEAD_MS) state = 'dead';
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';

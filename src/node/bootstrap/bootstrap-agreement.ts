@@ -10,7 +10,7 @@ const MARK = 'founding ';
 
 export interface BootstrapAgreement {
   /**
-   * Rounds only grow: a node never agrees to an earlier round, nor to two agreements of one round.
+   * The proposal number. A node never accepts an earlier round, nor two agreements of one round.
    */
   readonly round: number;
   /** The store id of every initial member. */
@@ -72,7 +72,7 @@ export interface InitialMember {
   readonly agreed: BootstrapAgreement | undefined;
   /** The other initial members that have connected and have no cluster yet. */
   readonly met: ReadonlyMap<NodeId, PeerIdentity>;
-  /** The index at which the log begins if this node proposes. */
+  /** The index at which the log begins if this node proposes the agreement. */
   readonly index: LogIndex;
 }
 
@@ -83,7 +83,7 @@ export function isUnanimous({ peers, agreed, met }: InitialMember): boolean {
   return [...met.values()].every(({ start }) => start?.agreement === text);
 }
 
-/** The latest agreement of another node that this one can accept. */
+/** Returns the newest agreement announced by a peer that this node can accept, if any. */
 export function offeredAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
   const newest = agreementsOf(initialMember).toSorted((a, b) => b.round - a.round);
   const own = initialMember.agreed?.round ?? 0;
@@ -91,8 +91,8 @@ export function offeredAgreement(initialMember: InitialMember): BootstrapAgreeme
 }
 
 /**
- * The agreement that this node proposes once all other initial members have connected. Undefined
- * when they only need to accept its current one.
+ * Returns the agreement that this node would propose. Undefined until all other initial members
+ * have connected, and when they only need to accept this node's current agreement.
  */
 export function proposedAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
   const { peers, agreed, met, index } = initialMember;
@@ -105,7 +105,8 @@ export function proposedAgreement(initialMember: InitialMember): BootstrapAgreem
   const isOpposed = announced.some((one) => one.round >= own && agreementText(one) !== text);
   if (isCurrent && !isOpposed) return undefined;
   const round = 1 + Math.max(own, ...announced.map((one) => one.round));
-  // Repeated proposals for the same stores keep their index, so that they become equal.
+  // A new proposal for the same stores reuses the earlier index, so that the nodes' proposals
+  // converge.
   const alike = [...announced, ...(agreed === undefined ? [] : [agreed])].filter((one) => {
     return sameStores(one.storeIds, storeIds);
   });
@@ -126,7 +127,7 @@ function agreementsOf({ met }: InitialMember): BootstrapAgreement[] {
   return announced.filter((one) => one !== undefined);
 }
 
-/** Whether an agreement is consistent with everything this node knows. */
+/** Whether an agreement lists exactly this node's peers, with the store ids that it has seen. */
 function isAcceptable({ storeIds }: BootstrapAgreement, initialMember: InitialMember): boolean {
   const { id, storeId, peers, met } = initialMember;
   if (storeIds.size !== peers.size || storeIds.get(id) !== storeId) return false;

@@ -23,7 +23,10 @@ export function bootstrapText(peers: ReadonlyMap<NodeId, string>): string {
     .join(',');
 }
 
-/** The list of peers, and the digest of the seed if the cluster begins with one. */
+/**
+ * Serializes the settings that initial members must share: the peer list, and the seed's digest if
+ * the cluster begins with a seed.
+ */
 export function bootstrapTerms(
   peers: ReadonlyMap<NodeId, string>,
   seedDigest: string | undefined,

@@ -19,8 +19,8 @@ import { EMPTY_SEED_INDEX, bootstrapIndex, type Seed } from './seed.ts';
 
 const DISAGREEMENT_MS = 1_000;
 /**
- * When nodes see different stores of a third node, each waits at least this long before it proposes
- * again.
+ * The minimum delay before a node proposes again, as when two nodes see different store ids for a
+ * third.
  */
 const NEW_PROPOSAL_MS = 200;
 const ASK_AGAIN_MS = 3_000;
@@ -63,7 +63,10 @@ export type BootstrapOutcome =
 export interface BootstrapNode {
   readonly storeId: string;
   readonly seed: Seed | undefined;
-  /** False for a node that was joining a cluster when it was stopped: that cluster exists. */
+  /**
+   * Whether the node may bootstrap a cluster. False if it was stopped while joining an existing
+   * one.
+   */
   readonly mayFound: boolean;
   /** The agreement this node had stored when it was stopped. */
   readonly agreed: BootstrapAgreement | undefined;
@@ -126,8 +129,8 @@ export class Bootstrap {
   }
 
   /**
-   * A node that its peers cannot dial learns their state only when it dials them, and that state
-   * may have changed.
+   * Reconnects periodically. A node that its peers cannot dial would otherwise never learn that
+   * their state has changed.
    */
   #askAgainLater(): void {
     this.#after(ASK_AGAIN_MS, () => {
@@ -172,7 +175,9 @@ export class Bootstrap {
     this.#met.delete(id);
   }
 
-  /** Stops storing and deciding, because the node stops or the bootstrap is over. */
+  /**
+   * Ends the bootstrap and cancels its timers. Called when the node stops or the outcome is known.
+   */
   abandon(): void {
     this.#settled = true;
     for (const cancel of this.#timers) cancel();
@@ -209,7 +214,10 @@ export class Bootstrap {
     else if (proposed !== undefined) this.#proposeLater();
   }
 
-  /** The node with the lowest id proposes at once. The others accept, or propose after a while. */
+  /**
+   * Whether this node proposes at once: it has the lowest id and no agreement yet. Other nodes
+   * accept its proposal, or propose after a delay.
+   */
   get #isFirst(): boolean {
     const { id, peers } = this.#options;
     return this.#agreed === undefined && [...peers.keys()].every((other) => id <= other);
@@ -256,7 +264,8 @@ export class Bootstrap {
   }
 
   /**
-   * Peer admission has already rejected clusters that were not bootstrapped from this node's seed.
+   * Joins the peer's cluster. Peer admission has already rejected clusters that were not
+   * bootstrapped from this node's seed.
    */
   #joinExisting(peer: PeerIdentity): void {
     const record = peer.founding;

@@ -2,7 +2,10 @@
 import type { PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 
-/** How long to wait for a second cluster: longer than any node waits before it redials a member. */
+/**
+ * How long to wait for a second cluster to connect before joining the first. Longer than any node
+ * waits before it redials a member.
+ */
 const OTHERS_MS = 1_500;
 
 export interface ChoiceHooks {
@@ -29,7 +32,7 @@ export class ClusterChoice {
     this.#hooks = hooks;
   }
 
-  /** A peer that belongs to a cluster has connected. */
+  /** Called when a peer that belongs to a cluster has connected. */
   seen(peer: PeerIdentity): void {
     const { peers, joins, environment } = this.#options;
     if (joins !== undefined) {

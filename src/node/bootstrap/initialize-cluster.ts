@@ -8,7 +8,10 @@ import type { Seed } from './seed.ts';
 /** While it builds the initial state, the node yields to the event loop after this long. */
 const TURN_MS = 5;
 
-/** The first index grows with the date. A cluster has far fewer than one election per this many. */
+/**
+ * A seeded cluster's first term is its first index divided by this. That index grows with the date,
+ * far faster than this many per election.
+ */
 const INDEXES_PER_TERM = 1_000;
 
 /**
@@ -28,7 +31,10 @@ export async function withFirstTerm(
   return { ...recovered, metadata: first };
 }
 
-/** Returns what the store holds afterwards. */
+/**
+ * Saves the bootstrap record as the first snapshot, with the seed's state if there is a seed.
+ * Returns what the store holds afterwards.
+ */
 export async function initializeCluster(
   { store, stateMachine, environment }: Pick<NodeOptions, 'store' | 'stateMachine' | 'environment'>,
   recovered: RecoveredLog,

@@ -34,7 +34,7 @@ export function checkConfiguration(
       const advice = 'correct the list, or use another data directory';
       throw new HoldfastError('configuration-mismatch', `${text}; ${advice}`);
     }
-    // A list of only this node is the same as none.
+    // A peer list that names only this node counts as no list, so it gets no warning.
     return others.length === 0 ? [] : [`${text}; this node uses the stored ones`];
   }
   return ids.flatMap((other) => {

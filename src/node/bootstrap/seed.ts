@@ -14,7 +14,9 @@ import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../r
 const SEED_MARK = 'seed of ';
 const UNFINISHED_MARK = 'unfinished seed';
 
-/** The digest, the ancestors and the lead. Releases before 0.4.0 know only the digest. */
+/**
+ * Parses a seed's marker: `digest.ancestor...+lead`. Releases before 0.4.0 know only the digest.
+ */
 const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
 
 /**
@@ -22,7 +24,7 @@ const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
  */
 const INDEX_EPOCH_MS = Date.UTC(2026, 0, 1);
 const INDEXES_PER_MS = 100;
-/** Lua's JSON library rounds numbers of this size and above. */
+/** Indexes should stay below this: Lua's JSON library rounds numbers of this size and above. */
 const FIRST_LONG_NUMBER = 1e14;
 
 /** The index of a seed that holds no data. A backup's seed has a far higher one. */
@@ -38,9 +40,9 @@ export interface Seed {
   readonly id: NodeId;
   readonly peers: ReadonlyMap<NodeId, string>;
   readonly index: LogIndex;
-  /** Cluster time continues from here, in ms. */
+  /** The cluster time at which the new cluster starts, in ms. */
   readonly time: number;
-  /** How far the new cluster begins ahead of the index clock; see `bootstrapIndex`. */
+  /** How many indexes the new cluster begins ahead of the index clock; see `bootstrapIndex`. */
   readonly lead?: number | undefined;
 }
 
@@ -82,7 +84,7 @@ export async function writeSeed(
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array> {
-  // The membership shows that the state is missing.
+  // An unfinished seed has no state; `UNFINISHED_MARK` in its membership says so.
 }
 
 /** Whether nothing but its id was ever written to a store. */
@@ -157,12 +159,15 @@ export function checkSeed(
   }
 }
 
-/** Leaves out the addresses, which may have changed. The bootstrap compares them. */
+/**
+ * Lists the peers' ids without their addresses, which may have changed since the restore. The
+ * bootstrap compares the addresses later.
+ */
 function idsOf(peers: ReadonlyMap<NodeId, string>): string {
   return peers.size === 0 ? 'none' : [...peers.keys()].toSorted().join(',');
 }
 
-/** The recovered log of a node that does not use its seed. */
+/** Returns the recovered log as if it were empty, for a node that does not use its seed. */
 export function withoutSeed(recovered: RecoveredLog): RecoveredLog {
   const [firstIndex, lastIndex] = [1 as LogIndex, 0 as LogIndex];
   return { ...recovered, snapshot: undefined, firstIndex, lastIndex, lastTime: 0 };
@@ -184,10 +189,10 @@ export function bootstrapIndex(seed: Seed | undefined, environment: Environment)
 }
 
 /**
- * Returns the `lead` for a backup that was saved at `savedAt` and whose numbers reach `highest`.
- * With it the first index grows from that date on, so two restores of a recent backup begin at
- * different indexes. Returns undefined if the numbers are already long: an earlier restore may have
- * begun at the microseconds since 1970.
+ * Returns the `lead` for a backup that was saved at `savedAt`, and whose indexes and revisions
+ * reach `highest`. The first index then grows from that date on, so two restores of a recent backup
+ * begin at different indexes. Returns undefined if `highest` already has 15 digits or more: an
+ * earlier restore may have begun at the microseconds since 1970.
  */
 export function leadOf(highest: number, savedAt: number): number | undefined {
   return highest < FIRST_LONG_NUMBER ? Math.max(0, highest - indexClock(savedAt)) : undefined;

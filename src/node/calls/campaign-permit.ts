@@ -16,7 +16,9 @@ export class CampaignPermit {
     return this.#against.size === 0;
   }
 
-  /** A leader steps down at once. */
+  /**
+   * Forbids campaigning until `allow` is called for the same reason. A leader steps down at once.
+   */
   forbid(party: Party): void {
     this.#against.add(party);
     this.#raft.setCampaignAllowed(false);

@@ -9,7 +9,7 @@ import type { Runtime } from '../runtime/runtime.ts';
  * If too few have sent one by the end, the delay was wasted.
  */
 const MAX_DELAY_MS = 2;
-/** With fewer callers the delay gains nothing. */
+/** With fewer concurrent callers than this, writes are not delayed: it would gain nothing. */
 const MIN_CALLERS = 4;
 /** The delay ends when this many commands are queued for each one that is still expected. */
 const HERE_PER_AWAITED = 20;
@@ -26,12 +26,14 @@ const MAX_SKIPPED = 256;
  */
 export class CommitDelay {
   readonly #runtime: Runtime;
-  /** Callers that got a result and have not sent a new command since. */
+  /** The number of callers that got a result and have not sent a new command since. */
   #awaited = 0;
-  /** Commands that were waiting at the last check. */
+  /** The number of queued commands at the last call of `waits`. */
   #seen = 0;
   #since: number | undefined;
-  /** Set by the timer, which may run slightly early by the clock of `now`. */
+  /**
+   * Whether the delay's timer has fired. It may fire slightly before `now` reaches the deadline.
+   */
   #isOver = false;
   #cancelTimer: () => void = () => undefined;
   #toSkip = 0;
@@ -41,7 +43,7 @@ export class CommitDelay {
     this.#runtime = runtime;
   }
 
-  /** `count` callers got their results. */
+  /** Records that `count` callers got their results, and may send new commands. */
   onSettled(count: number): void {
     this.#awaited += count;
   }
@@ -81,7 +83,7 @@ export class CommitDelay {
     return false;
   }
 
-  /** The waiting commands are being written. */
+  /** Ends the delay: the queued commands are being written. */
   taken(): void {
     this.#seen = 0;
     if (this.#since === undefined) return;

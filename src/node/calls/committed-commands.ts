@@ -5,7 +5,7 @@ import type { Entry } from '../../raft/index.ts';
 /** Only this many bytes at each end of a command are hashed, so that long ones cost no more. */
 const HASHED_BYTES = 128;
 
-/** Equal commands have equal fingerprints. Different commands rarely collide. */
+/** Hashes a command. Equal commands have equal fingerprints; different commands rarely collide. */
 function fingerprintOf(command: Uint8Array): number {
   const { length } = command;
   if (length <= 2 * HASHED_BYTES) return crc32(command);

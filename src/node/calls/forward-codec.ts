@@ -17,9 +17,9 @@ const EPOCHS = 2 ** 20;
 const REQUESTS_PER_EPOCH = 2 ** 32;
 
 /**
- * The first request id after a node starts, drawn at random. So a response to a request from before
- * the restart matches no new request, and a duplicate of an old request is not mistaken for a new
- * one.
+ * Returns the first request id after a node starts, drawn at random. So a response to a request
+ * from before the restart matches no new request, and a duplicate of an old request is not mistaken
+ * for a new one.
  */
 export function firstIdOfIncarnation(random: number): number {
   return Math.floor(random * EPOCHS) * REQUESTS_PER_EPOCH;

@@ -15,7 +15,9 @@ import type { ForwardedWork, SlotResult } from './forward-codec.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { ResultBatch } from '../runtime/waiter.ts';
 
-/** Ids remembered for each sender. A request older than all of them is never accepted. */
+/**
+ * How many request ids of each sender are kept to deduplicate. An older request is never accepted.
+ */
 const REMEMBERED_IDS = 4096;
 /**
  * How many incarnations of senders are remembered. Each restart is one, so a node in a crash loop
@@ -37,7 +39,9 @@ interface TakenIds {
   readonly ids: Set<number>;
   /** Ids up to this one count as accepted. */
   through: number;
-  /** The sequence number, over all senders, of this sender's last request. Used for eviction. */
+  /**
+   * The value of the counter `#heard` at this sender's last request. The lowest is evicted first.
+   */
   heardAt: number;
 }
 
@@ -51,7 +55,7 @@ class ForwardedBatch implements ResultBatch {
   results: SlotResult[] = [];
 
   constructor({ from, to, requestId }: Sent, onSettled: (batch: ForwardedBatch) => void) {
-    // Without the payload, which may be long.
+    // Copy the fields, so that the payload, which may be large, is not kept alive.
     this.request = { from, to, requestId };
     this.#settled = onSettled;
   }

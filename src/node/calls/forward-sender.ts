@@ -23,7 +23,7 @@ interface Outstanding {
   readonly waiters: (Waiter | undefined)[];
   remaining: number;
   sentAt: number;
-  /** When it was first sent, in ticks of `CallTiming`. */
+  /** When the request was first sent, in ticks of `CallTiming`. */
   readonly takenAt: number;
 }
 
@@ -31,7 +31,7 @@ interface Outstanding {
 const MAX_COMMANDS = 4096;
 
 /**
- * After these errors the command was certainly not applied, and was not the cause: it is retried.
+ * Errors after which a command is retried: it was certainly not applied, and did not cause them.
  */
 const RETRIED: ReadonlySet<string> = new Set(['not-leader', 'transferring', 'stopped']);
 
@@ -79,7 +79,7 @@ export class ForwardSender {
     return this.#count;
   }
 
-  /** How many of these calls are leader queries. */
+  /** The number of forwarded leader queries that await a result. */
   get queries(): number {
     return this.#queries;
   }
@@ -166,7 +166,7 @@ export class ForwardSender {
     this.#committedIn(last.term);
   }
 
-  /** A snapshot replaces entries that this node has not seen. */
+  /** Called when a snapshot replaces entries that this node has not seen. */
   skipped({ index, term }: SnapshotMeta): void {
     this.#committed.restartAfter(index);
     this.#committedIn(term);
@@ -202,7 +202,9 @@ export class ForwardSender {
     }
   }
 
-  /** A connection to this peer is up. Requests that may have been sent before it are resent. */
+  /**
+   * Called when a peer has connected. The next tick resends its requests, which may have been lost.
+   */
   reached(peer: NodeId): void {
     for (const outstanding of this.#outstanding.values()) {
       if (outstanding.to === peer) outstanding.sentAt = -Infinity;
@@ -235,7 +237,10 @@ export class ForwardSender {
     if (retried.length > 0) this.#options.retry(outstanding.kind, retried);
   }
 
-  /** When a leader rejects a whole request, either none of it was accepted, or nothing is known. */
+  /**
+   * Handles a leader's rejection of a whole request: retries its calls if none was accepted, and
+   * otherwise fails them with the outcome `unknown`.
+   */
   #rejected(
     outstanding: Outstanding,
     { outcome }: Extract<ForwardResponse['result'], { type: 'error' }>,
@@ -252,7 +257,10 @@ export class ForwardSender {
     }
   }
 
-  /** A corrupt message settles no call: each fails with the outcome `unknown` at its deadline. */
+  /**
+   * Decodes the results in a response. A corrupt one yields none, so its calls fail with the
+   * outcome `unknown` at their deadlines.
+   */
   #decode(from: NodeId, payload: Uint8Array): readonly SlotResult[] {
     try {
       return decodeResults(payload);
@@ -263,7 +271,7 @@ export class ForwardSender {
     }
   }
 
-  /** The connection to this peer broke, so requests and responses may be lost. */
+  /** Fails the calls forwarded to a peer whose connection broke. Their outcome is unknown. */
   lost(peer: NodeId): void {
     const message = `the connection to the leader ${peer} broke before its answer came`;
     const result = failure('connection-lost', message, { outcome: 'unknown' });

@@ -89,7 +89,10 @@ export class LeaderCalls {
     this.#inOrder = Object.values(this.queues);
   }
 
-  /** Commands that this node's callers wait for: queued, in its log, or forwarded to the leader. */
+  /**
+   * The number of commands that await a result: queued, in this node's log, or forwarded to the
+   * leader.
+   */
   get pendingCommands(): number {
     return this.queues.propose.length + this.#options.proposals.length + this.forwardSender.length;
   }
@@ -102,7 +105,7 @@ export class LeaderCalls {
     return this.pendingCommands > 0 || this.#inOrder.some(({ length }) => length > 0);
   }
 
-  /** Everything that arrived in one loop iteration is one batch. */
+  /** Submits the calls that arrived in this loop iteration, as one batch per queue. */
   submit(now: number): void {
     for (const queue of this.#inOrder) queue.submit(now);
   }

@@ -36,7 +36,9 @@ export class LeaderQueue {
   #queue: Waiter[] = [];
   #queuedBytes = 0;
   #earliestDeadline = Infinity;
-  /** After a rejection, the retry waits for the next tick. */
+  /**
+   * The time before which no call is submitted, so that rejected calls are retried a tick later.
+   */
   #notBefore = 0;
   /**
    * Rejections to deliver in the next iteration, since a call must return before its callback runs.
@@ -57,7 +59,7 @@ export class LeaderQueue {
     return this.#queuedBytes;
   }
 
-  /** `arrivedAt` and `holder`: see `Waiter`. */
+  /** Queues a call of a local caller. For `arrivedAt` and `holder`, see `Waiter`. */
   add(
     command: Uint8Array,
     done: (result: CallResult) => void,
@@ -98,7 +100,8 @@ export class LeaderQueue {
   submit(now: number): void {
     if (this.#rejected.length > 0) this.#settleRejected();
     if (this.#queue.length === 0) return;
-    // Even while retries are paused: senders rely on a call starting only in its request's term.
+    // Reject forwarded calls even while retries are paused: their senders rely on a call starting
+    // only in its request's term.
     if (this.#raft.role !== 'leader') this.#returnForwarded();
     if (now < this.#notBefore) return;
     if (this.#raft.role === 'leader') {
@@ -127,14 +130,16 @@ export class LeaderQueue {
     }
   }
 
-  /** A queued call was never handed to a log, so it is certainly not applied. */
+  /** Fails all queued calls. They never reached a log, so they are certainly not applied. */
   failAll(code: ErrorCode, message: string): void {
     this.#settleRejected();
     const result = failure(code, message);
     for (const waiter of this.#takeAll()) settleMeasured(this.#runtime, waiter, result);
   }
 
-  /** Returns forwarded calls to their nodes, which know the leader or will learn of it. */
+  /**
+   * Rejects forwarded calls with `not-leader`, so that their senders retry them on the new leader.
+   */
   #returnForwarded(): void {
     if (!this.#queue.some(({ batch }) => batch !== undefined)) return;
     const { leader } = this.#raft;

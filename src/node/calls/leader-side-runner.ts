@@ -38,13 +38,15 @@ export interface LeaderSideRunnerOptions {
 export class LeaderSideRunner implements LeaderService {
   readonly #raft: Raft;
   readonly #options: LeaderSideRunnerOptions;
-  /** Getters, because the state machine rarely asks whether the nodes agree. */
+  /**
+   * The leader side's view of the cluster. Its fields are lazy getters, since some are rarely read.
+   */
   readonly #cluster: ClusterView;
   /** The term in which the state machine and the program were notified that this node leads. */
   #term: Term | undefined;
   /** The term for which `opening` was called. */
   #opened: Term | undefined;
-  /** Commands of the leader side that are proposed and have no result yet. */
+  /** The number of commands that the leader side has proposed and that have no result yet. */
   #pending = 0;
   #asking = 0;
 
@@ -70,12 +72,15 @@ export class LeaderSideRunner implements LeaderService {
     };
   }
 
-  /** Queries that wait for leadership to be confirmed. */
+  /** The number of queries that wait for leadership to be confirmed. */
   get length(): number {
     return this.#asking;
   }
 
-  /** The first entry of this leader's own term follows everything that was committed before. */
+  /**
+   * Activates the leader side once the first entry of this leader's term is applied: the state then
+   * includes everything that earlier leaders committed.
+   */
   applied(entry: Entry): void {
     const { term, role } = this.#raft;
     if (this.#term === term || role !== 'leader' || entry.term !== term) return;
@@ -98,7 +103,7 @@ export class LeaderSideRunner implements LeaderService {
     this.#options.onLeadership?.(undefined);
   }
 
-  /** Whether the leader side belongs to the current term. */
+  /** Whether this node leads, and its leader side was activated in the current term. */
   get isActive(): boolean {
     return this.#raft.role === 'leader' && this.#term === this.#raft.term;
   }
@@ -147,7 +152,7 @@ export class LeaderSideRunner implements LeaderService {
       deadline: deadline(),
       arrivedAt: 0,
     };
-    // Not accepted (a transfer, or backpressure): the next poll returns the command again.
+    // Raft did not accept the command (a transfer, or backpressure). `due` will return it again.
     if (proposals.lead([waiter]).length > 0) done();
   }
 

@@ -11,13 +11,13 @@ import { encodeNote, noteIn } from '../runtime/log-note.ts';
  * The first level whose log has notes: release 0.2 mistakes them for marks of state comparisons.
  */
 const NOTES_LEVEL = 3;
-/** Two notes of a term are at least this far apart. */
+/** The minimum time between two notes of one term. */
 const LEAST_GAP_MS = 1_000;
 
 export class LogNotes {
   readonly #raft: Raft;
   readonly #keeper: LogNoteKeeper | undefined;
-  /** Cluster time of the last note, which the first entry of a term usually is. */
+  /** Cluster time of the last note. That note is usually in the first entry of the term. */
   #lastTime = -Infinity;
 
   constructor(raft: Raft, keeper: LogNoteKeeper | undefined) {
@@ -25,7 +25,10 @@ export class LogNotes {
     this.#keeper = keeper;
   }
 
-  /** Returns whether the entry was a note, or the beginning of a term without one. */
+  /**
+   * Passes an applied entry's note to the keeper. Returns true for a note, and for the empty no-op
+   * entry that begins a term.
+   */
   applied(entry: Entry): boolean {
     const { type, data, time, index } = entry;
     const note = noteIn(entry);

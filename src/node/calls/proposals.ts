@@ -16,11 +16,11 @@ interface Run {
   readonly firstIndex: number;
   readonly term: Term;
   readonly waiters: (Waiter | undefined)[];
-  /** When they were appended; see `CallTiming`. */
+  /** When the commands were appended, in ticks of `CallTiming`. */
   readonly takenAt: number;
-  /** How many commands are batched into these entries beyond one per entry. */
+  /** The number of commands minus the number of entries that hold them. */
   readonly batched: number;
-  /** How many are settled, counted from the first. */
+  /** How many of `waiters` are settled, counted from the first. */
   resolved: number;
 }
 
@@ -41,7 +41,8 @@ export class Proposals {
   /** The runs whose entries have not been written yet. */
   #unwritten: Run[] = [];
   /**
-   * Each run begins after the end of the previous one, so only the first can match the next entry.
+   * True while no runs overlap in their indexes, so that only the first run can match the next
+   * entry.
    */
   #inOrder = true;
   #count = 0;
@@ -75,12 +76,12 @@ export class Proposals {
     return this.#bytes;
   }
 
-  /** Roughly how many pending commands are batched into entries beyond one per entry. */
+  /** Roughly the number of pending commands minus the number of entries that hold them. */
   get batched(): number {
     return this.#runs.reduce((sum, { batched }) => sum + batched, 0);
   }
 
-  /** How many commands were settled since the last call. */
+  /** Returns how many commands were settled since the last call. */
   takeSettled(): number {
     const settled = this.#settled;
     this.#settled = 0;
@@ -119,8 +120,8 @@ export class Proposals {
   }
 
   /**
-   * These entries have been encoded, and now own their data. Releases the callers' bytes, which may
-   * be part of a much larger buffer.
+   * Called once these entries are encoded and own their data. Points long commands at that data to
+   * release the callers' bytes, which may be part of a much larger buffer.
    */
   encoded(entries: readonly Entry[]): void {
     if (this.#unwritten.length === 0 || entries.length === 0) return;
@@ -137,7 +138,10 @@ export class Proposals {
     this.#unwritten = [];
   }
 
-  /** The entry at `index` was applied. Called for every entry, in order. */
+  /**
+   * Settles the command that was appended at `index`, if any. Called for every applied entry, in
+   * order.
+   */
   applied(index: LogIndex, term: Term, result: Uint8Array | HoldfastError): void {
     const first = this.#runs[0];
     if (first === undefined) return;
@@ -196,7 +200,10 @@ export class Proposals {
     this.#clock.reset();
   }
 
-  /** The next leader may still commit these commands, but this node will not see it. */
+  /**
+   * Fails all pending commands. The next leader may still commit them, but this node will not see
+   * it.
+   */
   failAll(result: CallResult): void {
     for (const run of this.#runs) {
       this.#clock.passed(run.takenAt, undefined);

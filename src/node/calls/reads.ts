@@ -69,11 +69,13 @@ export class Reads {
   #notBefore = 0;
   #count = 0;
   #earliestDeadline = Infinity;
-  /** The remaining time budget of this iteration. */
+  /** What is left of `BUDGET_MS` in this loop iteration. */
   #leftMs = BUDGET_MS;
   /** Quick reads served in this iteration, over all barriers. */
   #quickServed = 0;
-  /** When this iteration's budget for quick reads ends; undefined for the first few. */
+  /**
+   * When this iteration's budget for quick reads ends; undefined until `QUICK_AT_ONCE` have run.
+   */
   #quickUntil: number | undefined;
   #isQuickOver = false;
   #rejected: { readonly done: ReadDone; readonly error: HoldfastError }[] = [];
@@ -90,7 +92,7 @@ export class Reads {
     return this.#count;
   }
 
-  /** `arrivedAt`: 0 for a read that is not measured. */
+  /** Queues a read. `arrivedAt` is 0 if its latency is not measured. */
   add(
     kind: ReadKind,
     done: ReadDone,
@@ -143,7 +145,8 @@ export class Reads {
   #serveCheap(now: number, applied: LogIndex | undefined): void {
     if (this.#queue.every(({ kind }) => kind !== 'local' && kind !== 'lease')) return;
     const { environment, settings } = this.#runtime;
-    // Ticks were counted at the start of this iteration, so they do not include a stall within it.
+    // The lease is measured in ticks, which were counted when this iteration began. After a stall
+    // since then, it may have expired unnoticed.
     const isTimely = environment.now() - now < settings.tickMs;
     const isTrusted = isTimely && !this.#mayHaveStoodStill(now);
     const leased = isTrusted ? this.#raft.leaseReadIndex() : undefined;
@@ -213,7 +216,8 @@ export class Reads {
   }
 
   /**
-   * `serve` returns the readers that it did not serve. Returns the barriers that still have any.
+   * Calls `serve` with each barrier's readers, and keeps the unserved readers that it returns.
+   * Returns the barriers that still have readers.
    */
   #serveEach(barriers: Barrier[], serve: (readers: Reader[]) => Reader[]): Barrier[] {
     for (const barrier of barriers) {
@@ -255,7 +259,7 @@ export class Reads {
     return this.#unserved(readers, served);
   }
 
-  /** Measures the first `served` of the readers, and returns the others. */
+  /** Records the latency of the first `served` readers, and returns the remaining readers. */
   #unserved(readers: Reader[], served: number): Reader[] {
     const isAll = served === readers.length;
     this.#measure(isAll ? readers : readers.slice(0, served));
@@ -320,7 +324,10 @@ export class Reads {
     for (const { done, error } of rejected) done(error);
   }
 
-  /** The queries ran inside the readers' callbacks, so the clock is read again after them. */
+  /**
+   * Records the latency of completed reads. Their queries ran inside the callbacks, so the clock is
+   * read again first.
+   */
   #measure(completed: readonly Reader[]): void {
     if (completed.length === 0) return;
     this.#runtime.environment.now();

@@ -13,7 +13,10 @@ export class Transfers implements LeaderService {
   readonly #raft: Raft;
   readonly #unavailable: UnavailableResult;
   #pending: Waiter[] = [];
-  /** The target for which requests wait, since it is still applying its log or does not respond. */
+  /**
+   * The transfer target that queued requests wait for: it is still applying its log, or does not
+   * respond.
+   */
   #busy: NodeId | undefined;
 
   constructor(raft: Raft, unavailable: UnavailableResult) {
@@ -48,7 +51,8 @@ export class Transfers implements LeaderService {
       settleWaiter(waiter, failure('no-quorum', 'no other voter can be reached to take over'));
       return true;
     }
-    // A target that is behind could serve no client until it has caught up; this leader still can.
+    // Wait while the target is behind: it could serve no client until it has caught up, whereas
+    // this leader can.
     this.#busy = this.#raft.isFollowerBehind(to) ? to : undefined;
     if (this.#busy !== undefined) return false;
     const result = this.#raft.transfer(to);
@@ -74,8 +78,8 @@ export class Transfers implements LeaderService {
   ended(event: Extract<RaftEvent, { type: 'transferEnded' }>): void {
     const pending = this.#pending;
     this.#pending = [];
-    // The target may have been asked to campaign, and can still win. Or this leader has stepped
-    // down, and another node was elected.
+    // The outcome is unknown: the target may have been asked to campaign, and can still win. Or
+    // this leader has stepped down, and another node was elected.
     const text = `${event.to} did not take leadership over in time`;
     const missed = failure('timeout', text, { outcome: 'unknown' });
     settleAll(pending, event.completed ? DONE : missed);

@@ -21,9 +21,9 @@ export interface Search {
   readonly mark: (text: string) => Promise<void>;
 }
 
-/** The responses of all members, and why some are missing. */
+/** The members' responses to one query, and for each missing response the reason. */
 interface Responses<T> {
-  /** The log index at which they were computed. */
+  /** The log index at which the responses were computed. */
   index: number;
   readonly found: Map<NodeId, T>;
   readonly problems: Map<NodeId, string>;
@@ -114,7 +114,10 @@ export class DifferenceSearch {
     };
   }
 
-  /** Names a member whose release would mistake each query for a mark, and hash its whole state. */
+  /**
+   * Returns a message naming a member that is too old for entry queries, if any. Its release would
+   * mistake each query for a request to hash its whole state.
+   */
   #olderMember(): string | undefined {
     for (const { id, release } of this.#peers.all()) {
       if (release !== undefined && release.newestLevel >= RESPONDS_FROM_LEVEL) continue;
@@ -124,7 +127,10 @@ export class DifferenceSearch {
     return undefined;
   }
 
-  /** The first query may take half of the remaining time, since a second one may follow. */
+  /**
+   * Sends a query to the members and decodes their responses. A `sums` query gets half of the
+   * remaining time, since a `list` query may follow.
+   */
   async #ask<T>(
     question: EntryQuery,
     members: readonly NodeId[],

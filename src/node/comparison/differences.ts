@@ -14,7 +14,10 @@ const MOST_CHARS = 512 * 1024;
 /** The responses of the queried members. */
 type Responses<T> = ReadonlyMap<NodeId, T>;
 
-/** Buckets in which members differ, as many as may be listed: at least one, if there is any. */
+/**
+ * Selects the buckets whose sums differ between members, up to the size limit of one list. The
+ * first such bucket is always included.
+ */
 export function bucketsToList(sums: Responses<ReadonlyMap<number, BucketSum>>): {
   readonly buckets: readonly number[];
   readonly hasMore: boolean;
@@ -43,7 +46,8 @@ export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
   const members = [...lists.keys()].toSorted();
   const found: StateDifference[] = [];
   /**
-   * Properties with an entry that some members lack, which also changes the next entry's position.
+   * Properties in which some member lacks an entry. Their order is not compared, since the gap
+   * alone changes the next entry's predecessor.
    */
   const isIncomplete = new Set<string>();
   /** By property, the first entry whose predecessor differs between members. */
@@ -137,7 +141,7 @@ function difference(
   return { property, ...(key !== undefined && { key }), kind, groups, text };
 }
 
-/** One line for the log. It shows no values, since these may be private. */
+/** Formats the differences as one log line. It shows no values, since these may be private. */
 export function differencesText({
   index,
   members,
@@ -156,7 +160,7 @@ export function differencesText({
   return `replicas differ at log index ${index}: ${texts.join('; ')}`;
 }
 
-/** For example `a and b agree, c differs`. */
+/** Describes which members agree, for example `a and b agree, c differs`. */
 function groupsText(groups: readonly Omit<StateGroup, 'value'>[]): string {
   const present = groups.filter(({ isMissing }) => !isMissing).map(({ members }) => members);
   const lacking = groups.filter(({ isMissing }) => isMissing).flatMap(({ members }) => members);
@@ -180,7 +184,7 @@ function listed(ids: readonly string[]): string {
   return ids.length < 2 ? ids.join() : `${ids.slice(0, -1).join(', ')} and ${ids.at(-1)}`;
 }
 
-/** By property, then by key, numbers first. */
+/** Orders differences by property, then by key, numeric keys first. */
 function inOrder(one: StateDifference, other: StateDifference): number {
   if (one.property !== other.property) return one.property < other.property ? -1 : 1;
   const [a, b] = [one.key, other.key];

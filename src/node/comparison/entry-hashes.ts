@@ -7,7 +7,7 @@
  */
 import { ByteReader, ByteWriter, type EntryKey, type StateEntry } from '../../base/index.ts';
 
-/** Enough to separate a hundred differences among a few million entries. */
+/** Enough buckets to separate a hundred differences among a few million entries. */
 const BUCKETS = 16_384;
 /** Hashes have 48 bits, so that sums of two are exact. */
 const HASHES = 2 ** 48;
@@ -15,7 +15,7 @@ const WORDS = 2 ** 32;
 /** Odd numbers with evenly spread bits: multiplying by them is reversible. */
 const LOW_FACTOR = 0x9e3779b1;
 const HIGH_FACTOR = 0x85ebca77;
-/** A list shows this much of a value. */
+/** Values in an `EntryList` are truncated to this length. */
 const MAX_VALUE_CHARS = 16 * 1024;
 
 /** The parts of an entry that replicas compare. */
@@ -26,7 +26,7 @@ export interface ListedEntry {
   readonly hash: number;
   /** The hash of the preceding entry's name; 0 where order does not matter. */
   readonly before: number;
-  /** How many entries of the property precede it. */
+  /** How many entries of the same property precede this entry. */
   readonly position: number;
   /** The beginning of the value, if requested. */
   readonly value?: string;
@@ -39,7 +39,7 @@ export interface BucketSum {
   readonly chars: number;
 }
 
-/** Reads the entries of one state in their order. */
+/** Computes the bucket, position and name hash of each entry of a state, in their order. */
 class EntryWalk {
   bucket = 0;
   /** The hash of the current entry's property and key. */
@@ -71,7 +71,10 @@ export class BucketSums {
   readonly #chars = new Float64Array(BUCKETS);
   readonly #hasValues: boolean;
 
-  /** @param hasValues whether a list is to show values */
+  /**
+   * @param hasValues whether a later `EntryList` will include values, which then count towards
+   * `chars`
+   */
   constructor(hasValues: boolean) {
     this.#hasValues = hasValues;
   }
@@ -116,7 +119,7 @@ export function decodeSums(bytes: Uint8Array): ReadonlyMap<number, BucketSum> {
   return sums;
 }
 
-/** The entries of some buckets. */
+/** Collects the state entries that belong to the given buckets. */
 export class EntryList {
   readonly #walk = new EntryWalk();
   readonly #listed: ListedEntry[] = [];
@@ -171,7 +174,7 @@ function hashOf(text: string, seed: number): number {
   return (high >>> 16) * WORDS + (low >>> 0);
 }
 
-/** Changing one bit of the word changes about half of all bits. */
+/** Mixes a 32-bit word, so that changing one input bit changes about half of the output bits. */
 function mixed(word: number): number {
   let mix = Math.imul(word ^ (word >>> 16), HIGH_FACTOR);
   mix = Math.imul(mix ^ (mix >>> 13), LOW_FACTOR);

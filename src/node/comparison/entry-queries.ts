@@ -13,7 +13,10 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import { SnapshotThrottle } from '../snapshots/snapshot-stream.ts';
 import { BucketSums, EntryList } from './entry-hashes.ts';
 
-/** `values` says whether lists show the values of entries. */
+/**
+ * Requests the sum of each bucket, or the entries of some buckets. With `values`, listed entries
+ * include their values.
+ */
 export type EntryQuery =
   | { readonly type: 'sums'; readonly values: boolean }
   | { readonly type: 'list'; readonly values: boolean; readonly buckets: readonly number[] };

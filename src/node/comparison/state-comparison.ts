@@ -38,7 +38,7 @@ export interface CompareRequest {
 
 interface Comparison {
   readonly hashes: Map<NodeId, StateHash>;
-  /** After this time, the search does not wait for members that have not responded. */
+  /** The time after which the search for differing entries starts without the missing hashes. */
   readonly patientUntil: number;
   /** Starts the search for the entries that differ, at most once. */
   readonly search: () => void;
@@ -128,7 +128,7 @@ export class StateComparisons {
     throw new HoldfastError('wrong-version', text);
   }
 
-  /** That release closes a connection on which it gets a message that it does not know. */
+  /** Whether a peer runs release 0.1.0, which closes the connection on any unknown message. */
   #isFirstRelease(id: NodeId): boolean {
     const peer = this.#peers.connected(id);
     return peer !== undefined && peer.start === undefined;
@@ -153,10 +153,13 @@ export class StateComparisons {
     });
   }
 
-  /** Must be called right after each entry is applied. */
+  /**
+   * Hashes the state or runs a query if the entry is a mark. Call right after each entry is
+   * applied.
+   */
   applied(entry: Entry): void {
     if (entry.type !== 'noop' || entry.data.length === 0) return;
-    // A log may hold hundreds of marks, and a restarted node applies them all within a moment.
+    // Skip marks from before this start: a restarted node may replay hundreds within a moment.
     if (entry.index <= this.#raft.inheritedIndex) return;
     const mark = new TextDecoder().decode(entry.data);
     if (!this.#queries.applied(entry, mark)) void this.#hash(entry.index, mark);
@@ -174,7 +177,11 @@ export class StateComparisons {
     else this.#searchIfDue(message.mark);
   }
 
-  /** Disconnected members would use up the whole timeout, so the search does not wait for them. */
+  /**
+   * Starts the search for differing entries once hashes differ, and all connected members have
+   * responded or half the timeout has passed. Waiting for disconnected members would use up the
+   * whole timeout.
+   */
   #searchIfDue(mark: string): void {
     const comparison = this.#open.get(mark);
     if (comparison === undefined || !isDiverged(comparison)) return;

@@ -22,10 +22,12 @@ const BUDGET_MS = 10;
 /** The state machine gets at most this many commands at once. */
 const MAX_BATCH = 256;
 /**
- * The state machine may prefetch for this many commands: the data they change fits in the cache.
+ * How many commands the state machine may prefetch data for: few enough that it fits in the cache.
  */
 const READ_AHEAD = 64;
-/** With more entries or bytes waiting, no further ones are fetched from the store. */
+/**
+ * While more entries or bytes than these wait to be applied, no more are fetched from the store.
+ */
 const BACKLOG_ENTRIES = 4096;
 const BACKLOG_BYTES = 4 * MIB;
 /** The retry delay of a restore that failed because the store is being reopened. */
@@ -55,9 +57,12 @@ export class Applier {
   readonly #skips: EntrySkips;
   readonly #pace: SlowMachineMonitor;
   #queue: Entry[] = [];
-  /** Entries of the queue that are already applied. The next one may be applied in part. */
+  /** The position in `#queue` of the next entry to apply. That entry may be partly applied. */
   #head = 0;
-  /** How many commands the state machine gets at once; adapts to how long it takes. */
+  /**
+   * How many commands the state machine gets at once. Halved after a slow batch, doubled after a
+   * fast one.
+   */
   #batchSize = 1;
   /** The log index up to which the state machine has read commands ahead. */
   #readAheadIndex = 0;
@@ -67,13 +72,13 @@ export class Applier {
   #time: number;
   /** The active version of the state machine. */
   #version: number;
-  /** How long the state machine has worked since the start. */
+  /** The total time spent applying entries since the node started. */
   #workedMs = 0;
   /** `batchApplied` was last called for this index. */
   #notifiedIndex: LogIndex;
   #restoring = false;
   #restoreBegunAt = 0;
-  /** How much of the snapshot is read, and its size. */
+  /** The progress of the running restore: bytes read, and the snapshot's size. */
   #restoredBytes = { done: 0, all: 0 };
   /** The snapshot to restore after the current one. */
   #restoreNext: SnapshotMeta | undefined;
@@ -156,7 +161,10 @@ export class Applier {
     }
   }
 
-  /** The queue may hold a million entries, so it is copied only once at least half is applied. */
+  /**
+   * Removes applied entries from the queue. It may hold a million, so it is copied only once at
+   * least half are applied.
+   */
   #dropApplied(): void {
     if (2 * this.#head < this.#queue.length) return;
     this.#queue = this.#queue.slice(this.#head);
@@ -165,7 +173,7 @@ export class Applier {
 
   /** Replaces the state with the store's snapshot. Entries wait until that is done. */
   restore(snapshot: SnapshotMeta): void {
-    // The snapshot includes what was committed before it, and the command that is unfinished.
+    // The snapshot includes all queued entries, and any partly applied command.
     this.#queue = [];
     this.#head = 0;
     this.#queuedBytes = 0;
@@ -210,7 +218,7 @@ export class Applier {
     this.#notifyBatch();
     const next = this.#restoreNext;
     this.#restoreNext = undefined;
-    // The queue holds the entries that follow this snapshot.
+    // A newer snapshot arrived meanwhile. The queued entries follow that one, so restore it too.
     if (next !== undefined && next.index > snapshot.index) this.#beginRestore();
   }
 
@@ -254,7 +262,10 @@ export class Applier {
     else if (tookMs < BUDGET_MS / 8) this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
   }
 
-  /** Applies the next entry, or several commands; returns undefined if it takes further steps. */
+  /**
+   * Applies the next entry, or a batch of commands. Returns undefined if a long command is only
+   * partly applied.
+   */
   #applyNext(): readonly Result[] | undefined {
     const entry = this.#queue[this.#head]!;
     invariant(entry.index === this.#index + 1, 'no entry is left out', entry.index);
@@ -283,8 +294,8 @@ export class Applier {
   }
 
   /**
-   * Advances the applied index only after `apply`, since an entry that stops the node is not
-   * applied.
+   * Advances the applied index and reports the results. This happens only after `apply` returns, so
+   * an entry that stops the node does not count as applied.
    */
   #finished(results: readonly Result[]): void {
     if (results.length === 0) return;

@@ -8,7 +8,10 @@ import {
   WrongProgramError,
 } from '../../base/index.ts';
 
-/** Log lines are truncated, and the skip token that follows the cause must survive. */
+/**
+ * The cause is shortened to this, so that the skip token after it survives the truncation of log
+ * lines.
+ */
 const MAX_CAUSE_CHARS = 1000;
 
 /** Describes what `apply` returned instead of bytes, and the remedy. */

@@ -19,7 +19,7 @@ export class CatchUp {
     this.#from = { index: applier.index, at: runtime.environment.now() };
   }
 
-  /** The state was replaced by a snapshot. */
+  /** Restarts the measurement of progress after a snapshot has replaced the state. */
   restored(): void {
     this.#from = { index: this.#applier.index, at: this.#runtime.environment.now() };
   }
@@ -40,7 +40,7 @@ export class CatchUp {
     return isFilled ? 'has no vote before it holds what the others do' : undefined;
   }
 
-  /** Whether a part of the log that was in the store is still to be applied. */
+  /** Whether committed entries that were in the store at startup are still to be applied. */
   get isReplaying(): boolean {
     return this.#replayed !== undefined;
   }

@@ -10,10 +10,12 @@ import type { Runtime } from '../runtime/runtime.ts';
 const RECOVERY_FACTOR = 5;
 /**
  * If every node with a slow disk stayed out of elections, there might never be a leader. So such a
- * node may campaign after this many election timeouts without one.
+ * node may campaign after this many election timeouts without a leader.
  */
 const LEADERLESS_TIMEOUTS = 3;
-/** An idle node notices within this time that it has lost its store. Each write checks it, too. */
+/**
+ * How often an idle node checks that no other process has taken its store. Each write checks too.
+ */
 const OWNER_CHECK_MS = 250;
 
 /**
@@ -32,7 +34,7 @@ export class DiskHealth {
   #slowAt = -Infinity;
   #ownerCheckedAt = -Infinity;
   #leaderAt: number;
-  /** If the transfer has not succeeded by then, the leader steps down without a successor. */
+  /** The deadline of a leadership transfer. After it, the leader steps down without a successor. */
   #handoverUntil: number | undefined;
   #waitsForSuccessor = false;
 
@@ -66,13 +68,13 @@ export class DiskHealth {
     const what = error.code === 'disk-full' ? 'the disk is full' : 'the disk fails';
     this.#reason = `${what}: ${error.message}`;
     this.#runtime.environment.log('error', this.#reason);
-    // A transfer waits until entries are appended, which a broken disk cannot do.
+    // Step down without a transfer, which would wait for appends that a broken disk cannot do.
     this.#dropLeadership();
   }
 
   /**
-   * A sole voter serves reads without contacting another node. After a stall, another process may
-   * own its store and have newer data.
+   * Checks that a sole voter still owns its store, since it serves reads without contacting another
+   * node. After a stall, another process may own the store and have newer data.
    */
   beforeReads(): void {
     if (this.#soleVoter()) this.#writer.checkOwner();
@@ -109,7 +111,10 @@ export class DiskHealth {
     this.#handOver(now);
   }
 
-  /** A slow leader still serves calls sooner than a node that first has to apply its log. */
+  /**
+   * Transfers leadership, or steps down if that is impossible. Waits while the successor is behind:
+   * a slow leader still serves calls sooner than a node that first has to apply its log.
+   */
   #handOver(now: number): void {
     const { successor } = this.#raft;
     this.#waitsForSuccessor = successor !== undefined && this.#raft.isFollowerBehind(successor);

@@ -1,4 +1,7 @@
-/** Writes to the store, one durable write at a time, and sends the messages that wait for each. */
+/**
+ * Writes to the store, one durable write at a time, and sends the messages that had to wait until a
+ * write was durable.
+ */
 import { backoffMs, HoldfastError, lacksDescriptors, messageOf } from '../../base/index.ts';
 import type { Backoff, ErrorCode } from '../../base/index.ts';
 import { WRITTEN } from '../../log-store/index.ts';
@@ -56,7 +59,10 @@ export class DiskWriter {
   #inFlight: QueuedWrite[] = [];
   #startedAt = 0;
   #failure: HoldfastError | undefined;
-  /** What was certainly on disk before the current write. A store that failed may not know. */
+  /**
+   * The last index and metadata that were durable before the current write. Kept here because a
+   * failed store may not know them.
+   */
   #durable: Pick<RecoveredLog, 'lastIndex' | 'metadata'>;
   #retries = 0;
   #reopenFailures = 0;
@@ -103,7 +109,10 @@ export class DiskWriter {
     return now - (this.#runtime.stalls?.totalMs ?? 0);
   }
 
-  /** Sends `messages` when this write and all before it are durable: at once, if there are none. */
+  /**
+   * Queues a write, and sends `messages` once it and all earlier writes are durable. If no write is
+   * pending, they are sent at once.
+   */
   write(request: PersistRequest | undefined, messages: readonly Message[]): void {
     if (request !== undefined) {
       this.#queue.push({ request, messages });
@@ -215,7 +224,7 @@ export class DiskWriter {
     const last = Math.max(
       durable.lastIndex,
       failed.entries?.at(-1)?.index ?? 0,
-      // Without entries, the log ends with a snapshot that may just have come from the leader.
+      // A snapshot from the leader may just have been saved, which moves the last index too.
       snapshot?.index ?? 0,
     );
     return (
@@ -244,7 +253,7 @@ export class DiskWriter {
   }
 }
 
-/** What the store holds. It must be open, with no write in flight. */
+/** Returns the store's last index and metadata. It must be open, with no write in flight. */
 function durableIn(store: LogStore): Pick<RecoveredLog, 'lastIndex' | 'metadata'> {
   return { lastIndex: store.lastIndex(), metadata: store.getMetadata() };
 }
@@ -255,7 +264,8 @@ function diskError(error: unknown): HoldfastError {
 }
 
 /**
- * How many writes from the front fit into one atomic batch without changing the order of effects.
+ * Returns how many writes from the front of the queue can be merged into one atomic batch without
+ * changing the order of effects.
  */
 function mergeable(queue: readonly QueuedWrite[]): number {
   let bytes = 0;

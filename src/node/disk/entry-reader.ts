@@ -8,7 +8,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 export interface EntryReaderOptions {
   /** Whether enough entries already wait for the state machine (backpressure). */
   readonly applierBusy: () => boolean;
-  /** An entry that must be applied next is damaged: this node cannot continue. */
+  /** Called when an entry that must be applied next is corrupt: this node cannot continue. */
   readonly lost: (error: HoldfastError) => void;
 }
 
@@ -70,8 +70,9 @@ export class EntryReader {
     const { from, through, maxBytes } = request;
     const { environment } = this.#runtime;
     settle(
-      // A store may read synchronously, and `post` runs an iteration at once, which requests the
-      // next entries. Without `defer`, no I/O would be handled until the whole log is read.
+      // Defer the completion to yield to the event loop. A store may read synchronously, and `post`
+      // runs an iteration at once, which requests the next entries: no I/O would be handled until
+      // the whole log is read.
       { post: (completion) => environment.defer(() => this.#runtime.post(completion)) },
       this.#store.slice(from, through, maxBytes),
       (entries) => this.#raft.entriesFetched(request, entries),

@@ -7,7 +7,7 @@ import { indexInToken, partInToken, tokensOf, WHOLE_COMMAND } from './skip-token
 /** What `EntrySkips` needs to know about the log. */
 interface AppliedLog {
   readonly clusterId: () => string;
-  /** The last entry that was in the store at the start. */
+  /** The index of the last entry that was in the store when the node started. */
   readonly inheritedIndex: () => number;
 }
 
@@ -17,11 +17,17 @@ export class EntrySkips implements EntryParts {
   /** The option `skipEntries`, without the tokens that turned out not to match their entry. */
   readonly #tokens: Set<string>;
   readonly #indexes: ReadonlySet<number>;
-  /** Tokens already logged. A command resumes after each timer, but its skip is logged once. */
+  /**
+   * Tokens whose skip was logged. `begin` is called again whenever a command resumes, and must not
+   * repeat the line.
+   */
   readonly #logged = new Set<string>();
   #entry: Entry | undefined;
   #part: number | string = WHOLE_COMMAND;
-  /** Set only while `concerns` is true for the open entry, since checksums take time. */
+  /**
+   * Computes the token of a part of the current entry. Set only if `concerns` is true for that
+   * entry, since checksums take time.
+   */
   #tokenOf: ((part: number | string) => string) | undefined;
 
   constructor(tokens: readonly string[], environment: Environment, log: AppliedLog) {
@@ -36,12 +42,18 @@ export class EntrySkips implements EntryParts {
     return (this.#indexes.size > 0 && this.#indexes.has(entry.index)) || this.#isTraced(entry);
   }
 
-  /** An entry that crashes the process leaves no error, so the last debug line has to name it. */
+  /**
+   * Whether applying this entry is logged at level `debug`, as during the replay after a start. An
+   * entry that crashes the process leaves no error, so the last debug line has to name it.
+   */
   #isTraced({ index }: Entry): boolean {
     return this.#environment.logsDebug === true && index <= this.#log.inheritedIndex();
   }
 
-  /** To be called before an entry of any type is applied. */
+  /**
+   * Makes `entry` the current one, and drops tokens for its index that do not match it. Call before
+   * an entry of any type is applied.
+   */
   open(entry: Entry): void {
     this.#entry = entry;
     this.#part = WHOLE_COMMAND;
@@ -70,7 +82,7 @@ export class EntrySkips implements EntryParts {
     return token;
   }
 
-  /** The value of `skipEntries` with which the next start also skips the current part. */
+  /** Returns the value of `skipEntries` with which the next start also skips the current part. */
   withPresentPart(): readonly string[] {
     const token = tokensOf(this.#log.clusterId(), this.#entry!)(this.#part);
     return [...new Set([...this.#tokens, token])];

@@ -15,7 +15,7 @@ import { applyFailure, describeResult } from './apply-failure.ts';
 import type { EntrySkips } from './entry-skips.ts';
 import { WHOLE_COMMAND } from './skip-token.ts';
 
-/** A result that is an error is the same on every replica. */
+/** The result of a command. An error here is deterministic: every replica gets the same one. */
 export type Result = Uint8Array | HoldfastError;
 
 export const NO_RESULT: Uint8Array = new Uint8Array(0);
@@ -73,9 +73,9 @@ export class MachineCalls {
   }
 
   /**
-   * Returns the results, or undefined for a long command, which `goOn` continues. The array is
-   * empty if the machine rejects a batch: none of it is applied, and `takesBatch` returns false for
-   * its entries.
+   * Applies commands and returns their results, or undefined for a long command, which `goOn`
+   * continues. The array is empty if the machine rejects a batch: none of it is applied, and
+   * `takesBatch` returns false for its entries.
    */
   apply(
     entries: readonly Entry[],
@@ -177,7 +177,7 @@ export function isUnfinished(
   );
 }
 
-/** An error that the other replicas may not have hit stops this node. */
+/** Whether an error of `apply` stops this node, because other replicas may not have hit it. */
 function stopsNode(error: unknown): boolean {
   return (
     error instanceof NewerFormatError || error instanceof WrongProgramError || !isRejection(error)

@@ -1,4 +1,4 @@
-/** How far earlier runs of this node may have applied the log. */
+/** Determines how far this node may have applied the log before its restart. */
 import { MIB } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { givenUp, memberOf } from '../../raft/index.ts';
@@ -19,8 +19,8 @@ export class ReplayTarget {
   readonly #store: LogStore;
   readonly #storeId: string;
   /**
-   * The log holds the entry that admitted this store. It follows all entries that the node can have
-   * applied on another store.
+   * Whether a membership in the log names this store. That entry comes after every entry that the
+   * node can have applied on an earlier store.
    */
   #isAdmitted: boolean;
 

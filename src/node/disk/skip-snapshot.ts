@@ -1,10 +1,12 @@
 /**
- * Makes a skip permanent: takes a snapshot after the skipped entry, and compacts the log up to it.
+ * Makes the skip of a log entry (`skipEntries`) permanent: takes a snapshot after the skipped
+ * entry, and compacts the log up to it.
  *
- * Until then the skip is pending, and the node connects only to nodes that have its token. So the
- * leader of the current term has the token, and no node without it holds an entry of that term. The
- * snapshot waits for such an entry. The log of a node without the token then matches no entry that
- * a leader still has. That node gets the snapshot, and never applies the entry from its own log.
+ * Until then the skip is pending, and the node connects only to nodes that have the same skip
+ * token. So the leader of the current term has the token, and no node without the token holds an
+ * entry of that term. The snapshot waits for such an entry. After the compaction, the log of a node
+ * without the token matches no entry that a leader still has. That node gets the snapshot, and
+ * never applies the skipped entry from its own log.
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { Raft, SnapshotMeta } from '../../raft/index.ts';

@@ -8,7 +8,7 @@ import type { Entry } from '../../raft/index.ts';
 
 export const SKIP_TOKEN: RegExp = /^[1-9]\d{0,15}-[0-9a-z]{1,32}-[0-9a-f]{8}$/;
 
-/** The part that stands for the entry's own command. */
+/** The part number of the entry's own command. */
 export const WHOLE_COMMAND = 0;
 
 /** Returns the function that makes the tokens of an entry's parts. */

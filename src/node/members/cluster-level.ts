@@ -1,6 +1,6 @@
 /**
- * Decides which level, and which version of the state machine, the cluster may rise to, and raises
- * them on the leader.
+ * Decides when the cluster's level (its version) and the state machine's version may be raised, and
+ * raises them on the leader.
  */
 import { FIRST_LEVEL, HoldfastError, releaseOf } from '../../base/index.ts';
 import {
@@ -33,7 +33,7 @@ interface ClusterLevelOptions {
   readonly stamp: () => number;
   /** Whether this node bootstrapped or joined its cluster since it was started. */
   readonly isNew: boolean;
-  /** Undefined without an autopilot. */
+  /** Returns the replicas that are not members. Undefined without an autopilot. */
   readonly spares: (() => readonly Known[]) | undefined;
 }
 
@@ -52,7 +52,7 @@ export class ClusterLevel {
   readonly #stamp: () => number;
   readonly #isNew: boolean;
   readonly #spares: ClusterLevelOptions['spares'];
-  /** Since when only `levelDelayMs` keeps the level from rising. */
+  /** When all conditions for raising the level were first met. `levelDelayMs` counts from here. */
   #readySinceMs: number | undefined;
   /** The highest level that this process has logged. */
   #loggedLevel: number;
@@ -121,8 +121,8 @@ export class ClusterLevel {
   }
 
   /**
-   * The current membership, at the highest level and version that all members support. Throws
-   * `membership-refused` with the reason if the level cannot rise.
+   * Returns the current membership, at the highest level and version that all members support.
+   * Throws `membership-refused` with the reason if the level cannot rise.
    */
   target(): MembershipTarget {
     const members = this.members();
@@ -135,13 +135,16 @@ export class ClusterLevel {
   #risen(known: readonly Known[]): MembershipTarget {
     const { voters, learners, promotable, members } = this.#raft.membership;
     const level = Math.max(levelOf(this.#raft.membership), commonLevel(known));
-    // Memberships of the first level cannot name a version.
+    // At the first level, the membership format has no field for a machine version.
     const machineVersion = level > FIRST_LEVEL ? commonVersion(known) : undefined;
     const target = { voters, learners, promotable, members, level, ...this.#timeoutAt(level) };
     return machineVersion === undefined ? target : { ...target, machineVersion };
   }
 
-  /** The cluster-wide election timeout starts as this leader's setting. */
+  /**
+   * Returns this leader's election timeout as the cluster-wide one, if the level supports that and
+   * none is set yet.
+   */
   #timeoutAt(level: number): Pick<Membership, 'electionTimeoutMs'> {
     const isNamed = this.#raft.membership.electionTimeoutMs !== undefined;
     if (level < TIMEOUT_LEVEL || isNamed) return {};
@@ -172,7 +175,9 @@ export class ClusterLevel {
     return this.isUnused() || holder(members) === undefined ? target : undefined;
   }
 
-  /** Whether the log of a new cluster holds only the first entry of each term. */
+  /**
+   * Whether the cluster is new and has no data: its log holds only the first entry of each term.
+   */
   isUnused(): boolean {
     const { snapshotIndex, lastIndex } = this.#raft;
     if (!this.#isNew || this.#raft.termAt(snapshotIndex) !== NO_TERM) return false;
@@ -199,7 +204,7 @@ export class ClusterLevel {
     return missing(members) ?? this.#older(members) ?? this.#silent(members);
   }
 
-  /** Names a member that may have been downgraded since it was last heard. */
+  /** Names a member that is disconnected or silent, and so may have been downgraded unnoticed. */
   unreachable(members: readonly Known[]): string | undefined {
     return missing(members) ?? this.#silent(members);
   }

@@ -27,8 +27,8 @@ export class KnownMembers {
   }
 
   /**
-   * Only a peer that announces its members can vouch for them. Without one, the members are known
-   * by their certificates alone.
+   * Treats the peer whose cluster this node joins as a member, if it announces its members and so
+   * can vouch for them. Otherwise members are verified by their certificates alone.
    */
   joins({ id, address, members = '' }: PeerIdentity): void {
     if (members !== '' && !this.#assumed.has(id)) this.#assumed.set(id, address);

@@ -46,7 +46,10 @@ interface Known {
 export class KnownPositions {
   readonly #known = new Map<NodeId, Known>();
 
-  /** Must be called when the message arrives, before any later hello is checked. */
+  /**
+   * Records the term and log index that a message proves to be on its sender's disk. Call it when
+   * the message arrives, before any later hello is checked.
+   */
   received(message: PeerMessage, { id, storeId, start }: PeerIdentity): void {
     let index = 0;
     switch (message.type) {
@@ -92,7 +95,7 @@ export class KnownPositions {
     }
   }
 
-  /** Why a peer's store must not take part; undefined when it may. */
+  /** Returns the rejection for a peer whose store was rolled back; otherwise undefined. */
   check({ id, storeId, start }: PeerIdentity): ReturnType<TransportHandlers['refuseStore']> {
     const known = this.#known.get(id);
     if (known?.storeId !== storeId || start === undefined) return undefined;

@@ -12,10 +12,10 @@ const NO_NAMES: ReadonlySet<string> = new Set();
 const LOOK_MS = 1_000;
 
 /**
- * The same rules apply as for the cluster's level. Every member, learners included, must have had a
- * version for a while, because a member without it stops. If a member was started with `holdLevel`,
- * an operator decides. In a new cluster, and in a cluster of one, the machines become active before
- * the first command.
+ * Activates machine versions by the same rules as the cluster's level. Every member, learners
+ * included, must have had a version for a while, because a member without it stops. If a member was
+ * started with `holdLevel`, an operator decides. In a new cluster, and in a cluster of one, the
+ * machines become active before the first command.
  */
 export class MachineVersions {
   readonly #runtime: Runtime;
@@ -25,13 +25,19 @@ export class MachineVersions {
    * The versions that all members have, and since when; undefined while this node does not lead.
    */
   #common: { readonly text: string; readonly sinceMs: number } | undefined;
-  /** The versions that need no delay, because an operator approved them or the cluster is new. */
+  /**
+   * The versions that may be activated without `levelDelayMs`, as text: an operator approved them,
+   * or the cluster is new.
+   */
   #approved = '';
   /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
   readonly #lacksDrop: () => boolean;
-  /** The members that this leader has logged as lacking a machine or its newest version. */
+  /**
+   * The last log line about members that lack a machine or its newest version, so it is not
+   * repeated.
+   */
   #loggedLacks = '';
   #nextLookMs = 0;
 
@@ -49,7 +55,8 @@ export class MachineVersions {
   }
 
   /**
-   * Call before the level of a new cluster rises, since that appends an entry and ends `isUnused`.
+   * Logs changes, and approves the machines of a new cluster. Call it before that cluster's level
+   * rises, which appends an entry and so makes `isUnused` false.
    */
   tick(): void {
     if (this.#machine.machines === undefined) return;
@@ -106,7 +113,10 @@ export class MachineVersions {
     this.#approved = textOf(this.#allHave());
   }
 
-  /** See `ClusterView.machines`. Must be polled, since it measures the delay between calls. */
+  /**
+   * Returns the versions that may be activated now; see `ClusterView.machines`. Poll it: the delay
+   * counts from the first call that saw these versions.
+   */
   ready(): Versions {
     const versions = this.#allHave();
     const text = textOf(versions);
@@ -167,7 +177,7 @@ function versionOf({ identity }: Known, name: string): number {
   return identity?.machines?.get(name) ?? 0;
 }
 
-/** Names a connected member that has nothing newer than this version. */
+/** Names a connected member that has no version of the machine above `active`. */
 function lackAmong(members: readonly Known[], name: string, active: number): string | undefined {
   const older = members.find((member) => member.identity && versionOf(member, name) <= active);
   if (older === undefined) return undefined;

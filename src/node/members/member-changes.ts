@@ -21,7 +21,7 @@ import { settleWaiter, failure } from '../runtime/waiter.ts';
 import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
-/** The autopilot would undo these changes. */
+/** Manual changes that are rejected with an autopilot, which would undo them. */
 const BY_HAND: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
 
 function managedError(): HoldfastError {
@@ -35,8 +35,7 @@ interface PendingChange {
   readonly index: LogIndex;
   readonly term: Term;
   /**
-   * The entry of this change is committed. During joint consensus the second entry still has to
-   * follow.
+   * Whether the change's entry is committed. With joint consensus, the final entry still follows.
    */
   entered: boolean;
   isSettled: boolean;
@@ -105,7 +104,10 @@ export class MemberChanges implements LeaderService {
     return true;
   }
 
-  /** A change that leaves too few reachable voters could neither finish nor be rolled back. */
+  /**
+   * Throws if a majority of the new voters is not reachable: the change could neither finish nor be
+   * rolled back.
+   */
   #checkQuorum({ voters }: MembershipTarget): void {
     if (this.#raft.role !== 'leader' || voters.length === 0) return;
     const { membership } = this.#raft;
@@ -128,7 +130,10 @@ export class MemberChanges implements LeaderService {
     return voters.filter((voter) => voter === id || responds(voter));
   }
 
-  /** Before a node may lose its data, every other voter must be reachable, with its own data. */
+  /**
+   * Throws unless the voter may safely drop its data: it must not lead, and every other voter must
+   * be reachable and have its data.
+   */
   #checkStandDown(id: NodeId): void {
     const { role, membership } = this.#raft;
     if (role !== 'leader' || !membership.voters.includes(id)) return;
@@ -143,7 +148,10 @@ export class MemberChanges implements LeaderService {
     if (missing.length > 0) reject(`${missing.join(', ')} cannot be reached`);
   }
 
-  /** Only one current or future voter at a time may be without its data. */
+  /**
+   * Throws if another future voter is still catching up: only one current or future voter at a time
+   * may be without its data.
+   */
   #checkAlone(id: NodeId): void {
     const { role, membership } = this.#raft;
     const { learners, promotable } = membership;
@@ -181,7 +189,9 @@ export class MemberChanges implements LeaderService {
     }
   }
 
-  /** Called for every applied entry. */
+  /**
+   * Settles the changes that this entry completes or supersedes. Called for every applied entry.
+   */
   applied(entry: Entry): void {
     if (this.#pending.length === 0) return;
     for (const change of this.#pending) {
@@ -262,7 +272,10 @@ export function targetOf(
   }
 }
 
-/** The node stays promotable, so it becomes a voter again whatever fails in between. */
+/**
+ * Demotes a voter to a promotable learner, so that it regains its vote even if the reinstall fails
+ * midway.
+ */
 function targetOfStandingDown(membership: Membership, id: NodeId): MembershipTarget {
   const { voters, learners, promotable, members } = membership;
   if (learners.includes(id)) return { voters, learners, promotable, members };

@@ -42,11 +42,12 @@ export class MemberUpdater {
     const member = memberOf(membership, seen.id);
     if (member === undefined) return false;
     if (member.storeId === seen.storeId && member.address === seen.address) return false;
-    // The member still runs on the store that was given up.
+    // The member has not yet deleted the store that the cluster gave up: do not record it again.
     if (member.storeId === givenUp(seen.storeId)) return false;
     const wiped = member.storeId !== '' && member.storeId !== seen.storeId;
     if (!wiped || !membership.voters.includes(seen.id)) return this.#record(membership, seen);
-    // Entries that it acknowledged before it lost its disk must not make it a voter again at once.
+    // Wait until Raft sees the member as inactive. Otherwise entries that it acknowledged before it
+    // lost its disk would get it promoted again at once.
     if (this.#raft.status().progress[seen.id]?.recentlyActive === true) return false;
     return this.#demote(membership, seen.id);
   }
@@ -90,7 +91,8 @@ export function isToBeEmptied({
 }: Pick<NodeStatus, 'id' | 'storeId' | 'membership'>): boolean {
   const recorded = membership === undefined ? undefined : memberOf(membership, id);
   if (recorded === undefined) return false;
-  // A node that is catching up also reads memberships that name its earlier stores.
+  // Compare the store id: a node that is catching up also sees memberships that name its earlier
+  // stores.
   const standsDown = recorded.standsDown === true && recorded.storeId === storeId;
   return standsDown || recorded.storeId === givenUp(storeId);
 }

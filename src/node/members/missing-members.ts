@@ -25,8 +25,8 @@ export class MissingMembers {
   readonly #peers: Peers;
   readonly #address: string;
   /**
-   * Silence counts from here: nodes that wait for an initial member are connected, but send
-   * nothing.
+   * When this node entered its cluster. Earlier silence does not count: nodes that wait for an
+   * initial member are connected, but send nothing.
    */
   readonly #begunMs: number;
   readonly #absent = new Map<NodeId, Absence>();
@@ -80,7 +80,8 @@ export class MissingMembers {
   }
 
   /**
-   * Warns if this node's graceful stop costs the quorum. Its program may mistake it for a client.
+   * Warns if this node's graceful stop breaks the quorum. The embedding program may mistake the
+   * node for a mere client.
    */
   leaves(): void {
     const { id, environment } = this.#runtime;
@@ -128,8 +129,8 @@ export class MissingMembers {
   }
 
   /**
-   * Without a leader, every voter that reaches this node asks for its vote, so silence means none
-   * does.
+   * Warns if no peer can reach this node. Without a leader, every voter that can reach it would ask
+   * for its vote, so a long silence means that none can.
    */
   #watchSelf(): void {
     const { id, environment, settings } = this.#runtime;

@@ -13,7 +13,7 @@ import type { Metadata, NodeId } from '../../raft/index.ts';
  */
 export type OutdatedBy = 'data-in-use' | 'corrupt-data';
 
-/** Stored as the vote, which every store persists. No node has such an id. */
+/** The marks are stored in `votedFor`, which every store persists. No node has such an id. */
 const MARKS: Readonly<Record<OutdatedBy, string>> = {
   'data-in-use': 'superseded by another process on a copy of this store',
   'corrupt-data': 'older than what this store had acknowledged',

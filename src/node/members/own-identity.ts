@@ -79,12 +79,12 @@ export class OwnIdentity {
     this.configuration = configuration;
   }
 
-  /** '' before this node knows its cluster. */
+  /** The id of this node's cluster; '' until the node knows it. */
   get clusterId(): string {
     return this.#hooks.membership()?.clusterId || this.#hooks.joined();
   }
 
-  /** Undefined without the option `skipEntries`. */
+  /** The skip tokens to announce to peers; undefined without the option `skipEntries`. */
   get skips(): SkipIdentity | undefined {
     const { skipEntries: given = [] } = this.#options;
     return given.length === 0 ? undefined : { given, pending: this.#hooks.pendingSkips() ?? given };

@@ -31,9 +31,9 @@ export class OwnMembership {
   readonly #raft: Raft;
   readonly #id: NodeId;
   readonly #storeId: string;
-  /** Since this node was started, a membership has named it with its store. */
+  /** Whether any membership since this node's start has named it with its current store. */
   #wasMember = false;
-  /** The node that sent the last notice. Cleared when a leader is known. */
+  /** The node that sent the last removal notice. Cleared when a leader is known. */
   #removedBy: NodeId | undefined;
 
   constructor(raft: Raft, id: NodeId, storeId: string) {
@@ -43,17 +43,17 @@ export class OwnMembership {
     this.changed();
   }
 
-  /** The membership in the log has changed. */
+  /** Called when the membership in the log has changed. */
   changed(): void {
     this.#wasMember ||= memberOf(this.#raft.membership, this.#id)?.storeId === this.#storeId;
   }
 
-  /** A leader sends only to members, so an earlier notice is obsolete. */
+  /** Forgets a removal notice once a leader is known, since a leader sends only to members. */
   leaderChanged(leader: NodeId | undefined): void {
     if (leader !== undefined) this.#removedBy = undefined;
   }
 
-  /** The notice for a removed node that campaigns; undefined for any other message. */
+  /** Returns a removal notice if the message is a pre-vote request of a removed node. */
   noticeFor(message: Message): ForwardResponse | undefined {
     if (message.type !== 'preVoteRequest') return undefined;
     const { membership, lastIndex } = this.#raft;
@@ -79,13 +79,16 @@ export class OwnMembership {
     };
   }
 
-  /** Receives a response that matches no request of this node: it may be a notice. */
+  /** Handles a response that matches no request of this node, which may be a removal notice. */
   received({ requestId, from, result }: ForwardResponse): void {
     if (requestId !== NOTICE_ID || result.type !== 'error' || result.code !== REMOVED) return;
     if (this.#wasMember && this.#raft.leader === undefined) this.#removedBy = from;
   }
 
-  /** Undefined while this node is a member with its current store, as far as it knows. */
+  /**
+   * Why this node is not a working member: it was removed, was never added, or lost its store.
+   * Undefined if none applies, as far as it knows.
+   */
   get fault(): MembershipFault | undefined {
     const member = memberOf(this.#raft.membership, this.#id);
     if (this.#removedBy !== undefined || (member === undefined && this.#wasMember)) {

@@ -24,7 +24,7 @@ export class PeerAddresses {
   readonly #listed: ReadonlyMap<NodeId, string>;
   readonly #environment: Environment;
   readonly #seen = new Map<NodeId, string>();
-  /** Peers with several addresses that are not connected. */
+  /** The progress through the addresses of each disconnected peer that has several. */
   readonly #searches = new Map<NodeId, Search>();
 
   constructor(listed: ReadonlyMap<NodeId, string>, environment: Environment) {
@@ -32,7 +32,7 @@ export class PeerAddresses {
     this.#environment = environment;
   }
 
-  /** The peer is connected, and has announced its address. */
+  /** Records the address at which a peer was seen, and stops trying its other addresses. */
   seen(id: NodeId, address: string): void {
     this.#seen.set(id, address);
     this.#searches.delete(id);

@@ -1,4 +1,4 @@
-/** Decides from a peer's hello whether it may take part. */
+/** Decides from a peer's hello (its handshake message) whether to accept the connection. */
 import { FIRST_LEVEL, releaseOf } from '../../base/index.ts';
 import { givenUp, levelOf, machineVersionOf, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
@@ -20,8 +20,8 @@ export interface AdmissionHooks {
   /** Undefined before this node knows its cluster. */
   readonly membership: () => Membership | undefined;
   /**
-   * This node, which has no data yet, and one of its peers were started with different peer lists
-   * or configurations; `text` describes the difference.
+   * Called when this node has no data yet, and a peer was started with another peer list or
+   * configuration; `text` describes the difference.
    */
   readonly disagreement: (text: string) => void;
   readonly isLeader: () => boolean;
@@ -58,7 +58,7 @@ export class PeerAdmission {
     if (Math.abs(aheadMs) > SAME_START_MS) return aheadMs > 0;
     const membership = this.#hooks.membership();
     const onRecord = membership && memberOf(membership, present.id)?.address;
-    // The peer list may be older than the last change of the address.
+    // Prefer the membership: the peer list may predate a change of the address.
     const known = onRecord ?? this.#options.peers.get(present.id);
     if (present.address !== newcomer.address) {
       if (present.address === known) return true;
@@ -68,7 +68,7 @@ export class PeerAdmission {
   }
 
   /**
-   * Returns why a peer may not take part, or undefined. The transport has already compared its id
+   * Returns the reason to reject a peer, or undefined. The transport has already compared its id
    * and its cluster with this node's: see `checkPeer`.
    */
   admit(peer: PeerIdentity): string | undefined {
@@ -85,8 +85,8 @@ export class PeerAdmission {
   }
 
   /**
-   * Two processes were started with one id. The one that reaches itself at another node's address
-   * is certainly the misconfigured one.
+   * Rejects a peer with this node's own id. If the node has dialed itself at another node's
+   * address, it is certainly the misconfigured one, and its start fails.
    */
   #namesake(peer: PeerIdentity, membership: Membership | undefined): string {
     const { id, address } = this.#options;
@@ -99,7 +99,10 @@ export class PeerAdmission {
     return text;
   }
 
-  /** Hosts cloned from one image may share a store id, even if the store was empty then. */
+  /**
+   * Rejects a peer with this node's store id. Hosts cloned from one image may share one, even if
+   * the store was empty then.
+   */
   #cloned({ id }: PeerIdentity, membership: Membership | undefined): string {
     const text = `${id} and ${this.#options.id} run on copies of one store`;
     if (membership === undefined && this.#options.peers.has(id)) {
@@ -109,7 +112,8 @@ export class PeerAdmission {
   }
 
   /**
-   * An older release, or older code of the state machine, would diverge from the other replicas.
+   * Rejects a peer whose release or state machine is too old: it would diverge from the other
+   * replicas.
    */
   #outdated(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const level = membership === undefined ? FIRST_LEVEL : levelOf(membership);
@@ -127,7 +131,7 @@ export class PeerAdmission {
     );
   }
 
-  /** A node that is to bootstrap a cluster from a seed joins no other cluster. */
+  /** If this node is to bootstrap a cluster from a seed, rejects peers of any other cluster. */
   #foreign(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const seed = this.#self.seed;
     if (seed === undefined || membership !== undefined || peer.clusterId === '') return undefined;
@@ -135,14 +139,14 @@ export class PeerAdmission {
     const text =
       `${this.#options.id} is to found a cluster from the restored backup ` +
       `${shownDigest(seed.digest)}, but ${peer.id} belongs to another, ${peer.clusterId}`;
-    // A cluster at another address does not prevent the bootstrap.
+    // Fail the start only if that peer runs at a listed address. Otherwise the bootstrap can go on.
     if (this.#options.peers.get(peer.id) === peer.address) {
       this.#hooks.disagreement(`${text}: stop it, or restore on ${peer.id} too`);
     }
     return `wrong cluster: ${text}`;
   }
 
-  /** An earlier cluster, restored from the same backup, may still run. */
+  /** Rejects a peer of an earlier cluster that was restored from the same backup and still runs. */
   #foreignRestore({ id, address, clusterId, start }: PeerIdentity): string | undefined {
     if (start === undefined || start.listenerStoreId === this.#self.storeId) return undefined;
     const own = this.#options.id;
@@ -167,8 +171,8 @@ export class PeerAdmission {
   }
 
   /**
-   * Replicas whose state machines are configured differently would silently diverge. If the log
-   * decides the configuration, only the initial members have to agree.
+   * Rejects a peer whose state machine is configured differently: the replicas would silently
+   * diverge. If the log decides the configuration, only the initial members have to agree.
    */
   #differences(peer: PeerIdentity, membership: Membership | undefined): string | undefined {
     const { id, peers } = this.#options;
@@ -189,8 +193,8 @@ export class PeerAdmission {
   }
 
   /**
-   * A node that is to skip an entry takes part only with nodes that skip it, too. A node learns
-   * from a leader what is committed, so it skips nothing unless a majority has the token.
+   * Rejects a peer unless each side has the other's pending skip tokens. A node learns from a
+   * leader what is committed, so it skips nothing unless a majority has the token.
    */
   #skips(peer: PeerIdentity): string | undefined {
     const own = { id: this.#options.id, skips: this.#self.skips };
@@ -211,7 +215,7 @@ export class PeerAdmission {
     if (present === undefined || present.storeId === peer.storeId) return undefined;
     const recorded = membership && memberOf(membership, peer.id)?.storeId;
     if (recorded !== undefined && recorded === peer.storeId) return undefined;
-    // The connected process runs on a copy of the store that was given up.
+    // The connected process still uses the store that was given up, so the new one replaces it.
     if (recorded === givenUp(present.storeId)) return undefined;
     if (this.#hooks.isLeader() && this.#hooks.isSilent(peer.id)) return undefined;
     return `duplicate node id: another node called ${peer.id} is connected`;

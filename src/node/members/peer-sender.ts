@@ -9,10 +9,10 @@ import { RoundTrips } from './round-trips.ts';
 const HOLD_MS = 3;
 
 /**
- * Sends in order, except for two kinds of messages with `mayWait`:
- * - A heartbeat for reads. Reads need responses from a majority, and enough other followers were
- *   sent one at once. Many reads then share one message to this follower, and if the others are
- *   slow, its response still comes soon.
+ * Sends messages in order. Two kinds, marked `mayWait`, are held for up to `HOLD_MS`:
+ * - A heartbeat that confirms reads, if enough other followers for a majority were sent one at
+ *   once. Many reads then share one message to this follower, and if the other followers are slow,
+ *   its response still comes soon.
  * - A new commit index that nothing on the follower waits for. The next append usually carries it,
  *   which saves 15% of the nodes' CPU time with one put in flight.
  */
@@ -43,8 +43,7 @@ export class PeerSender {
     if (message.type === 'heartbeatRequest') this.#replace(this.#heartbeats, message);
     else if (message.type === 'appendRequest') this.#replace(this.#commits, message);
     else {
-      // The follower may need the commit index for this message, such as a read index or a
-      // transfer.
+      // Send a held commit index first: the follower may need it for a read index or a transfer.
       const commit = this.#commits.get(message.to);
       if (commit !== undefined) this.#transmit(commit);
       this.#commits.delete(message.to);

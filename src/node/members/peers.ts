@@ -83,7 +83,7 @@ export class Peers {
     return this.#known.onRecord(this.#membership());
   }
 
-  /** This node joins the cluster of a peer that has admitted it. */
+  /** Records that this node joins the cluster of `peer`; see `KnownMembers.joins`. */
   joins(peer: PeerIdentity): void {
     this.#known.joins(peer);
   }
@@ -99,7 +99,7 @@ export class Peers {
     const { proposedConfiguration } = this.#self.release;
     const { voters = [], outgoing = [] } = this.#membership() ?? {};
     const present = (id: NodeId): boolean => id === this.#options.id || this.#connected.has(id);
-    // A majority that is not connected may have been started with another.
+    // Require a connected majority: absent voters may have another configuration.
     for (const ids of [voters, outgoing]) {
       if (ids.length > 0 && ids.filter(present).length < majority(ids.length)) return false;
     }
@@ -110,7 +110,10 @@ export class Peers {
     });
   }
 
-  /** The last `StartIdentity.promisedMs` of a node, connected or not. */
+  /**
+   * How long a node withholds its vote after hearing a leader, as it last announced; see
+   * `StartIdentity.promisedMs`. Kept after it disconnects.
+   */
   promisedMs(id: NodeId): number | undefined {
     return this.#promises.get(id);
   }
@@ -153,7 +156,7 @@ export class Peers {
     this.announce();
   }
 
-  /** A member that is not connected may be at this address. Its hello has to prove it. */
+  /** Suggests an address to dial for a disconnected member. The handshake verifies its identity. */
   hint(id: NodeId, address: string): void {
     const membership = this.#membership();
     if (membership === undefined || !isMember(membership, id) || this.#connected.has(id)) return;
@@ -166,7 +169,7 @@ export class Peers {
     return this.#heardAt === undefined ? 0 : this.#options.environment.now() - this.#heardAt;
   }
 
-  /** A message came from this peer. */
+  /** Records that a message arrived from this peer. */
   alive(peer: PeerIdentity): void {
     this.#heardAt = this.#options.environment.now();
     this.#noteAlive(peer);
@@ -219,7 +222,7 @@ export class Peers {
     this.#options.transport.setPeers(addresses);
   }
 
-  /** A node that has found its cluster drops its connections to nodes of other clusters. */
+  /** When this node's cluster id changes, announces it and drops peers of other clusters. */
   #announceCluster(): void {
     const clusterId = this.#self.clusterId;
     const announced = this.#announcedClusterId;
@@ -258,7 +261,7 @@ export class Peers {
     const membership = this.#membership();
     const recorded = membership && memberOf(membership, id)?.storeId;
     if (recorded === undefined || recorded === '' || recorded === storeId) return true;
-    // The node may not have learned yet that its store was given up. It does not vote.
+    // A store that was given up still counts: its node may not know that yet, and has no vote.
     return recorded === givenUp(storeId);
   }
 }

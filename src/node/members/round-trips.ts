@@ -27,7 +27,7 @@ export class RoundTrips {
     const probe = this.#probes.get(from);
     if (probe?.sentAtMs === undefined || probe.term !== term || round < probe.round) return;
     const { environment, instruments } = this.#runtime;
-    // The response to a later round shows that the heartbeat was lost.
+    // A response to a later round means that the measured heartbeat was lost: record nothing.
     if (round === probe.round) {
       instruments.roundTrips.observe(from, (environment.now() - probe.sentAtMs) / 1_000);
     }

@@ -15,7 +15,7 @@ import type { Waiter } from '../runtime/waiter.ts';
 
 /** The node warns from this fraction of the limit on. */
 const WARN_SHARE = 0.8;
-/** Below this fraction it has recovered. */
+/** Below this fraction of the limit, the node logs that memory has recovered. */
 const CALM_SHARE = 0.75;
 /**
  * The approximate memory overhead of an unapplied command beyond its bytes, including its client's.
@@ -24,7 +24,8 @@ const COMMAND_BYTES = 1_500;
 /** Copies of an unapplied command's bytes: one in the log, one in a client in this process. */
 const COPIES = 2;
 /**
- * The smallest operation of a transaction grows the state by at most this many times its length.
+ * A command grows the state by at most this many times its length. The worst case is the smallest
+ * operation of a transaction.
  */
 const MAX_GROWTH_FACTOR = 64;
 
@@ -35,7 +36,7 @@ interface Limit {
   readonly totalOf: NodeId;
 }
 
-/** What is in the log, but not in the state yet. */
+/** The number and size of the commands that are in the log, but not applied yet. */
 interface Unapplied {
   readonly commands: number;
   readonly bytes: number;

@@ -1,4 +1,7 @@
-/** A leader whose state is suspect transfers leadership to a voter whose state is not. */
+/**
+ * A leader whose state may be wrong (`StateMachine.isSuspect`) transfers leadership to a voter
+ * whose state is not suspect.
+ */
 import type { LogIndex, Raft } from '../../raft/index.ts';
 import type { ReliefMessage } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
@@ -61,7 +64,10 @@ export class SuspectHandover {
     }
   }
 
-  /** A node that has applied less than the leader may yet become suspect at the same entry. */
+  /**
+   * Whether this node may offer to take over. It must have applied as far as the leader, since it
+   * could otherwise still become suspect at the same entry.
+   */
   #mayRelieve(index: LogIndex): boolean {
     const { isSuspect, appliedIndex, mayCampaign } = this.#hooks;
     return appliedIndex() >= index && !this.#raft.isBehind && !isSuspect() && mayCampaign();

@@ -28,7 +28,7 @@ export interface CallStages {
  * numbers in an object without allocating memory, unlike fractions.
  */
 export class CallTiming {
-  /** The last reading. */
+  /** The last reading of the clock, in ticks of 1/100 ms. */
   ticks = 0;
   /** The stages of the calls that are being settled now. */
   #takenAt: number | undefined = undefined;
@@ -47,21 +47,24 @@ export class CallTiming {
     return nowMs;
   }
 
-  /** Entries up to `index` were committed just now. */
+  /** Records that the entries up to `index` were committed just now. */
   committed(index: number): void {
     const slot = this.#marks++ % MARKS;
     this.#committed[slot] = index;
     this.#committedAt[slot] = this.ticks;
   }
 
-  /** The commands settled from now on were taken at `takenAt`, and applied at `index`. */
+  /**
+   * Sets what `stages` returns for the next commands: they entered the log at `takenAt`, and were
+   * applied at `index`.
+   */
   applied(takenAt: number, index: number): void {
     this.#takenAt = takenAt;
     this.#doneAt = this.ticks;
     this.#index = index;
   }
 
-  /** The calls settled from now on passed these stages. */
+  /** Sets what `stages` returns for the next calls that are settled. */
   passed(takenAt: number, decidedAt: number | undefined): void {
     this.#takenAt = takenAt;
     this.#decidedAt = decidedAt;
@@ -69,7 +72,7 @@ export class CallTiming {
     this.#index = 0;
   }
 
-  /** The calls settled from now on never left the queue. */
+  /** Clears the stages, so that the next calls settled count as never having left the queue. */
   reset(): void {
     this.#takenAt = undefined;
     this.#decidedAt = undefined;

@@ -19,7 +19,7 @@ export class ClusterClock {
   readonly #longestMs: () => number;
   #time = 0;
   #countedAt = 0;
-  /** The term in which this node has led. */
+  /** The term in which this node last stamped an entry as the leader. */
   #ledTerm: Term | undefined;
   /** The last entry of the log when this node last heard a leader. */
   #lastIndex: LogIndex | undefined;
@@ -43,7 +43,7 @@ export class ClusterClock {
     return Math.floor(this.#time);
   }
 
-  /** This node has handled a message from the current leader. */
+  /** Advances a follower's cluster time. Call after each message from the current leader. */
   heardLeader(): void {
     const { lastIndex, lastTime } = this.#raft;
     const lastTerm = this.#raft.termAt(lastIndex);
@@ -53,7 +53,7 @@ export class ClusterClock {
     this.#lastTerm = lastTerm;
   }
 
-  /** Adds the time since the last call, or restarts at `from`. */
+  /** Sets cluster time to `from`, or without it adds the time since the last call. */
   #count(from: number | undefined): void {
     const now = this.#now();
     this.#time = from ?? this.#time + Math.min(now - this.#countedAt, this.#longestMs());

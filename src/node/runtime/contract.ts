@@ -20,17 +20,19 @@ export type { LogLevel };
 /** Time, randomness and scheduling. The node uses none of these except through this interface. */
 export interface Environment {
   /**
-   * Monotonic ms with fractions. Continues while the process sleeps, as far as the platform can.
+   * Returns monotonic time in ms, with fractions. It also counts time in which the host is
+   * suspended, where the platform allows.
    */
   now(): number;
   /**
-   * The last time, in ms of `now`, at which the host may have been paused without the clock
-   * counting it. No lease from before then is trusted. Absent: never.
+   * Returns the last time, in ms of `now`, at which the host may have been paused without the clock
+   * counting it. No lease from before then is trusted. If absent, no pause is assumed.
    */
   leaptAt?(): number;
   /**
-   * Ms since 1970. Used for the expiry of logins, and for log indexes that must grow between
-   * clusters restored from the same backup. Absent: these indexes follow from the backup alone.
+   * Returns the wall-clock time in ms since 1970. Used for the expiry of logins, and for log
+   * indexes that must grow between clusters restored from the same backup. If absent, these indexes
+   * follow from the backup alone.
    */
   date?(): number;
   /** Calls `callback` once, not before `delayMs` has passed; returns a function that cancels it. */
@@ -45,7 +47,7 @@ export interface Environment {
    * time left. For simulations, whose clock does not advance within an iteration. Absent: never.
    */
   endsTurn?(): boolean;
-  /** Uniform in [0, 1). */
+  /** Returns a uniform random number in [0, 1). */
   random(): number;
   /** A new unguessable id, such as a store id. */
   newId(): string;
@@ -69,8 +71,9 @@ export interface JoinedCluster {
 }
 
 /**
- * Writes and reads the notes that leaders put into the log. From level 3 on, the first entry of
- * each term has one. Another follows when it is outdated.
+ * Writes and reads notes: data that leaders put into no-op entries, such as the wall-clock date.
+ * From cluster level 3 on, the first entry of each term has a note. Another follows when it is
+ * outdated.
  */
 export interface LogNoteKeeper {
   /** Returns the note for an entry of this cluster time. The note is valid from that entry on. */
@@ -97,17 +100,19 @@ export interface NodeOptions {
   readonly store: LogStore;
   readonly transport: Transport;
   readonly stateMachine: StateMachine;
-  /** Absent: the log has no notes. */
+  /** Writes and reads the log's notes. If absent, the log has none. */
   readonly notes?: LogNoteKeeper | undefined;
   readonly environment: Environment;
   readonly settings: NodeSettings;
   /** The memory that this node has for the state; absent: it does not limit the state. */
   readonly stateBudget?: StateBudget | undefined;
-  /** While this node leads, the membership follows the replicas that send offers to join. */
+  /** Makes the leader adjust the membership to the running replicas, aiming at `voters` voters. */
   readonly autopilot?: { readonly voters: number } | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
-  /** The tokens of the parts of log entries that are not applied: see `EntrySkips`. */
+  /**
+   * Tokens that name log entries, or parts of them, to skip instead of applying: see `EntrySkips`.
+   */
   readonly skipEntries?: readonly string[];
   /** The highest level that this node supports: for tests of clusters with two releases. */
   readonly newestLevel?: number;
@@ -120,22 +125,24 @@ export interface NodeOptions {
    * a follower may learn of commits up to 3 ms later. Absent: something always waits.
    */
   readonly isObserved?: () => boolean;
-  /** This node now knows another leader, or none: see `status()`. */
+  /** Called when this node learns of another leader, or loses its leader: see `status()`. */
   readonly onLeaderChanged?: () => void;
   /**
    * Called with the term once this node leads and has applied everything that was committed before,
    * and with undefined when it no longer leads.
    */
   readonly onLeadership?: ((term: number | undefined) => void) | undefined;
-  /** The node cannot continue (broken invariant, failed restore) and has stopped itself. */
+  /**
+   * Called when the node has stopped itself after a fatal error (broken invariant, failed restore).
+   */
   readonly onFatal?: (error: HoldfastError) => void;
 }
 
 /** The calls that a replica makes to its node. */
 export interface AutopilotCalls {
   /**
-   * Handles an offer from a replica of this cluster, or of none. Returns undefined unless this node
-   * leads.
+   * Handles a replica's offer to join, and returns its assigned role. The replica belongs to this
+   * cluster, or to none yet. Returns undefined unless this node leads.
    */
   place(offer: Offer): Placement | undefined;
   /** All replicas; undefined unless this node leads. */
@@ -162,8 +169,8 @@ export interface CommandHolder {
 
 export interface ProposeOptions extends CallOptions {
   /**
-   * Once a large command is in the log, the holder gets the log's bytes, so that no second copy
-   * stays.
+   * Once a large command is in the log, `holder.command` is pointed at the log's bytes, so that the
+   * caller's copy can be freed.
    */
   readonly holder?: CommandHolder;
 }
@@ -260,7 +267,7 @@ export interface NodeStatus {
   readonly address: string;
   /** `spare`: a replica that holds no data. */
   readonly role: Role | 'joining' | 'stopped' | 'spare';
-  /** Only for a replica that was started with `discover`. */
+  /** The state of discovery. Present only for a replica that was started with `discover`. */
   readonly replica?: ReplicaStatus;
   readonly term: number;
   readonly leader: NodeId | undefined;
@@ -272,7 +279,7 @@ export interface NodeStatus {
   readonly lastIndex: number;
   /**
    * The last entry that this node may have acknowledged before its start. Until it is applied, the
-   * state may lack acknowledged writes. Absent until this node takes part.
+   * state may lack acknowledged writes. Absent until this node is in a cluster.
    */
   readonly inheritedIndex?: number;
   readonly clusterTime: number;
@@ -294,15 +301,15 @@ export interface NodeStatus {
   /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
   readonly blockedLoop?: string;
   readonly pendingCommands: number;
-  /** Absent until this node takes part. */
+  /** The cluster's level (its version). Absent until this node is in a cluster. */
   readonly level?: LevelStatus;
-  /** Absent when nothing limits the state. */
+  /** The memory that the state uses, and its limit. Absent when nothing limits the state. */
   readonly state?: StateCapacityStatus;
-  /** Absent while no member supports a version of the state machine above 1. */
+  /** The state machine's active version. Absent while no member supports a version above 1. */
   readonly machine?: MachineVersionStatus;
-  /** Absent while no member hosts any machine. */
+  /** The hosted state machines and their versions. Absent while no member hosts any. */
   readonly machines?: readonly NamedMachineStatus[];
-  /** Absent while there are none. */
+  /** The hosted state machines that were dropped. Absent while there are none. */
   readonly droppedMachines?: readonly DroppedMachine[];
   /** Why this node's last snapshot was not saved; absent when it was. */
   readonly snapshotFailure?: SnapshotFailure;
@@ -330,8 +337,8 @@ export type MembershipChange =
    */
   | { readonly type: 'standDown'; readonly id: NodeId }
   /**
-   * Ignores this store of a learner from now on, whether or not the membership records it yet. The
-   * next store with which the learner connects counts.
+   * Makes the cluster ignore this store of a learner from now on, whether or not the membership
+   * records it yet. The next store with which the learner connects is recorded instead.
    */
   | { readonly type: 'giveUpStore'; readonly id: NodeId; readonly storeId: string };
 
@@ -398,7 +405,7 @@ export interface RaftNode {
    */
   readonly level?: number | undefined;
   /**
-   * The highest index that an earlier run of this node may have applied. `Infinity` while the node
+   * The highest index that this node may have applied before its restart. `Infinity` while the node
    * starts, and on an empty store until the cluster has filled it. Absent: 0.
    */
   readonly replayTarget?: number;
@@ -409,7 +416,9 @@ export interface RaftNode {
   unreplayed?(): AsyncIterable<readonly Entry[]>;
   /** The members by id. A new object after each change. Absent: not known. */
   readonly members?: Membership['members'] | undefined;
-  /** Absent without the option `autopilot`, and until this node takes part in its cluster. */
+  /**
+   * The calls for replicas. Absent without the option `autopilot`, and until this node is running.
+   */
   readonly autopilot?: AutopilotCalls | undefined;
   /** The store's last write has failed, and no later one has succeeded. */
   readonly hasStoreFailed?: boolean;

@@ -19,7 +19,10 @@ export interface SchedulerHooks {
   readonly failed: (error: unknown) => void;
 }
 
-/** Never calls `iterate` reentrantly, nor after it has thrown or the loop was stopped. */
+/**
+ * Runs the iterations. Never calls `iterate` reentrantly, nor after it has thrown or the loop was
+ * stopped.
+ */
 export class LoopScheduler {
   readonly #environment: Environment;
   readonly #delays: Histogram;
@@ -33,7 +36,8 @@ export class LoopScheduler {
   /** When the timer is due; Infinity without one. */
   #timerDueAt = Infinity;
   /**
-   * When the next iteration is due at the latest. Time spent in the last one does not make it late.
+   * The time from which the next iteration counts as late. It is never before the end of the last
+   * iteration.
    */
   #iterationDueAt = Infinity;
 
@@ -50,8 +54,9 @@ export class LoopScheduler {
   }
 
   /**
-   * Runs an iteration at once for the completion, so that work that waited for the disk waits no
-   * longer. A completion posted during an iteration is handled by that iteration or the next.
+   * Queues the completion of an asynchronous step and runs an iteration at once, so that work that
+   * waited for the disk is not delayed. A completion posted during an iteration is handled by that
+   * iteration or the next.
    */
   post(completion: () => void): void {
     if (this.#stopped) return;
@@ -81,18 +86,23 @@ export class LoopScheduler {
     this.#postpones = true;
   }
 
-  /** Keeps a timer that is due early enough, so most iterations set none. */
+  /**
+   * Sets the timer for the next iteration. An existing timer that fires early enough is kept, so
+   * most iterations set none.
+   */
   #setTimer(): void {
     const dueAt = this.#hooks.nextIterationAt();
     const stays = this.#postpones ? this.#timerDueAt === dueAt : this.#timerDueAt <= dueAt;
     this.#postpones = false;
     if (stays || this.#stopped) return;
     const now = this.#environment.now();
-    // After a stall, a heartbeat may be read before the late timer fires.
+    // Record the delay here too: after a stall, a heartbeat may cancel the late timer before it
+    // fires.
     if (now > this.#timerDueAt) this.#delays.observe((now - this.#timerDueAt) / 1000);
     this.#cancelTimer?.();
     this.#timerDueAt = dueAt;
-    // Timers truncate fractions. One that fires early would find nothing due, and be set again.
+    // Round up, since timers truncate fractions. An early timer would find nothing due, and be set
+    // again.
     const delayMs = Math.max(1, Math.ceil(dueAt - now));
     this.#cancelTimer = this.#environment.setTimer(delayMs, () => {
       this.#timerDueAt = Infinity;

@@ -34,7 +34,7 @@ export class LoopStalls {
     return `the event loop was blocked for ${Math.round(this.#lastMs)} ms. ${REMEDY}`;
   }
 
-  /** A loop iteration begins `lateMs` after it was due. */
+  /** Records that a loop iteration began `lateMs` after it was due. */
   late(lateMs: number): void {
     if (lateMs < STALL_MS) return;
     this.#totalMs += lateMs;

@@ -4,7 +4,7 @@ import { callGuarded, dateNow, printToStderr } from '../../system/index.ts';
 
 interface KeptLogOptions {
   readonly id?: string;
-  /** Receives the lines too. Absent: warnings and errors go to standard error. */
+  /** Receives each logged line. If absent, warnings and errors go to standard error. */
   readonly log?: (level: LogLevel, line: string) => void;
   /** The lowest level that is logged; `info` by default. */
   readonly logLevel?: LogLevel;
@@ -13,13 +13,16 @@ interface KeptLogOptions {
 }
 
 interface KeptLine {
-  /** In ms since 1970. */
+  /** When the line was logged, in ms since 1970. */
   readonly at: number;
   readonly level: LogLevel;
   readonly text: string;
 }
 
-/** Lines are kept in two halves of this many characters. Each line counts `LINE_CHARS` extra. */
+/**
+ * The size of each of the two buffers of recent lines, in characters. Each line counts `LINE_CHARS`
+ * extra.
+ */
 const HALF_CHARS = 512 * 1024;
 const LINE_CHARS = 64;
 
@@ -30,7 +33,7 @@ let hasPrinted = false;
 export class NodeLogger {
   readonly #options: KeptLogOptions;
   #level: LogLevel;
-  /** Once the newer half is full, it replaces the older one. */
+  /** The previous buffer of lines. `#newer` replaces it when full. */
   #older: readonly KeptLine[] = [];
   #newer: KeptLine[] = [];
   #newerChars = 0;

@@ -53,17 +53,17 @@ export function raftOptions(
 }
 
 /**
- * How long a node withholds its vote after it heard a leader. The first tick may come at once, so
- * it does not count.
+ * Returns how long a node withholds its vote after it heard a leader, in ms. The first tick may
+ * come at once, so it does not count.
  */
 export function promiseOf(settings: NodeSettings): number {
   return (paces(settings).electionTicks - 1) * settings.tickMs;
 }
 
 /**
- * Nodes of one cluster may have ticks of different lengths. Whatever the length, each node
- * withholds its vote for at least nine tenths of the election timeout, and leases are shorter than
- * that.
+ * Converts the timeouts to ticks. Nodes of one cluster may have ticks of different lengths.
+ * Whatever the length, each node withholds its vote for at least nine tenths of the election
+ * timeout, and leases are shorter than that.
  */
 function paces({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): TickSettings {
   const leastTicks = Math.ceil((LEAST_PROMISE * electionTimeoutMs) / tickMs) + 1;

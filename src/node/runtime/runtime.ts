@@ -16,7 +16,7 @@ export interface Runtime {
   readonly instruments: Instruments;
   /** Records the stages of calls. */
   readonly clock: CallTiming;
-  /** Absent if there is no main loop. */
+  /** Tracks stalls of the event loop. Absent if there is no main loop. */
   readonly stalls?: LoopStalls;
   /** See `StateMachine`. */
   readonly joinedIn?: StateMachine['joinedIn'];

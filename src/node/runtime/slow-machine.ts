@@ -18,7 +18,10 @@ export class SlowMachineMonitor {
     this.#runtime = runtime;
   }
 
-  /** `what` names the state machine's work, as a phrase to follow "to". */
+  /**
+   * Warns if a call of the state machine was slow. `what` names the work, such as "apply a
+   * command".
+   */
   took(what: string, tookMs: number): void {
     if (tookMs > this.#runtime.settings.electionTimeoutMs * SHARE) this.#warn(what, tookMs);
   }

@@ -24,7 +24,8 @@ export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environme
       const timer = setTimeout(callback, delayMs);
       return () => clearTimeout(timer);
     },
-    // The check phase follows the poll phase, so all sockets with data have been read by then.
+    // `setImmediate` runs after the event loop's poll phase, so all sockets with data have been
+    // read by then.
     defer: (callback) => {
       setImmediate(callback);
     },

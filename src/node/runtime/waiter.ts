@@ -10,8 +10,9 @@ export interface ResultBatch {
 }
 
 /**
- * There is one for each command, so it is small and has one shape. Either `done` is set (a caller
- * of this node), or `batch` and `slot` (a caller of another node, which forwarded the request).
+ * A pending call. One exists for each command, so it is small and always has the same fields.
+ * Either `done` is set (a caller of this node), or `batch` and `slot` (a caller of another node,
+ * which forwarded the request).
  */
 export interface Waiter {
   /** The bytes as they arrived. Once a large command is in the log, a view of the log's bytes. */
@@ -20,9 +21,9 @@ export interface Waiter {
   readonly done: ((result: CallResult) => void) | undefined;
   readonly batch: ResultBatch | undefined;
   readonly slot: number;
-  /** By the environment's clock. */
+  /** When the call times out, in ms of `Environment.now`. */
   readonly deadline: number;
-  /** In ticks of `CallTiming`; 0 for a command that is not measured. */
+  /** When the call arrived, in ticks of `CallTiming`; 0 if its latency is not measured. */
   readonly arrivedAt: number;
 }
 

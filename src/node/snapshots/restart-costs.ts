@@ -15,7 +15,7 @@ const WRITE_MS_PER_BYTE = 1.5 / MIB;
 /** Restoring a state takes about this many times as much CPU time as saving it. */
 const RESTORE_PER_SAVE = 2;
 
-/** Milliseconds for each byte of the state; see `SaveEffort`. */
+/** The costs of saving, in ms per byte of the state; see `SaveEffort`. */
 type Rates = Pick<SaveEffort, 'workMs' | 'durationMs'>;
 
 /** These rates apply until the node has saved a large state. */
@@ -29,7 +29,7 @@ interface Mark {
 
 export class RestartCosts {
   readonly #applier: { readonly workedMs: number };
-  /** The time to read all entries that this node has applied. */
+  /** The estimated time to read from the store all entries that this node has applied. */
   #readMs = 0;
   #rates = ASSUMED;
   #snapshot: Mark = { replayMs: 0, stateBytes: 0 };
@@ -48,7 +48,7 @@ export class RestartCosts {
     this.#readMs += READ_MS_PER_ENTRY + READ_MS_PER_BYTE * entry.data.length;
   }
 
-  /** A snapshot of the current state is being saved. */
+  /** Records that saving a snapshot of the current state has begun. */
   saving(stateBytes: number): void {
     this.#attempt = { replayMs: this.#replayMs, stateBytes };
   }
@@ -56,13 +56,13 @@ export class RestartCosts {
   saved(effort: SaveEffort): void {
     this.#snapshot = this.#attempt;
     const { stateBytes } = this.#snapshot;
-    // A small snapshot can show that saving is slow, but not that a large one would be quick.
+    // A small snapshot may only raise the rates: it cannot show that a large one would be quick.
     const rate = (name: keyof Rates): number =>
       Math.max(effort[name] / countedBytes(stateBytes), isLarge(stateBytes) ? 0 : ASSUMED[name]);
     this.#rates = { workMs: rate('workMs'), durationMs: rate('durationMs') };
   }
 
-  /** A snapshot has replaced the state. */
+  /** Records that a snapshot has replaced the state. */
   restored(stateBytes: number): void {
     this.saving(stateBytes);
     this.#snapshot = this.#attempt;
@@ -95,7 +95,10 @@ export class RestartCosts {
   }
 }
 
-/** All small states count alike: fixed costs dominate, and a machine may not report its size. */
+/**
+ * Counts a state as at least `MAX_COMMON_BYTES`: below that, fixed costs dominate, and some
+ * machines report no size.
+ */
 function countedBytes(stateBytes: number): number {
   return Math.max(stateBytes, MAX_COMMON_BYTES);
 }

@@ -45,8 +45,9 @@ export function saveShutdownSnapshot(
 }
 
 /**
- * A leader that is killed while it saves would leave the cluster without one for an election
- * timeout. The node may still be elected again, so the cluster keeps a leader if all nodes stop.
+ * Transfers leadership before saving, since a leader killed meanwhile would leave the cluster
+ * leaderless for an election timeout. The node may still be elected again, so the cluster keeps a
+ * leader if all nodes stop.
  */
 function transferLeadership(raft: Raft): void {
   const { successor } = raft;

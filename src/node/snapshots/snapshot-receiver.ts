@@ -31,7 +31,7 @@ class ChunkFeed implements AsyncIterable<Uint8Array> {
     this.push(data, () => {});
   }
 
-  /** The consumer's next pull rejects with this. */
+  /** Makes the consumer's next pull reject with `error`. */
   fail(error: Error): void {
     this.#error = error;
     this.#wake?.();
@@ -87,7 +87,7 @@ export class SnapshotReceiver {
   received(chunk: SnapshotChunkRequest): void {
     let staging = this.#staging;
     if (staging?.finishing === true) {
-      // This snapshot can no longer be abandoned: the sender of another one has to send it again.
+      // The store is already finishing a snapshot. The sender of a different one must start over.
       if (isSame(staging.meta, chunk.snapshot) && chunk.last) staging.pending = chunk;
       else this.#correct(chunk, 0);
       return;
@@ -105,10 +105,10 @@ export class SnapshotReceiver {
   }
 
   /**
-   * Sends the offset at which the sender should continue. If every duplicate chunk got an immediate
-   * response, each response would fetch another chunk, and the duplicates would never end. So no
-   * second response follows right after one. Only the last chunk then gets a delayed response,
-   * since the Raft core waits for it.
+   * Responds to an unexpected chunk with the offset at which the sender should continue. Each
+   * response fetches another chunk, so responding to every duplicate would keep duplicates coming
+   * forever. Within `#pauseMs` of a response, such a chunk is therefore ignored. Only the last
+   * chunk gets a delayed response, since the Raft core waits for it.
    */
   #correct(chunk: SnapshotChunkRequest, nextOffset: number): void {
     const { environment } = this.#runtime;

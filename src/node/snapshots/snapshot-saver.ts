@@ -15,11 +15,14 @@ import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
  * A running node saves a large state once that shortens a restart by `leastGainMs`, and by
- * `gainPerSave` times the CPU time of saving. So these snapshots add a quarter to the time of
- * `apply`.
+ * `gainPerSave` times the CPU time of saving. So these snapshots cost at most a quarter of the time
+ * spent in `apply`.
  */
 const RUNNING = { leastGainMs: 1000, gainPerSave: 4 };
-/** A stopping node has no other work, and a restart is certain. So a smaller gain is enough. */
+/**
+ * The thresholds for a stopping node. They are lower: it has no other work, and a restart is
+ * certain.
+ */
 const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
 /** A suspect state is saved anyway once this many snapshots were due, or the disk would fill. */
 const SUSPECT_POINTS = 10;
@@ -39,7 +42,7 @@ interface SaverHooks {
 
 /** The last snapshot that this node saved since its start. */
 interface SavedSnapshot {
-  /** By the environment's clock. */
+  /** When the snapshot was saved, in ms of `Environment.now`. */
   readonly atMs: number;
   readonly tookMs: number;
 }
@@ -70,7 +73,10 @@ export class SnapshotSaver {
   /** The throttle of the snapshot that is being saved. */
   #underWay: SnapshotThrottle | undefined;
   #isHurried = false;
-  /** Snapshot points that were passed within a batch, or while the stored log was replayed. */
+  /**
+   * How many scheduled snapshots are overdue, for example because they fell within a batch or the
+   * replay of the stored log.
+   */
   #duePoints = 0;
   /** The size of the state after the last applied entry; undefined before the first. */
   #bytes: number | undefined;
@@ -116,13 +122,16 @@ export class SnapshotSaver {
     return this.#underWay !== undefined;
   }
 
-  /** This node's rank among the members, from 0 to 1. */
+  /** This node's rank among the members, from 0 to 1. It staggers their snapshots. */
   #staggerAt(index: LogIndex): number {
     const ids = Object.keys(this.#raft.membershipAt(index).members);
     return ids.filter((id) => id < this.#runtime.id).length / Math.max(ids.length, 1);
   }
 
-  /** The only member of a cluster needs no other node to apply its log after a restart. */
+  /**
+   * Whether changes of permissions are missing from the last snapshot. Always false for a sole
+   * member, which can apply its log after a restart without a quorum.
+   */
   get #lacksPermissions(): boolean {
     return this.#permissions.exist && Object.keys(this.#raft.membership.members).length > 1;
   }
@@ -157,7 +166,10 @@ export class SnapshotSaver {
     else this.#save(entry);
   }
 
-  /** See `StateMachine.isSuspect`. */
+  /**
+   * Whether snapshots are postponed to keep the log of a suspect state; see
+   * `StateMachine.isSuspect`.
+   */
   get #keepsLog(): boolean {
     return this.#stateMachine.isSuspect === true && this.#duePoints < SUSPECT_POINTS;
   }
@@ -177,11 +189,11 @@ export class SnapshotSaver {
   #saveDrop(): void {
     if (this.#drops === this.#dropped.asked) return;
     this.#dropped.asked = this.#drops;
-    // A failure is logged, and the next snapshot serves as well.
+    // Ignore a failure: it is logged, and any later snapshot records the drop too.
     this.saveNow().catch(() => undefined);
   }
 
-  /** The size only spaces the snapshots, so the node continues if `snapshotBytes` throws. */
+  /** Returns `snapshotBytes`, or 0 if it throws. The size only affects when snapshots are taken. */
   #stateBytes(): number {
     try {
       return this.#stateMachine.snapshotBytes ?? 0;
@@ -196,8 +208,8 @@ export class SnapshotSaver {
   }
 
   /**
-   * Saves a large state if a point was passed earlier, or if the next one is slow to come. Saves
-   * any state some time after its permissions have changed.
+   * Starts a snapshot that was postponed, or that is due early: a large state whose next snapshot
+   * point is slow to come, or any state some time after its permissions have changed.
    */
   tick(): void {
     this.serveRequests();
@@ -346,7 +358,7 @@ export class SnapshotSaver {
     this.#last = { atMs, tookMs: atMs - this.#startedAt };
     this.#runtime.instruments.snapshots.add(1);
     this.#failure = undefined;
-    // Otherwise a newer snapshot was received while this one was being written.
+    // Skip this if a newer snapshot was received while this one was being written.
     if (this.#raft.snapshotIndex < meta.index) {
       this.#raft.snapshotSaved(meta);
       const through = (meta.index - this.#runtime.settings.trailingEntries) as LogIndex;

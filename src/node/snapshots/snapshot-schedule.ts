@@ -5,25 +5,37 @@ import type { Entry, LogIndex } from '../../raft/index.ts';
 const ENTRY_OVERHEAD_BYTES = 32;
 /** A state up to this size is written so quickly that snapshots need no extra spacing. */
 const SMALL_STATE_BYTES = 1024 * 1024;
-/** The log between two snapshots has this many times the size of the state ... */
+/** Between two snapshots, the log grows to this many times the size of the state. */
 const LOG_PER_STATE = 8;
-/** ... but at most this many times `everyBytes`, as long as that is more than the state. */
+/**
+ * Caps the log between two snapshots at this many times `everyBytes`, or at the state's size if
+ * that is larger.
+ */
 const MAX_INTERVALS = 8;
 /**
- * Up to this size of the state, all members save at the same points. Saving a larger one keeps a
- * node busy for so long that the members save in staggered slots.
+ * Up to this state size, all members take snapshots at the same log indexes. Saving a larger state
+ * keeps a node busy for so long that each member gets its own indexes ("slots").
  */
 export const MAX_COMMON_BYTES: number = 8 * 1024 * 1024;
 /**
- * The period of the slots is rounded down to one of this many lengths per power of two. So it is
- * the same for members that counted slightly different numbers of entries.
+ * The distance between a member's slots is rounded down to one of this many lengths per power of
+ * two. So it is the same for members that counted slightly different numbers of entries.
  */
 const PERIODS_PER_DOUBLING = 4;
-/** A large state is worth saving once this fraction of the log up to the next point is written. */
+/**
+ * A large state may be saved early once the log has covered this fraction of the distance to the
+ * next snapshot point.
+ */
 const EARLY_PART = 0.25;
-/** It is then saved early if the log grows by at most this fraction within `QUIET_MS`. */
+/**
+ * The log counts as quiet, which triggers that early snapshot, if within `QUIET_MS` it grows by at
+ * most this fraction of its size between two snapshots.
+ */
 const QUIET_PART = 1 / 64;
-/** Members wait up to twice this long, by their rank, so that they do not save together. */
+/**
+ * How long the log must be quiet before an early snapshot. Members wait up to twice this long, by
+ * their rank, so that they do not save together.
+ */
 const QUIET_MS = 2 * 60 * 1000;
 
 interface PointHooks {
@@ -59,11 +71,11 @@ export class SnapshotSchedule {
   #bytes = 0;
   /** The log index of this member's next slot; undefined until halfway to the next point. */
   #slot: number | undefined;
-  /** The first size of a large state since the last point. */
+  /** The state's size when it was first seen to be large since the last snapshot point. */
   #firstBytes: number | undefined;
   /** Since when the log has hardly grown, and its size then; undefined before the first check. */
   #quiet: { readonly since: number; readonly bytes: number } | undefined;
-  /** A snapshot that was due is missing. */
+  /** Whether a snapshot that was due has not been saved. */
   #isOwed = false;
 
   constructor(everyEntries: number, everyBytes: number, hooks: PointHooks) {
@@ -105,12 +117,12 @@ export class SnapshotSchedule {
     return isLarge(stateBytes) && (this.#isOwed || this.#hasCome(EARLY_PART, stateBytes));
   }
 
-  /** A snapshot was due and is missing: it failed, or another one was being saved. */
+  /** Records that a due snapshot was not saved: it failed, or another one was being saved. */
   missed(): void {
     this.#isOwed = true;
   }
 
-  /** A snapshot is being taken at the last entry, which need not be a point. */
+  /** Records that a snapshot is taken at the last entry, which need not be a snapshot point. */
   taken(stateBytes: number): void {
     if (isLarge(stateBytes)) this.restart();
   }
@@ -120,7 +132,7 @@ export class SnapshotSchedule {
     const isFar =
       this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
     if (!isFar || stateBytes <= SMALL_STATE_BYTES) return isFar;
-    // A snapshot frees no space for log that has only added to the state, as an import does.
+    // Discount log that only grew the state, as an import does: a snapshot frees no space for it.
     const grownBytes = Math.max(0, stateBytes - (this.#firstBytes ?? stateBytes));
     if (this.#bytes - grownBytes >= part * this.#logFor(stateBytes)) return true;
     return isLarge(stateBytes) && this.#hooks.payback(stateBytes) >= part;

@@ -15,7 +15,7 @@ interface Transfer {
   reader: SnapshotReader | undefined;
   /** The chunk that is to be sent next. */
   request: SnapshotReadRequest | undefined;
-  /** The chunk is being read from the store. */
+  /** Whether the chunk is being read from the store. */
   reading: boolean;
   usedAt: number;
 }
@@ -165,7 +165,7 @@ export class SnapshotSender {
   #closeReader(transfer: Transfer): void {
     const { reader } = transfer;
     transfer.reader = undefined;
-    // This node needs nothing more from the reader, even if closing it fails.
+    // Ignore a failure to close: the reader is no longer needed.
     reader?.close().catch(() => {});
   }
 }

@@ -5,14 +5,14 @@ import type { Environment } from '../runtime/contract.ts';
 import { nextTurn, pause } from '../runtime/runtime.ts';
 import type { SnapshotContext, StateMachine } from '../runtime/state-machine.ts';
 
-/** Larger chunks are split, since a store writes each at once. */
+/** Larger chunks are split, since a store writes each chunk without yielding. */
 export const MAX_CHUNK_BYTES: number = 1024 * 1024;
 /**
  * The node pauses this many times as long as it spends on making chunks, so that saving takes at
  * most a quarter of the time. Time spent on other work counts as a pause.
  */
 const REST_PER_WORK = 3;
-/** The excess of a pause is credited to the next chunks, up to this much. */
+/** If a pause lasts longer than required, later pauses are shortened by up to this much. */
 const MAX_CREDIT_MS = 10;
 /** Yield to the event loop after this many bytes, however quickly they were made. */
 const TURN_BYTES = 256 * 1024;
@@ -37,16 +37,19 @@ export interface SnapshotStream {
 
 export interface StreamHooks {
   readonly isStopped: () => boolean;
-  /** The reader may retain chunks, so each is copied. */
+  /**
+   * Whether the consumer may retain chunks. If so each is copied, since the state machine may reuse
+   * its buffer.
+   */
   readonly mayKeep: boolean;
   /** Called when a chunk had more than `MAX_CHUNK_BYTES`. */
   readonly divided?: (bytes: number) => void;
 }
 
 /**
- * Takes the snapshot and requests its first chunk at once. A generator runs only when asked: if the
- * store were slow to ask, the snapshot would show the state of a later entry, which a restart would
- * then apply again.
+ * Takes the snapshot and requests its first chunk at once, because a generator starts only at its
+ * first `next`. If that were left to a slow store, the snapshot would show the state of a later
+ * entry, which a restart would then apply again.
  */
 export function takeSnapshot(
   machine: StateMachine,
@@ -56,7 +59,7 @@ export function takeSnapshot(
 ): SnapshotStream {
   const stream = beginSnapshot(machine, context);
   const first = stream.next();
-  // The consumer of the chunks gets this error.
+  // Avoid an unhandled rejection: the consumer of the chunks gets the error later.
   first.catch(() => {});
   const pace = new SnapshotThrottle(environment);
   return {
@@ -83,11 +86,13 @@ export function beginSnapshot(
 }
 
 /**
- * Passes on a few chunks, then yields to the event loop and pauses. A synchronous store would
- * otherwise take all chunks in one event loop turn and block everything else. And an event loop
- * that never sleeps receives messages in smaller and smaller batches, which cost several times as
- * much. On a busy node a turn lasts longer than the pause that is due, so one small chunk per turn
- * would take minutes.
+ * Passes on a few chunks, then yields to the event loop and pauses.
+ * - Without yielding, a synchronous store would take all chunks in one event loop turn and block
+ *   everything else.
+ * - Without pausing, the event loop would receive messages in smaller and smaller batches, which
+ *   cost several times as much.
+ * - With only one small chunk per turn, a snapshot would take minutes on a busy node, whose turns
+ *   last longer than the pause that is due.
  */
 async function* paced(
   first: Promise<IteratorResult<Uint8Array>>,
@@ -121,7 +126,7 @@ export class SnapshotThrottle {
   /** The bytes passed on since the last yield to the event loop, and the time spent on them. */
   #turnBytes = 0;
   #turnMs = 0;
-  /** The pause that is due; below 0 when the node paused longer. */
+  /** How long the node still has to pause; negative if it has paused longer than required. */
   #owedMs = 0;
   #restPerWork = REST_PER_WORK;
   readonly #begunAt: number;
@@ -168,7 +173,8 @@ export class SnapshotThrottle {
   async rest(): Promise<void> {
     this.#rested();
     const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < SHORTEST_REST_MS;
-    // A simulation's clock does not advance within an event loop turn, so there every chunk yields.
+    // Skip the yield only if time has passed. A simulation's clock stands still within an event
+    // loop turn, so there every chunk yields.
     if (isShort && this.#turnMs > 0) return;
     // A timer alone could fire in the same event loop turn, before any message is read.
     await nextTurn(this.#environment);

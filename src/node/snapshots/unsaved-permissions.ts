@@ -2,14 +2,18 @@
 import { MIB } from '../../base/index.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 
-/** One snapshot serves all changes within this time. */
+/**
+ * The minimum delay between a change of permissions and its snapshot, which covers all changes in
+ * between.
+ */
 const MIN_DELAY_MS = 30_000;
-/** A large state waits longer, so that saving takes a small part of the time. */
+/** The delay grows with the size of the state, so that saving takes a small part of the time. */
 const DELAY_MS_PER_MIB = 1_000;
 
 /**
- * A node that restarts with such a change after its snapshot locks out all clients until it has a
- * leader, operators included. Regular snapshots may be months apart in a quiet cluster.
+ * Tracks changes of permissions that are not in a snapshot yet. A node that restarts with such a
+ * change locks out all clients until it has a leader, operators included. Regular snapshots may be
+ * months apart in a quiet cluster.
  */
 export class UnsavedPermissions {
   readonly #stateMachine: Pick<StateMachine, 'permissionsRevision'>;
@@ -29,14 +33,15 @@ export class UnsavedPermissions {
     return this.revision > this.#savedRevision;
   }
 
-  /** The store has a snapshot with this revision of the permissions. */
+  /** Records that the store has a snapshot with this revision of the permissions. */
   saved(revision: number): void {
     this.#savedRevision = Math.max(this.#savedRevision, revision);
     this.#sinceMs = undefined;
   }
 
   /**
-   * Returns true once per delay, so a failed snapshot is retried after another delay.
+   * Whether to take a snapshot now. Returns true once per delay, so a failed snapshot is retried
+   * after another delay.
    * @param stagger from 0 to 1, and different for each member, so that they do not save together
    */
   isDue(nowMs: number, stateBytes: number, stagger: number): boolean {
