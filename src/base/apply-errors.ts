@@ -7,7 +7,7 @@ interface Thrown {
   readonly name?: unknown;
   readonly message?: unknown;
   readonly code?: unknown;
-  /** Errors of the operating system have these two. */
+  /** `syscall` and `errno` are set on errors of the operating system. */
   readonly syscall?: unknown;
   readonly errno?: unknown;
   /** The result code of SQLite, in errors of `node:sqlite`. */
@@ -23,8 +23,8 @@ const MEMORY_CODES: ReadonlyMap<unknown, string> = new Map([
 ]);
 
 /**
- * The exact messages for running out of memory or stack, which has no class or code of its own in
- * JavaScript. Other messages quote data, so these patterns are anchored at both ends.
+ * The exact messages of the `RangeError`s for running out of memory or stack, which have no class
+ * or code of their own. Other messages quote data, so these patterns are anchored at both ends.
  */
 const RANGE_MESSAGES = [
   /^Array buffer allocation failed$/,
@@ -72,7 +72,10 @@ export function comesFromProcess(error: unknown): boolean {
   );
 }
 
-/** Whether the error or a cause passes `test`. False if a getter throws: that is user code. */
+/**
+ * Whether the error or one of its causes passes `test`. False if a getter on the error throws,
+ * since only user code defines such getters.
+ */
 function someCause(error: unknown, test: (cause: Thrown) => boolean): boolean {
   try {
     return causes(error).some(test);
@@ -106,7 +109,10 @@ function describesProcess(error: Thrown): boolean {
   }
 }
 
-/** The drivers of SQLite are native code, which leaves no frame in a stack trace. */
+/**
+ * Whether SQLite ran out of memory. Checked by class and code, since its native drivers leave no
+ * frame in a stack trace.
+ */
 function sqliteLacksMemory(error: Thrown): boolean {
   const { message, code, errcode } = error;
   if (message !== 'out of memory') return false;
@@ -114,7 +120,10 @@ function sqliteLacksMemory(error: Thrown): boolean {
   return classOf(error) === 'Error' && code === 'ERR_SQLITE_ERROR' && errcode === SQLITE_NOMEM;
 }
 
-/** The name of the class, or ''. Parsed data cannot forge it, since they contain no functions. */
+/**
+ * Returns the name of the value's class, or ''. Parsed data cannot forge it, since they contain no
+ * functions.
+ */
 function classOf(value: object): string {
   if (Object.hasOwn(value, 'constructor')) return '';
   const prototype: { readonly constructor?: unknown } | null = Object.getPrototypeOf(value);

@@ -19,7 +19,7 @@ const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeLa
 const MIN_NATIVE = 16;
 const CHUNK = 4096;
 
-/** One char for each byte, from `start` to before `end`. */
+/** Converts the bytes from `start` up to, but excluding, `end` to a byte string. */
 export function bytesToByteString(
   bytes: Uint8Array,
   start = 0,
@@ -43,7 +43,7 @@ export function writeBytes(text: string, bytes: Uint8Array, at: number): void {
   for (let i = 0; i < text.length; i++) bytes[at + i] = text.charCodeAt(i);
 }
 
-/** One byte for each char; the inverse of `bytesToByteString`. */
+/** Converts a byte string to bytes; the inverse of `bytesToByteString`. */
 export function byteStringToBytes(text: string): Uint8Array {
   const bytes = new Uint8Array(text.length);
   writeBytes(text, bytes, 0);

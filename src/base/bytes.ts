@@ -76,7 +76,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** A whole number from 0 to 2^53 - 1. */
+  /** Writes a whole number from 0 to 2^53 - 1 as a LEB128 varint. */
   varint(value: number): this {
     this.#reserve(8);
     let rest = value;
@@ -93,7 +93,7 @@ export class ByteWriter {
     return this.u8(value ? 1 : 0);
   }
 
-  /** The bytes without a length. */
+  /** Writes the bytes without a length prefix. */
   raw(bytes: Uint8Array): this {
     this.#reserve(bytes.length);
     copyBytes(bytes, this.#bytes, this.#length);
@@ -101,12 +101,12 @@ export class ByteWriter {
     return this;
   }
 
-  /** A varint length, then the bytes. */
+  /** Writes a varint length, then the bytes. */
   bytes(bytes: Uint8Array): this {
     return this.varint(bytes.length).raw(bytes);
   }
 
-  /** A byte string: a varint length, then one byte per char. */
+  /** Writes a byte string: a varint length, then one byte per char. */
   byteString(text: string): this {
     this.varint(text.length);
     this.#reserve(text.length);
@@ -115,7 +115,7 @@ export class ByteWriter {
     return this;
   }
 
-  /** Any string, as UTF-8. */
+  /** Writes any string as UTF-8, with a length prefix. */
   text(text: string): this {
     return this.byteString(utf8ToByteString(text));
   }
@@ -237,7 +237,7 @@ export class ByteReader {
     return this.byteStringLike('');
   }
 
-  /** Like `byteString`. It is quicker if the result equals `expected`. */
+  /** Like `byteString`, but allocates no new string if the result equals `expected`. */
   byteStringLike(expected: string): string {
     const length = this.varint();
     const at = this.#take(length);

@@ -9,7 +9,7 @@
  * `INDEX` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
  */
 
-/** A running client follows its cluster through this many restores that it has missed. */
+/** Ancestors kept in a cluster id. A client that missed more restores cannot follow the cluster. */
 const MAX_ANCESTORS = 8;
 const FINGERPRINT = /^[0-9a-f]{12}/;
 const LINEAGE = /^[0-9a-f]+-[0-9a-f]+-([0-9a-z]{1,11})((?:\.[0-9a-f]{12})+)-[0-9a-f]+$/;
@@ -37,7 +37,7 @@ export function formatLineage({ bootstrappedAt, ancestors }: Lineage): string {
   return [bootstrappedAt.toString(36), ...ancestors].join('.');
 }
 
-/** Returns the ancestors of a cluster that is restored from a backup of this one. */
+/** Returns the ancestors of a cluster that is restored from a backup of `clusterId`. */
 export function ancestorsOfRestored(clusterId: string): readonly string[] {
   const [parent] = FINGERPRINT.exec(clusterId) ?? [];
   if (parent === undefined) return [];

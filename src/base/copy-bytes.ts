@@ -1,4 +1,4 @@
-/** The method of Node's buffers, which works on any `Uint8Array`. */
+/** `Buffer.prototype.copy` of Node.js, which works on any `Uint8Array`. */
 interface NativeCopy {
   copy(this: Uint8Array, target: Uint8Array, at: number): number;
 }
@@ -9,8 +9,8 @@ const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeCo
 const MIN_NATIVE = 512;
 
 /**
- * Does the same as `target.set(source, at)`. If either array is part of a `SharedArrayBuffer`, V8
- * may copy byte by byte, which takes many times as long.
+ * Does the same as `target.set(source, at)`, but avoids its slow path: if either array is part of a
+ * `SharedArrayBuffer`, V8 may copy byte by byte, which takes many times as long.
  */
 export function copyBytes(source: Uint8Array, target: Uint8Array, at: number): void {
   if (source.length < MIN_NATIVE || native === undefined) target.set(source, at);

@@ -35,7 +35,8 @@ const native = (globalThis as MaybeNode).process?.getBuiltinModule?.('node:zlib'
 const MIN_NATIVE = 64;
 
 /**
- * CRC-32 (ISO-HDLC) of `bytes` between two offsets; continues the checksum of the preceding bytes.
+ * Returns the CRC-32 (ISO-HDLC) of `bytes` between two offsets. To continue a checksum, pass that
+ * of the preceding bytes as `before`.
  */
 export function crc32(bytes: Uint8Array, from = 0, to: number = bytes.length, before = 0): number {
   if (native === undefined || to - from < MIN_NATIVE) return crc32InSteps(bytes, from, to, before);

@@ -37,12 +37,15 @@ export function limitFields(limit: string, limitValue: number): ErrorFields {
   return { limit, limitValue };
 }
 
-/** These numbers go on the wire and into snapshots: add new ones, never change one. */
+/**
+ * The tag of each field. These numbers go on the wire and into snapshots: add new ones, never
+ * change one.
+ */
 const Field = { limit: 1, limitValue: 2, retryAfterMs: 3, holder: 4, session: 5, reason: 6 };
 const NUMBERS = ['limitValue', 'retryAfterMs', 'holder', 'session'] as const;
 const MAX_NAME_CHARS = 100;
 
-/** Writes equal bytes for equal fields, in whichever order they were set. */
+/** Encodes the fields in a fixed order, so that equal fields give equal bytes. */
 export function writeErrorFields(writer: ByteWriter, fields: ErrorFields): void {
   const record = new FieldWriter();
   if (fields.limit !== undefined) record.text(Field.limit, fields.limit);
@@ -57,7 +60,10 @@ export function writeErrorFields(writer: ByteWriter, fields: ErrorFields): void 
   writer.bytes(record.finish());
 }
 
-/** Skips the fields and reasons of later releases. Throws `MalformedBytesError`. */
+/**
+ * Decodes the fields, skipping fields and reasons that only later releases know. Throws
+ * `MalformedBytesError`.
+ */
 export function readErrorFields(reader: ByteReader): ErrorFields {
   const record = new FieldReader(reader.bytes());
   const fields: { -readonly [Name in keyof ErrorFields]: ErrorFields[Name] } = {};

@@ -14,13 +14,13 @@ const POSITION = /:\d+:\d+\)?$/;
 const NODE_MODULE = /(?:^|[ (])node:[\w/]+:\d+:\d+\)?$/;
 
 /**
- * Returns false only with proof that the program built the value. An error without a stack trace
- * counts as the platform's: a replica that stops by mistake loses nothing, while one that continues
- * by mistake diverges from the others.
+ * Whether JavaScript or Node.js created this error. Returns false only with proof that the program
+ * built it. An error without a stack trace counts as the platform's: a replica that stops by
+ * mistake loses nothing, while one that continues by mistake diverges from the others.
  */
 export function isMadeByPlatform(value: object): boolean {
   if (!ERROR_TAGS.has(Object.prototype.toString.call(value))) return false;
-  // Only an assignment makes the message enumerable.
+  // An enumerable `message` was assigned by the program: constructors make it non-enumerable.
   if (Object.prototype.propertyIsEnumerable.call(value, 'message')) return false;
   const { stack, message } = value as { stack?: unknown; message?: unknown };
   if (typeof stack !== 'string' || typeof message !== 'string') return true;
@@ -34,11 +34,12 @@ export function isMadeByPlatform(value: object): boolean {
 }
 
 /**
- * A stack overflow has the program's own frame on top, like `new RangeError(text)`. V8 marks it
- * with a private symbol, whose only visible effect is that WebAssembly cannot catch the error.
+ * Whether the error may be a real stack overflow. Its trace has the program's own frame on top,
+ * like that of `new RangeError(text)`. But V8 marks it with a private symbol, whose only visible
+ * effect is that WebAssembly cannot catch the error.
  */
 function mayBeStackOverflow(error: object): boolean {
-  // An engine without this mark gives no proof.
+  // Probe once whether this engine marks overflows. If not, any such error may be a real one.
   marksOverflows ??= !isCaughtByWebAssembly(overflow());
   return !marksOverflows || !isCaughtByWebAssembly(error);
 }
@@ -60,7 +61,7 @@ const CATCH_ALL = Uint8Array.from([
   1, 3, 114, 117, 110, 0, 1, 10, 10, 1, 8, 0, 6, 64, 16, 0, 25, 11, 11,
 ]);
 
-/** Also returns false if WebAssembly is not available. */
+/** Whether a WebAssembly `catch_all` catches this error. False if WebAssembly is not available. */
 function isCaughtByWebAssembly(error: unknown): boolean {
   const f = (): never => {
     throw error;

@@ -114,7 +114,8 @@ export class HoldfastError extends Error {
     this.name = 'HoldfastError';
     this.code = code;
     this.outcome = options.outcome ?? 'not-applied';
-    // Node.js prints every field that an uncaught error has, also those without a value.
+    // Set only the fields that have a value: Node.js prints undefined ones of an uncaught error
+    // too.
     const { leader, resumeFrom, issues, fields } = options;
     if (leader !== undefined) this.leader = oneLine(leader);
     if (resumeFrom !== undefined) this.resumeFrom = resumeFrom;

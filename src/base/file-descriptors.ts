@@ -1,5 +1,7 @@
 const NONE_LEFT: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
-/** The system's text is at the end, after a path that may contain the same words. */
+/**
+ * Matches the system's message only at the end, since a path before it may contain the same words.
+ */
 const NONE_LEFT_TEXT = /: too many open files(?: in system)?\.?\s*$/i;
 
 /** Whether an error, or a cause of it, means that no file descriptors are left. */

@@ -81,7 +81,10 @@ const TEMPLATES: Readonly<Partial<Record<ErrorCode, readonly Template[]>>> = {
   ],
 };
 
-/** Every other placeholder is a number, which is captured under its name. */
+/**
+ * The pattern for each `{placeholder}` in a template. Any other placeholder matches a number, which
+ * is captured under its name.
+ */
 const PLACEHOLDERS: Readonly<Record<string, string>> = {
   any: '.*',
   words: '[a-z ]+',
@@ -115,7 +118,10 @@ interface SentError {
   readonly fields?: ErrorFields | undefined;
 }
 
-/** Returns the fields that came with an error, even if empty, or else those of its message. */
+/**
+ * Returns the fields that came with an error, even if empty. Otherwise parses them from its
+ * message.
+ */
 export function fieldsOf({ code, message, fields }: SentError): ErrorFields {
   if (fields !== undefined) return fields;
   for (const [pattern, fixed] of patterns.get(code) ?? []) {
@@ -126,7 +132,7 @@ export function fieldsOf({ code, message, fields }: SentError): ErrorFields {
 }
 
 function captured({ limit, min, ttl, ...numbers }: Record<string, string>): ErrorFields {
-  // The message about a session's TTL names both limits.
+  // The message about a session's TTL names both limits. Report the minimum if the TTL is below it.
   if (Number(ttl) < Number(min)) return { limit: 'minSessionTtlMs', limitValue: Number(min) };
   const fields = Object.fromEntries(Object.entries(numbers).map(([name, n]) => [name, Number(n)]));
   return limit === undefined ? fields : { ...fields, limit };

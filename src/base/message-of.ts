@@ -3,7 +3,8 @@ export function messageOf(error: unknown): string {
   try {
     return textOf(error instanceof Error ? error.message : error);
   } catch {
-    // Release 0.3.0 rejects a command with this text if converting a machine's exception throws.
+    // Keep this exact text: release 0.3.0 rejects a command with it when a machine's exception
+    // cannot be converted to a string.
     return 'Cannot convert object to primitive value';
   }
 }

@@ -4,7 +4,10 @@ import { HoldfastError } from './errors.ts';
 /** The names that an options object may have. */
 export type OptionNames = ReadonlySet<string>;
 
-/** The names of `Options`. It compiles only with all of them and no others. */
+/**
+ * Returns the set of the property names of `Options`. A call compiles only if it lists exactly
+ * those.
+ */
 export function optionNames<Options extends object>(
   names: Readonly<Record<keyof Options & string, true>>,
 ): OptionNames {
@@ -12,11 +15,10 @@ export function optionNames<Options extends object>(
 }
 
 /**
- * Checks only the names; values are checked where they are used.
- *
+ * Checks the names in an options object. Values are checked where they are used.
  * @param what the options' name, as the caller knows it
  * @throws HoldfastError `invalid-argument` for an unknown name, with the most similar known one,
- *   and for anything but an object
+ * and for anything but an object
  */
 export function checkKnownOptions(what: string, options: unknown, known: OptionNames): void {
   if (typeof options !== 'object' || options === null) {
@@ -31,7 +33,10 @@ export function checkKnownOptions(what: string, options: unknown, known: OptionN
   }
 }
 
-/** The text for unknown names: each with the most similar known one, or with all known names. */
+/**
+ * Builds the error message for unknown options. It suggests the most similar known name for each,
+ * or lists all known names.
+ */
 export function unknownOptions(unknown: readonly string[], known: readonly string[]): string {
   const meant = unknown.map((name) => nearestName(name, known));
   const names = unknown.map((name, i) => {
@@ -42,12 +47,9 @@ export function unknownOptions(unknown: readonly string[], known: readonly strin
   return isListed ? `${rule}; the known ones: ${known.join(', ')}` : rule;
 }
 
-/**
- * A name also matches a longer one that begins with it, such as one with a unit, if it has at least
- * this many letters.
- */
+/** The minimum length for a prefix match, by which `timeout` suggests `timeoutMs`. */
 const LEAST_SHARED = 3;
-/** Longer lists of names are not shown. */
+/** An error message lists the known names only if there are at most this many. */
 const MOST_LISTED = 24;
 
 /** The known name that is most similar to this one, if any is similar enough. */

@@ -6,7 +6,7 @@
 /** Control characters, line ends, surrogates, and characters that change the direction of text. */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t', '\r': '\\r' };
-/** Longer than any text of Holdfast itself. */
+/** The default length limit of `oneLine`: longer than any message of Holdfast itself. */
 const MAX_CHARS = 4_000;
 
 function escaped(char: string): string {
@@ -27,7 +27,8 @@ export function oneLine(text: string, maxChars: number = MAX_CHARS): string {
 }
 
 /**
- * Escapes the characters that `JSON.stringify` leaves, in a form that every JSON reader accepts.
+ * Escapes the unprintable characters that `JSON.stringify` leaves, in a form that every JSON reader
+ * accepts.
  */
 export function printableJson(json: string): string {
   return json.replace(UNPRINTABLE, (char) => {

@@ -21,7 +21,7 @@ export type ReplicaState = (typeof REPLICA_STATES)[number];
 export interface ReplicaSummary {
   readonly id: string;
   readonly address: string;
-  /** '' if it was started without one. */
+  /** The replica's zone; '' if it was started without one. */
   readonly zone: string;
   readonly role: ReplicaRole;
   readonly state: ReplicaState;
@@ -31,7 +31,7 @@ export interface ReplicaSummary {
 export interface ReplicaStatus {
   readonly role: ReplicaRole;
   readonly zone: string;
-  /** Why it is not ready; '' once `start` has resolved. */
+  /** Why the replica is not ready; '' once `start` has resolved. */
   readonly waitsFor: string;
   /** Names another cluster that was found among the discovered addresses; '' if there is none. */
   readonly otherCluster: string;

@@ -6,8 +6,9 @@ let slab = new Uint8Array(SLAB_BYTES);
 let used = 0;
 
 /**
- * Zeroed bytes for short-lived use. Short arrays share a slab, which is freed once the last of them
- * is gone. Creating an array with its own memory costs as much as writing about a hundred bytes.
+ * Allocates zeroed bytes for short-lived use. Short arrays share one buffer (a slab), which is
+ * freed once the last of them is gone. Creating an array with its own memory costs as much as
+ * writing about a hundred bytes.
  */
 export function brieflyUsedBytes(count: number): Uint8Array {
   if (count > MAX_SHARED_BYTES) return new Uint8Array(count);

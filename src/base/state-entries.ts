@@ -2,11 +2,13 @@
 
 /** A part of the state that replicas can compare. */
 export interface StateEntry {
-  /** The property, table or map that it belongs to. */
+  /** The property, table or map that the entry belongs to. */
   readonly property: string;
-  /** Absent if the property is a single value. */
+  /** The entry's key; absent if the property is a single value. */
   readonly key?: EntryKey;
-  /** The same text for the same value on every replica, such as its JSON. */
+  /**
+   * The entry's value as text, such as JSON. Equal values must give equal texts on every replica.
+   */
   readonly value: string;
   /** Whether the order of the property's entries is a part of the state. Absent: false. */
   readonly isOrdered?: boolean;
@@ -34,13 +36,13 @@ export interface StateDifference {
   /** The key of the entry; absent if the property is a single value. */
   readonly key?: EntryKey;
   /**
-   * `order`: the property has the same entries everywhere, in another order, which differs from
-   * `key` on.
+   * `value`: the entry differs, or some members lack it. `order`: all members have the same
+   * entries, but their order differs from `key` on.
    */
   readonly kind: 'value' | 'order';
-  /** The largest group first. */
+  /** The members, grouped by their version of the entry; the largest group first. */
   readonly groups: readonly StateGroup[];
-  /** For people: `orders, key 17: a and b agree, c differs`. */
+  /** A human-readable summary, such as `orders, key 17: a and b agree, c differs`. */
   readonly text: string;
 }
 
@@ -62,7 +64,7 @@ export interface StateVerification {
    * `diverged`, and where the state machine has no `entriesToCompare`.
    */
   readonly differences?: readonly StateDifference[];
-  /** There are more differences. */
+  /** Whether there are more differences than `differences` lists. */
   readonly hasMore?: boolean;
   /** Why `differences` may be incomplete, as a text for people. */
   readonly note?: string;

@@ -41,12 +41,12 @@ export class FieldReader {
     return this.#fields.has(field);
   }
 
-  /** Empty when the field is missing. */
+  /** Returns the field's bytes; empty when the field is missing. */
   bytes(field: number): Uint8Array {
     return this.#fields.get(field) ?? NOTHING;
   }
 
-  /** '' when the field is missing. */
+  /** Returns the field's text; '' when the field is missing. */
   text(field: number): string {
     return this.has(field) ? new ByteReader(this.bytes(field)).text() : '';
   }

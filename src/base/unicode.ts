@@ -1,8 +1,14 @@
 /** Compares and checks text that people type, which keyboards and programs encode differently. */
 
-/** Runs of combining marks. Shorter ones cost no more than other text. */
+/**
+ * Matches long runs of combining marks. Runs of fewer than 8 cost no more to normalize than other
+ * text.
+ */
 const MARK_RUN = /\p{M}{8,1025}/gu;
-/** Normalization sorts each run in quadratic time. Any 1,024 characters are within this. */
+/**
+ * The work limit for normalization, which sorts each run of marks in quadratic time. Any text of
+ * 1,024 characters stays within it.
+ */
 const MAX_SORT_STEPS = 1024 ** 2;
 
 /**
@@ -21,8 +27,8 @@ export function composed(text: string): string {
 }
 
 /**
- * Describes the traces of a wrong decoding in a new password or name, which would make it
- * impossible to type; undefined if there are none.
+ * Describes signs that a new password or name was decoded with the wrong encoding, which would make
+ * it impossible to type. Returns undefined if there are none.
  */
 export function decodingFault(text: string): string | undefined {
   if (text.startsWith('\ufeff')) return 'begins with a byte order mark';

@@ -5,7 +5,7 @@ import { HoldfastError } from './errors.ts';
  * that reason would diverge, so the node stops before the entry, with its data unchanged.
  */
 export class WrongProgramError extends HoldfastError {
-  /** What the cluster uses, and what this program has of it. */
+  /** Describes the code that the cluster uses and this program lacks. */
   readonly lack: string;
 
   constructor(lack: string) {

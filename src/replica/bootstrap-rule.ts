@@ -3,13 +3,17 @@
  *
  * Each replica contacts every address that it knows, and learns the addresses known there. The
  * contacted replica remembers the sender. So if two candidates reach a common replica, the later
- * one learns of the earlier one. Then either the cluster exists, or the higher address yields.
+ * one learns of the earlier one. Then either a cluster exists already, or only the candidate with
+ * the lower address bootstraps.
  */
 import type { Neighbor } from './neighbors.ts';
 
-/** The rule must hold for this long, so that replicas that start together find each other. */
+/**
+ * A replica bootstraps only after this long without an obstacle, so that replicas that start
+ * together find each other.
+ */
 export const SETTLE_MS = 3_000;
-/** A response older than this may predate the other replica's joining a cluster. */
+/** An older response is stale: the replica that sent it may have joined a cluster since. */
 const FRESH_MS = 2_500;
 const MAX_NAMED = 3;
 

@@ -26,7 +26,7 @@ export type NodeStart =
 
 /** A node that starts or runs. If it fails, the host calls `Replica.fail`. */
 export interface HostedNode {
-  /** Undefined for a moment after the call of `startNode`. */
+  /** The Raft node; undefined for a moment after the call of `startNode`. */
   readonly raft: RaftNode | undefined;
   /** Stops the node and closes the store. A node that was removed need not save its state. */
   stop(isRemoved: boolean): Promise<void>;
@@ -36,9 +36,12 @@ export interface ReplicaHost {
   readonly environment: Environment;
   /** The addresses of all replicas, as far as discovery knows them. */
   discover(): Promise<readonly string[]>;
-  /** Calls `done` once, asynchronously, within seconds. Each address gets one offer at a time. */
+  /**
+   * Sends an offer, and calls `done` once, asynchronously, within seconds. Each address gets one
+   * offer at a time.
+   */
   send(address: string, offer: Offer, done: (result: OfferResult) => void): void;
-  /** Called while no node runs, like `emptyStore`. */
+  /** Starts a node. Like `emptyStore`, it is called only while no node runs. */
   startNode(start: NodeStart): HostedNode;
   emptyStore(): Promise<void>;
 }

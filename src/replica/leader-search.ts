@@ -1,4 +1,7 @@
-/** Finds the leader, by discovery and by the responses of other replicas, and sends it offers. */
+/**
+ * Finds the leader, by discovery and by the responses of other replicas, and sends it offers. An
+ * offer announces this replica's address, versions and state.
+ */
 import { messageOf } from '../base/index.ts';
 import type { Offer, OfferResponse } from '../transport/index.ts';
 import type { BootstrapView } from './bootstrap-rule.ts';
@@ -9,9 +12,9 @@ import { Neighbors, type Neighbor } from './neighbors.ts';
 const ASK_MS = 250;
 const ASK_MS_PER_ADDRESS = 10;
 /**
- * At most this many connections are opened at once; one that takes longer than `DIAL_MS` no longer
- * counts. Nine replicas that dialed eleven others at once on busy cores never finished a TLS
- * handshake.
+ * At most this many connections are opened at once, not counting attempts older than `DIAL_MS`.
+ * Without a limit, TLS handshakes on busy cores never finished (nine replicas, each dialing
+ * eleven).
  */
 const MAX_DIALS = 3;
 const DIAL_MS = 1_000;
@@ -22,8 +25,9 @@ const DISCOVER_MS = 1_000;
 const LOOK_AROUND_MS = 10_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 /**
- * A name service may list a few random replicas each time, so a result is valid for this long. That
- * is less than the time for which `Neighbors` remembers the other addresses of that result.
+ * A discovered address counts as listed for this long, since a name service may return only a few
+ * random replicas each time. This is shorter than the time for which `Neighbors` remembers the
+ * other addresses of the same result.
  */
 const LISTED_MS = 15_000;
 
@@ -58,7 +62,8 @@ export class Search {
   offer(members: readonly string[]): void {
     const nowMs = this.#host.environment.now();
     for (const address of members) this.neighbors.heard(address, nowMs);
-    // An address that times out is polled again at once, so it can only be dropped before that.
+    // Drop silent addresses before polling: one with an offer in flight cannot be dropped, and one
+    // that times out is polled again at once.
     this.neighbors.forgetSilent(nowMs);
     const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
     if (leader !== undefined) {
@@ -72,7 +77,9 @@ export class Search {
     }
   }
 
-  /** On the leader: polls the discovered addresses from which it has no offers. */
+  /**
+   * On the leader: polls the discovered addresses that send it no offers, to detect other clusters.
+   */
   lookAround(replicas: readonly string[]): void {
     this.leader = undefined;
     this.#ledAtMs = this.#host.environment.now();

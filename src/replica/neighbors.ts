@@ -13,7 +13,7 @@ export interface Neighbor {
   heardAtMs: number;
   /** Undefined until the first offer to this address has a result. */
   result: OfferResult | undefined;
-  /** When the offer of `result` was sent. */
+  /** When the offer that produced `result` was sent. */
   resultAtMs: number;
   askedAtMs: number;
   /** An offer to this address is in flight. */
@@ -47,8 +47,8 @@ export class Neighbors {
   }
 
   /**
-   * Each address comes with its age, or two replicas would gossip a dead one back and forth
-   * forever.
+   * Lists the addresses to pass to another replica, each with the time since it was last heard.
+   * Without that age, two replicas would gossip a dead address back and forth forever.
    */
   known(nowMs: number): KnownAddress[] {
     return this.all().map(({ address, heardAtMs }) => {

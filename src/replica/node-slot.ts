@@ -47,8 +47,9 @@ export class NodeSlot {
   }
 
   /**
-   * Stops the node and empties its store, since it is not a member at this committed index. A node
-   * with a longer log may have been added again, and may vote: it keeps its data.
+   * Stops the node and empties its store, since it is not a member at the committed index
+   * `removedAt`. Does nothing if the node's log is longer: it may have been added again, and may
+   * vote.
    */
   drop(removedAt: number): void {
     const node = this.#node;

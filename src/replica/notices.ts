@@ -19,7 +19,7 @@ export class Notices {
     this.#environment = environment;
   }
 
-  /** See `ReplicaStatus`. */
+  /** Names another cluster that was seen recently, or is ''; see `ReplicaStatus`. */
   get otherCluster(): string {
     return this.#environment.now() - this.#other.atMs < SEEN_MS ? this.#other.text : '';
   }

@@ -18,17 +18,23 @@ import { Search } from './leader-search.ts';
 const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
 /**
- * After this fraction of the hand-over time the replica reports `late`: one successor is better
- * than none.
+ * After this fraction of the hand-over time, a leaving replica reports the state `late`. The leader
+ * then replaces it without waiting for all successors to catch up.
  */
 const LATE_SHARE = 0.75;
 /** A replica that holds no data waits this long for the leader to learn that it leaves. */
 const FAREWELL_MS = 1_000;
-/** A replica that is not ready, and got no data, forgets a cluster that is silent for this long. */
+/**
+ * A replica that is not ready, and got no data, gives up on its cluster after this long without a
+ * response from the leader.
+ */
 const FORGET_CLUSTER_MS = 30_000;
 
 export class Replica {
-  /** Resolves when an orchestrator may stop another replica. Rejects if this one ends first. */
+  /**
+   * Resolves once this replica is ready, so that an orchestrator may stop another one. Rejects if
+   * this replica ends first.
+   */
   readonly ready: Promise<void>;
   /** Resolves when its node has stopped for good: to undefined, or to the error that ended it. */
   readonly ended: Promise<HoldfastError | undefined>;
@@ -41,8 +47,9 @@ export class Replica {
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
   /**
-   * Comes from the store, or is set once the replica is ready. If waiting replicas remembered a
-   * lost cluster, they would keep each other from bootstrapping a new one.
+   * The cluster that this replica is bound to: read from the store, or set once the replica is
+   * ready. It is not set earlier, since waiting replicas that remembered a lost cluster would keep
+   * each other from bootstrapping a new one.
    */
   #clusterId: string;
   #placement: Placement | undefined;
@@ -79,7 +86,7 @@ export class Replica {
     this.#tick();
   }
 
-  /** '' while the replica has no cluster. */
+  /** The id of this replica's cluster; '' while it has none. */
   get clusterId(): string {
     return this.#clusterId || (this.#slot.status()?.clusterId ?? '');
   }
@@ -135,7 +142,8 @@ export class Replica {
     const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
     if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
     this.#leaving = { sinceMs, forMs: handOverMs };
-    // Send no offer: it would start a membership change, which may need this replica to finish.
+    // Without time to hand over, send no `leaving` offer: it would start a membership change, which
+    // may not finish without this replica.
     if (handOverMs === 0) this.#end(undefined);
     else this.#tick();
   }
@@ -242,7 +250,10 @@ export class Replica {
     if (waitsFor === '') this.#becomeReady(clusterId);
   }
 
-  /** Readiness is permanent: a fault of the cluster must not take the whole service down. */
+  /**
+   * Marks the replica ready for good: a later fault of the cluster must not make the orchestrator
+   * take the whole service down.
+   */
   #becomeReady(clusterId: string): void {
     if (this.#readyAtMs !== undefined) return;
     this.#readyAtMs = this.#host.environment.now();

@@ -12,7 +12,10 @@ import {
 } from '../node/index.ts';
 import { decodeMembership, givenUp, type Membership } from '../raft/index.ts';
 
-/** The address in a seed that a replica writes by itself. It marks the seed as one to discard. */
+/**
+ * The address in a seed that a replica writes for its own bootstrap. A seed with it is not a
+ * restored backup, and may be discarded at the next start.
+ */
 export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
 
 export interface StoredMember {
