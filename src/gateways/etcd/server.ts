@@ -70,14 +70,17 @@ const METHODS: ReadonlyMap<string, UnaryMethod | StreamMethod> = new Map(
 );
 
 /**
- * A message may exceed `maxCommandBytes` by this much, so that the node reports the exceeded limit.
+ * A message may exceed `maxCommandBytes` by this much, so that a slightly oversized request gets
+ * the node's error for that limit instead of a gRPC framing error.
  */
 const MESSAGE_MARGIN_BYTES = MIB / 2;
-/** Base64 adds a third, and field names take the rest. */
+/** The size of a JSON body relative to protobuf: base64 adds a third, and field names the rest. */
 const JSON_BYTES_PER_BYTE = 1.5;
 /** How long a stopping node waits for calls in flight to finish. */
 const LAST_RESPONSES_MS = 1_000;
-/** On this code clients reopen the stream, with a new token. */
+/**
+ * Ends a stream whose token has expired. `unavailable` makes clients reopen it with a new token.
+ */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
   message: 'etcdserver: the auth token of this stream has expired',
@@ -100,7 +103,9 @@ export class EtcdApiServer {
   #isStopping = false;
   #maxMessageBytes = 2 * MIB;
 
-  /** The node takes part in its cluster now. After `close`, another node may follow. */
+  /**
+   * Starts serving from a node that has joined its cluster. After `close`, another node may follow.
+   */
   started(node: EtcdNode): void {
     this.#isStopping = false;
     this.#maxMessageBytes = node.limits().maxCommandBytes + MESSAGE_MARGIN_BYTES;
@@ -121,7 +126,9 @@ export class EtcdApiServer {
     };
   }
 
-  /** Metrics under etcd's names. Most of them repeat one of the node's `own`. */
+  /**
+   * Returns the metrics under etcd's names. Most are aliases of `own`, the node's Holdfast metrics.
+   */
   metrics(own: readonly Metric[]): readonly Metric[] {
     const ofStatus = this.#served === undefined ? [] : statusMetrics(this.#served.node);
     return [...aliasesOf(own), ...ofStatus, ...this.#calls.metrics()];
@@ -147,8 +154,8 @@ export class EtcdApiServer {
   }
 
   /**
-   * The node is about to stop. Its clients get GOAWAY, and new ones get no greeting. Resolves when
-   * all calls have finished, or after `LAST_RESPONSES_MS`.
+   * Drains connections before the node stops: clients get GOAWAY, and new ones get no SETTINGS
+   * frame. Resolves when all calls have finished, or after `LAST_RESPONSES_MS`.
    */
   async stopping(): Promise<void> {
     this.#isStopping = true;
@@ -160,7 +167,9 @@ export class EtcdApiServer {
     cancelTimer?.();
   }
 
-  /** The node is gone. Clients get GOAWAY, and new ones wait for their greeting until `started`. */
+  /**
+   * Detaches from the node. Clients get GOAWAY, and new ones get no SETTINGS frame until `started`.
+   */
   close(): void {
     void this.#http2.close();
     this.#served?.own.close();
@@ -225,7 +234,7 @@ function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCal
   streams.add(call);
   const forget = needsLeader ? leaders.add(() => call.end(etcdError('noLeader'))) : undefined;
   const msLeft = callers.msLeft(call.metadata);
-  // A call whose token has ended already is rejected by its method.
+  // No timer is needed for a token that has already expired: the method rejects the call.
   const hasEnd = msLeft > 0 && msLeft <= MAX_TIMER_MS;
   const cancelTimer = hasEnd ? alarms.set(msLeft, () => call.end(TOKEN_ENDED)) : undefined;
   return {
@@ -257,7 +266,8 @@ function unknown(path: string): Status {
 }
 
 /**
- * If the cluster has the level but this node has not applied it, `noLeader` makes clients move on.
+ * Returns the error for a call while this node is below `NEEDED_LEVEL`. If the node only lags
+ * behind the cluster, or has no leader, `noLeader` makes clients try another node.
  */
 function tooEarly(node: EtcdNode): Status {
   const { leader, level } = node.status();

@@ -1,7 +1,7 @@
 import { ItemCount, protobufChunks, type Chunks } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
-/** Twice as many values as the largest operation of a transaction has. */
+/** Decoded values allowed per transaction operation: twice as many as the largest operation has. */
 const ITEMS_PER_OPERATION = 32;
 const MIN_REQUEST_ITEMS = 32_768;
 
@@ -10,7 +10,9 @@ export interface MessageFormat {
   /** Decodes a request. Throws `StatusError` or `MalformedBytesError`. */
   decode(name: MessageName, bytes: Uint8Array, maxItems?: number): unknown;
   encode(name: MessageName, draft: object): Uint8Array;
-  /** Prepares a long message in steps. Its chunks are encoded lazily. */
+  /**
+   * Prepares a long message in steps, and returns chunks that are encoded only when they are read.
+   */
   encodeInChunks(name: MessageName, draft: object): Iterator<undefined, Chunks, undefined>;
   /**
    * Merges two encoded messages that have disjoint fields. `other` may be just the first piece of a
@@ -32,6 +34,6 @@ export const protobufFormat: MessageFormat = {
   encode: (name, draft) => codec.encode(name, draft),
   encodeInChunks: (name, draft) => protobufChunks(codec.plans.get(name)!, draft),
   joinLists: (messages) => messages,
-  // Fields may come in any order.
+  // Protobuf allows fields in any order, so concatenating two messages merges them.
   join: (one, other) => (one.length === 0 ? other : Buffer.concat([one, other])),
 };

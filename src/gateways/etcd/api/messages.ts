@@ -221,9 +221,9 @@ const MESSAGES = {
 } as const;
 
 export type MessageName = keyof typeof MESSAGES;
-/** A message that a client sent. */
+/** A decoded message from a client. Absent scalar fields have their default values. */
 export type Message<Name extends MessageName> = MessageIn<typeof MESSAGES, Name>;
-/** A message to a client. */
+/** A message to encode for a client. Any field may be omitted. */
 export type Draft<Name extends MessageName> = DraftIn<typeof MESSAGES, Name>;
 
 export const codec: MessageCodec<typeof MESSAGES> = new MessageCodec(MESSAGES);

@@ -37,8 +37,8 @@ async function authenticate(
     } catch (error) {
       const code = error instanceof HoldfastError ? error.code : undefined;
       if (code === 'not-logged-in') throw etcdError('authFailed');
-      // Retry here: many clients may start at once, the password queue is short, and clients do not
-      // retry.
+      // Retry on `overloaded`, since etcd clients do not. The short queue of password checks
+      // overflows when many clients start at once.
       if (code !== 'overloaded' || machineClock.now() > endsAtMs) throw error;
       await new Promise<void>((resolve) => alarms.set(PAUSE_MS, resolve));
     }

@@ -8,7 +8,7 @@ const VERBS: readonly (readonly Verb[])[] = [['read'], ['write'], ['read', 'writ
 /** As a start key it means the first key. As a range end it means no upper bound. */
 const ZERO = '\0';
 
-/** Undefined for a type that etcd does not have. */
+/** Returns the verbs that an etcd permission type allows; undefined for an unknown type. */
 export function verbsOf(type: number): readonly Verb[] | undefined {
   return VERBS[type];
 }

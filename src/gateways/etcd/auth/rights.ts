@@ -21,7 +21,10 @@ export type Change = WithoutAt<RightsCommand>;
 
 const ANY_TIME = 0 as Revision;
 
-/** @param all also the permissions of other users, which only admins may see */
+/**
+ * Reads the client's own user, roles and permissions.
+ * @param all also read those of other users, which only admins may see
+ */
 export function readRights(
   { calls }: Client,
   all: boolean,
@@ -31,8 +34,8 @@ export function readRights(
 }
 
 /**
- * Reads the permissions of the client's own user if they are enough, and otherwise those of all.
- *
+ * Reads the permissions of the client's own user. If `isEnough` returns false for them, reads those
+ * of all users, which only admins may do.
  * @param isEnough receives the client's own user; undefined if it has not logged in
  */
 export async function readOwnOrAll(
@@ -86,9 +89,9 @@ function sendChange(
 }
 
 /**
- * Clients send raw bytes, and all invalid UTF-8 decodes to the same replacement character.
- *
- * @throws StatusError for a new name or password that was not decoded losslessly
+ * Checks that a new name or password was valid UTF-8. All invalid bytes decode to the same
+ * replacement character, so different inputs would become equal.
+ * @throws StatusError if the text was not decoded losslessly
  */
 export function checkDecoded(what: 'name' | 'password', text: string): void {
   const fault = decodingFault(text);

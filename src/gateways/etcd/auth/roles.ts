@@ -40,7 +40,7 @@ function add(
     if (name === '') throw etcdError('roleEmpty');
     checkDecoded('name', name);
     const known = findRole(rights, name);
-    // Scripts that set up etcd add this role first. Here it is built in.
+    // etcd setup scripts add the role `root`. It is built in here, so adding it is a no-op.
     if (known === ROOT) return undefined;
     if (known !== undefined) throw etcdError('roleExists');
     const role = { id: 0, name: utf8ToByteString(name), powers: [], auditsReads: false };

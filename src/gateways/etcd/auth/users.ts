@@ -52,7 +52,7 @@ async function add(
   checkDecoded('name', name);
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
-  // Users who log in by their certificates are also added with an empty password.
+  // An empty password means none: clients add certificate-only users that way too.
   const hasPassword = options?.no_password !== true && password + hashedPassword !== '';
   const passwords = hasPassword ? [await passwordLogin(client, password)] : [];
   const stored = utf8ToByteString(name);
@@ -63,7 +63,8 @@ async function add(
       ? passwords
       : [...passwords, { type: 'certificate', name: certified }];
   if (client.node.level() < USER_WAYS_LEVEL) {
-    // A member may run a release that does not know `COMMON_NAME_PREFIX` either.
+    // At this cluster level, a member may run a release that supports neither `ways` in `putUser`
+    // nor `COMMON_NAME_PREFIX`.
     return addInSteps(client, user, waysWith(stored, rights), timeoutMs);
   }
   const addWhole = (now: RightsRecords): Change => {
@@ -89,7 +90,8 @@ async function addInSteps(
 }
 
 /**
- * The password is also empty if a client sends `hashedPassword`. Nodes cannot verify etcd's hashes.
+ * Hashes a new password. Rejects an empty one, which is also what a client sends with
+ * `hashedPassword`: nodes cannot verify etcd's hashes.
  */
 function passwordLogin({ node }: Client, password: string): Promise<LoginMethod> {
   checkDecoded('password', password);

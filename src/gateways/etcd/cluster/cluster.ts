@@ -18,7 +18,8 @@ async function memberList(
   { linearizable }: Message<'MemberListRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'MembersResponse'>> {
-  // After a linearizable read, this node's membership is at least as new as the call.
+  // The read is only a barrier: afterwards this node has applied every membership change that was
+  // committed before the call.
   if (linearizable) {
     await client.calls.query('stats', { type: 'stats' }, 'linearizable', timeoutMs);
   }

@@ -13,7 +13,10 @@ export const HEALTH: Service = {
   Watch: serverStreaming('HealthCheckRequest', 'HealthCheckResponse', watch),
 };
 
-/** The empty service name stands for the whole node. Single services have no health status. */
+/**
+ * Returns the health of the whole node, which the empty service name stands for. Individual
+ * services have no health status.
+ */
 function statusOf({ node }: Client, { service }: Message<'HealthCheckRequest'>): number {
   if (service !== '') return STATUS.unknownService;
   const { leader, unhealthy } = node.status();

@@ -53,16 +53,15 @@ export function sizesOf(
 }
 
 /**
- * The state has one limit for its heap and one for its total memory. The quota is the size at which
- * data like the current data reaches the nearer limit, so size divided by quota shows how full the
- * state is.
+ * Estimates the `dbSize` at which the state would be full, so that size divided by quota shows how
+ * full it is. The state has a heap limit and a total memory limit, and the nearer one counts.
  */
 function quotaFor(dbSize: number, { state }: StatusReport): number {
   if (state === undefined) return 0;
   return Math.round(state.limitBytes * (state.usedBytes === 0 ? 1 : dbSize / state.usedBytes));
 }
 
-/** The alarm is raised exactly while the state is full. Clearing it has no effect. */
+/** Reports the NOSPACE alarm exactly while the state is full. Clearing the alarm has no effect. */
 async function alarm(
   client: Client,
   { action }: Message<'AlarmRequest'>,
@@ -87,7 +86,10 @@ async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
   return { header: client.headers.at() };
 }
 
-/** Checks the power `operate` by reading the log level, which requires it. */
+/**
+ * Rejects unless the client has the permission `operate`. It reads the log level, a harmless
+ * request that requires this permission.
+ */
 function demandOperator({ calls }: Client): Promise<void> {
   return calls.operate({ type: 'examine', diagnostic: { type: 'logLevel', level: undefined } });
 }

@@ -21,7 +21,7 @@ export async function snapshot(
     const origin = await backup.begun();
     const pieces = sealBackup(encodeBackup({ ...origin, savedAt: dateNow() }, backup.chunks()));
     const header = headers.at(origin.revision);
-    // An estimate, since the backup is made while it is sent.
+    // The bytes left to send. This is an estimate, since the backup is made while it is sent.
     let remaining = node.stateBytes();
     for await (const piece of pieces) {
       for (let at = 0; at < piece.length; at += BLOB_BYTES) {

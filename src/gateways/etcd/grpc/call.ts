@@ -11,13 +11,15 @@ export interface Call {
   /** The client's timeout; undefined if it sent none. */
   readonly timeoutMs: number | undefined;
   /**
-   * Runs the parsing of a message of this length, now or in a later event loop iteration. The work
-   * is dropped if the connection ends first.
+   * Runs `work`, which parses a message of `bytes` bytes, now or in a later event loop iteration.
+   * The work is dropped if the connection ends first.
    */
   pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T>;
-  /** The client may send any number of messages, so no deadline runs between them. */
+  /**
+   * Turns off the deadline between messages, for a stream whose client may send any number of them.
+   */
   allowSilence(): void;
-  /** Counts memory that stays in use until the call ends. */
+  /** Charges the connection's memory budget with bytes that stay in use until the call ends. */
   retain(bytes: number): void;
   /**
    * Sends a message, which may consist of several pieces. `sent` is called once flow control has
@@ -38,7 +40,10 @@ export interface Call {
 
 /** Receives the incoming messages and events of a call. */
 export interface CallHandler {
-  /** The next message waits until the promise is fulfilled, which must not reject. */
+  /**
+   * Handles one message. If it returns a promise, the next message waits for it. The promise must
+   * not reject.
+   */
   message(message: Uint8Array): Promise<void> | void;
   /** The client has sent its last message. It may still wait for responses. */
   halfClosed(): void;
@@ -48,7 +53,7 @@ export interface CallHandler {
 
 /** Serves the calls of one connection. */
 export interface Peer {
-  /** All calls of this connection are rejected, so it is closed after the first. */
+  /** True if all calls of this connection are rejected. It is then closed after its first call. */
   readonly isRejected?: boolean;
   begin(call: Call): CallHandler;
   /** The connection is gone. All its calls have already ended. */

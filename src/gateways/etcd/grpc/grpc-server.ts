@@ -21,11 +21,15 @@ const LIMITS = {
   maxHeaderBytes: 16 * 1024,
 } as const;
 /**
- * The limit for one connection's cancelled calls that are still running. Above it, reading pauses.
+ * The most calls per connection that were cancelled by the client but are still running. Above this
+ * number, the node stops reading from the connection.
  */
 const MAX_ORPHANS = 1000;
 const REVIEW_MS = 100;
-/** A client that tries its endpoints one by one goes on to the next when the connection ends. */
+/**
+ * A connection that has waited this long for the server's SETTINGS frame is closed, so that a
+ * client that tries its endpoints in order moves on to the next.
+ */
 const MAX_GREETING_WAIT_MS = 5_000;
 
 /**
@@ -45,8 +49,8 @@ export interface CallServer {
   /** Polled while there are connections. */
   availability(): Availability;
   /**
-   * Checked for each call, so it has to be cheap, and may lag behind `availability`.
-   *
+   * Whether calls must be rejected. Runs for each call, so it has to be cheap, and may lag behind
+   * `availability`.
    * @param isNew the client has not been admitted yet
    */
   isClosed(isNew: boolean): boolean;
@@ -54,7 +58,10 @@ export interface CallServer {
   endStreams(): void;
 }
 
-/** `silent`: no request has come yet. `other`: the connection carries no gRPC, or has ended. */
+/**
+ * The kind of a connection. `silent`: no request has arrived yet. `client`: an admitted gRPC
+ * client. `other`: the connection carries no gRPC, or has ended.
+ */
 type Kind = 'silent' | 'client' | 'other';
 type File = (calls: Calls, kind: Kind) => void;
 
@@ -148,7 +155,10 @@ class Calls implements ConnectionHandler, CallOwner {
     return this.#server.maxMessageBytes();
   }
 
-  /** Greets the client and counts it. A connection that only sends probes is not counted. */
+  /**
+   * Sends SETTINGS and admits the connection as a gRPC client. A connection that only sends HTTP
+   * probes does not count as a client.
+   */
   admit(): Peer {
     if (this.#peer !== undefined) return this.#peer;
     this.#file(this, 'client');
@@ -166,7 +176,7 @@ class Calls implements ConnectionHandler, CallOwner {
       return this.#others(stream);
     }
     if (this.#server.isClosed(this.#peer === undefined)) {
-      // Clients retry such a call automatically, and choose another server after `close`.
+      // Clients retry a call after REFUSED_STREAM, and GOAWAY makes them choose another server.
       this.connection.close();
       stream.reset('refusedStream');
       return IGNORED;

@@ -18,7 +18,10 @@ export function timeoutOf(header: string | undefined): number | undefined {
   return digits === undefined ? undefined : Math.ceil(Number(digits) * UNIT_MS[unit]!);
 }
 
-/** An escaped character takes up to nine bytes, and all headers have to fit into one frame. */
+/**
+ * Longer status messages are truncated: an escaped character takes up to nine bytes, and all
+ * headers have to fit into one frame.
+ */
 const MAX_MESSAGE_CHARS = 1_500;
 const COMMON = { ':status': '200', 'content-type': 'application/grpc' } as const;
 /** The response headers, sent before the first message. */
@@ -26,8 +29,7 @@ export const RESPONSE: Uint8Array = encodeHeaders(COMMON);
 const SUCCESS = encodeHeaders(trailersOf(OK));
 
 /**
- * The trailers that end a call.
- *
+ * Encodes the trailers that end a call.
  * @param areOnly no message was sent, so this is a trailers-only response
  */
 export function lastHeaders(status: Status, areOnly: boolean): Uint8Array {
@@ -42,7 +44,7 @@ function trailersOf({ code, message }: Status): Record<string, string> {
     : { ...status, 'grpc-message': escaped(message.slice(0, MAX_MESSAGE_CHARS)) };
 }
 
-/** Percent-encodes what is not printable ASCII, and `%`. */
+/** Percent-encodes `%` and all characters other than printable ASCII. */
 function escaped(message: string): string {
   return message.replace(/[^ -$&-~]+/gu, (text) =>
     [...Buffer.from(text)].map((byte) => `%${byte.toString(16).padStart(2, '0')}`).join(''),

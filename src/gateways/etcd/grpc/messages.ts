@@ -36,7 +36,7 @@ export class MessageReader {
   #bytes: Uint8Array = NOTHING;
   #start = 0;
   #end = 0;
-  /** `#bytes` belongs to this reader, which may append after `#end`. */
+  /** True if this reader allocated `#bytes`, and so may append after `#end`. */
   #isOwn = false;
 
   /** @param maxBytes the size limit of one message */
@@ -44,17 +44,17 @@ export class MessageReader {
     this.#maxBytes = maxBytes;
   }
 
-  /** Bytes that wait for the rest of their message, or for `next`. */
+  /** The number of buffered bytes that `next` has not returned yet. */
   get waitingBytes(): number {
     return this.#end - this.#start;
   }
 
-  /** The memory that the waiting bytes keep in use. */
+  /** The size of the whole buffer that holds the unread bytes. */
   get heldBytes(): number {
     return this.#bytes.length;
   }
 
-  /** Part of a message is there, and its length is known. */
+  /** Whether the header of the next message has arrived, so that its length is known. */
   get hasBegun(): boolean {
     return this.waitingBytes >= HEADER_BYTES;
   }
@@ -74,8 +74,7 @@ export class MessageReader {
   }
 
   /**
-   * Returns the next message if all of it is there. It is a view.
-   *
+   * Returns the next message as a view of the buffer; undefined until all of it has arrived.
    * @throws StatusError for a message that is too large or compressed
    */
   next(): Uint8Array | undefined {
@@ -83,18 +82,18 @@ export class MessageReader {
     if (from <= this.#end) this.#check();
     const to = from + this.#length;
     if (to > this.#end) {
-      // Copy the short remainder, which would keep the whole chunk in memory.
+      // Copy the short remainder, since a view of it would keep the whole chunk in memory.
       if (!this.#isOwn && this.#start < this.#end) this.#move(0);
       return undefined;
     }
     const message = this.#bytes.subarray(from, to);
     this.#start = to;
-    // A stream that stays open would keep its last message in memory.
+    // Release the buffer, or an idle stream would keep its last message in memory.
     if (to === this.#end) this.push(NOTHING);
     return message;
   }
 
-  /** How many bytes of the message that has begun are still to come. */
+  /** The number of bytes still missing from the next message. */
   get missingBytes(): number {
     return Math.max(0, HEADER_BYTES + this.#length - this.waitingBytes);
   }

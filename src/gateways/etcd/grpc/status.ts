@@ -18,13 +18,13 @@ export const StatusCode = {
 /** How a call ended. */
 export interface Status {
   readonly code: number;
-  /** '' after a success. */
+  /** The error text; empty after a success. */
   readonly message: string;
 }
 
 export const OK: Status = { code: StatusCode.ok, message: '' };
 
-/** Ends a call with this status. */
+/** An error that ends its call with this gRPC status. */
 export class StatusError extends Error implements Status {
   readonly code: number;
 

@@ -15,11 +15,11 @@ export interface CallOwner {
   readonly tracked: TrackedConnection;
   readonly maxMessageBytes: number;
   readonly largeMessages: LargeMessages;
-  /** Counts the calls that their clients have cancelled, but that are still running. */
+  /** Adjusts the count of calls that the client has cancelled, but that are still running. */
   orphans(change: 1 | -1): void;
 }
 
-/** One call, on one stream. */
+/** One gRPC call on its HTTP/2 stream. */
 export class StreamCall implements Call, StreamHandler {
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
@@ -34,10 +34,10 @@ export class StreamCall implements Call, StreamHandler {
   /** The handler is processing a message. */
   #isBusy = false;
   #isOrphan = false;
-  /** The call cannot begin without a message. */
+  /** True while the call waits for its first message, unless `allowSilence` was called. */
   #needsMessage = true;
   #retainedBytes = 0;
-  /** Releases the admission of a large message. */
+  /** Releases the share of `largeMessages` that the incoming message holds. */
   #endAdmission: (() => void) | undefined = undefined;
 
   constructor(stream: Stream, owner: CallOwner, peer: Peer) {

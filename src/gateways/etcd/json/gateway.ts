@@ -22,7 +22,10 @@ export class JsonGateway {
     this.#welcome = welcome;
   }
 
-  /** Rejects, before any response, if the first part of the body is too long or truncated. */
+  /**
+   * Serves one JSON request. If the first part of the body is too long or truncated, the promise
+   * rejects and no response was sent.
+   */
   async handle(path: string, exchange: HttpExchange): Promise<void> {
     const { request, body, response } = exchange;
     const method = jsonMethodAt(path);
@@ -45,7 +48,7 @@ export class JsonGateway {
 
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
-    // On a replica, a connection can outlive the node that admitted it.
+    // On a replica, a connection can outlive the node that admitted it, and is then admitted again.
     if (known !== undefined && known.peer.isRejected !== true) return known;
     const connection = new JsonConnection(this.#welcome(socket));
     if (connection.peer.isRejected === true) return connection;
@@ -58,7 +61,7 @@ export class JsonGateway {
   }
 }
 
-/** Passes on each message of a stream as it arrives. */
+/** Passes each message of a streamed request body to the handler as it arrives. */
 async function deliver(
   first: BodyPart,
   body: HttpBody,

@@ -42,7 +42,7 @@ export class JsonCall implements Call {
   /** A no-op: the request body tracks whether the client is between two messages. */
   allowSilence(): void {}
 
-  /** A no-op: the connection counts the body until the response has ended. */
+  /** A no-op: the request body already counts against the memory budget until the response ends. */
   retain(): void {}
 
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
@@ -79,7 +79,7 @@ export class JsonCall implements Call {
     }
     if (status.code === 0) response.end();
     else if (this.#isStream) response.end(streamError(status));
-    // Part of the only message was sent, so nothing that follows could show the failure.
+    // The body is partly sent and can no longer carry the error, so abort the response.
     else response.abort(status.message);
   }
 }

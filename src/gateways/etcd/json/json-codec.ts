@@ -18,7 +18,7 @@ import { TextParts } from './text-parts.ts';
 
 /** The maximum nesting depth of messages. */
 const MAX_DEPTH = 100;
-/** Larger numbers mean "no limit". */
+/** Larger integers are clamped to this value. Clients send them to mean "no limit". */
 const LARGEST = Number.MAX_SAFE_INTEGER;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const RANGES = {
@@ -28,13 +28,14 @@ const RANGES = {
   uint64: [0n, 2n ** 64n - 1n],
 } as const;
 /**
- * Each message level can add an array level. Some clients write 64-bit lease ids as JSON numbers.
+ * Options of the JSON parser. The depth is doubled, since each nested message can be inside an
+ * array. Long numbers stay exact, since some clients write 64-bit lease ids as JSON numbers.
  */
 const BOUNDS = {
   maxDepth: 2 * MAX_DEPTH + 2,
   keepsLongNumbers: true,
 } as const;
-/** A short body of nothing but white space is an empty message. */
+/** A body of only white space, up to this length, counts as an empty message. */
 const MAX_BLANK_BYTES = 64;
 
 const EMPTY_LENGTH = '{}'.length;
@@ -53,7 +54,7 @@ interface JsonField {
 
 interface JsonMessage {
   readonly fields: readonly JsonField[];
-  /** By each name that clients may use: `range_end` and `rangeEnd`. */
+  /** The fields by each name that clients may use, such as `range_end` and `rangeEnd`. */
   readonly byName: ReadonlyMap<string, JsonField>;
 }
 
@@ -61,7 +62,7 @@ const MESSAGES: ReadonlyMap<MessagePlan, JsonMessage> = new Map(
   [...codec.plans.values()].map((plan) => [plan, jsonMessage(plan)]),
 );
 
-/** `decode` throws for an invalid message, and skips unknown fields. */
+/** The JSON message format. `decode` throws for an invalid message, and skips unknown fields. */
 export const jsonCodec: MessageFormat = {
   decode: (name, bytes, maxItems = maxRequestItems()) =>
     readMessage(planOf(name), parsed(bytes, maxItems), 1, new ItemCount(maxItems)),
@@ -136,7 +137,7 @@ function writeMessage(message: MessagePlan, draft: object, text: TextParts): voi
 
 /** Yields the same text as `writeMessage`, one segment at a time. */
 function* chunksOf(message: MessagePlan, draft: object): Generator<Uint8Array, void> {
-  /** The messages that are open, each with the field that was written last. */
+  /** The stack of unfinished nested messages, each with the field that was written last. */
   const open: { readonly plan: MessagePlan; last?: FieldPlan }[] = [{ plan: message }];
   const end = (): string => {
     const { last } = open.pop()!;

@@ -9,7 +9,7 @@ export class JsonConnection {
     this.peer = peer;
   }
 
-  /** Returns a function to call when the call has ended. */
+  /** Registers an open call. Returns a function to invoke when the call has ended. */
   add(call: CallHandler): () => void {
     this.#calls.add(call);
     return () => this.#end(call);
@@ -19,9 +19,9 @@ export class JsonConnection {
     if (this.#calls.delete(call)) call.closed();
   }
 
-  /** Has to be called once the connection is gone. */
+  /** Ends all open calls. Must be called once the connection is gone. */
   closed(): void {
-    // Pipelined responses that are still queued never emit `close`.
+    // End the calls here, since pipelined responses that are still queued never emit `close`.
     for (const call of this.#calls) this.#end(call);
     this.peer.closed();
   }

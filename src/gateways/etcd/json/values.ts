@@ -6,9 +6,9 @@ const BLANKS: ReadonlySet<number> = new Set(Buffer.from(' \t\r\n,'));
 
 /** Splits a streamed request body into JSON objects, one per message, as its parts arrive. */
 export class ObjectSplitter {
-  /** The number of consumed bytes of the latest part: returned or blank. */
+  /** How many bytes of the latest part were consumed, as yielded objects or as white space. */
   usedBytes = 0;
-  /** The scan goes on here, counted from the first unused byte. */
+  /** The offset at which the scan resumes, counted from the first unconsumed byte. */
   #scannedBytes = 0;
   #depth = 0;
   #isInString = false;

@@ -5,11 +5,14 @@ import { demandKey, keyRange } from './key-ranges.ts';
 const OPERATORS: readonly CompareOperator[] = ['equal', 'greater', 'less', 'notEqual'];
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
 
-/** False for every key, present or not. */
+/** A compare that is false for every key, present or not. */
 const NEVER = { target: 'version', operator: 'less', operand: 0 } as const;
 const ALWAYS = { target: 'version', operator: 'less', operand: Number.MAX_SAFE_INTEGER } as const;
 
-/** @throws StatusError without a key */
+/**
+ * Translates an etcd compare to the registry's.
+ * @throws StatusError if the key is empty
+ */
 export function compareOf(compare: Message<'Compare'>): TxnCompare {
   demandKey(compare.key);
   const range = comparedRange(compare);
@@ -27,12 +30,13 @@ export function compareOf(compare: Message<'Compare'>): TxnCompare {
     modRevision: compare.mod_revision,
   }[target];
   if (operand >= 0) return { ...range, target, operator, operand };
-  // Clients compare with a negative revision to check whether they still own a released lock.
+  // Every version and revision is greater than a negative operand, so the result is constant.
+  // Clients send one when they check whether they still own a lock that they have released.
   const holds = operator === 'greater' || operator === 'notEqual';
   return { ...range, ...(holds ? ALWAYS : NEVER) };
 }
 
-/** A single key that the registry reserves can still be compared: it counts as absent. */
+/** Returns the range to compare. A single reserved key is replaced with a key that is absent. */
 function comparedRange({ key, range_end: end }: Message<'Compare'>): KeyRange {
   const range = keyRange(key, end);
   return range.end === range.start && end.length === 0 ? { start: '\0', end: '\0\0' } : range;

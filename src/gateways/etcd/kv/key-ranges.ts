@@ -6,8 +6,8 @@ import { etcdError } from '../api/index.ts';
 const TO_THE_LAST = '\0';
 
 /**
- * The keys of a request: a single key without `end`, and otherwise all from `key` to before `end`.
- * The registry's reserved keys are excluded, so a range may become empty.
+ * Returns the range of a request: the single `key` if `end` is empty, and otherwise [key, end). The
+ * registry's reserved keys are excluded, so a range may become empty.
  */
 export function keyRange(key: Uint8Array, end: Uint8Array): KeyRange {
   const first = bytesToByteString(key);

@@ -10,7 +10,10 @@ import { range } from './read-range.ts';
 import { onlyRanges, readTogether } from './read-txn.ts';
 import { oldestKept, ofRevision } from './revisions.ts';
 
-/** A longer transaction result is decoded in steps, and counts as backlog until it is sent. */
+/**
+ * A transaction result of this size or more is decoded in steps, and counts as the connection's
+ * backlog until it is sent.
+ */
 const SHORT_RESULT_BYTES = 4096;
 const ONLY = { compare: [], failure: [] } as const;
 const NO_OP = {
@@ -86,8 +89,9 @@ export async function transact(
   if (!isShort) scope.count('backlogBytes', encoded.length);
   const steps = indexTxnResult(encoded);
   const result = isShort ? finish(steps) : await scope.run(steps);
-  // The result comes from the leader, but this node knows a lease's id only once it has applied it.
-  // A lagging node would reject the client's read at once, so the node reads as itself.
+  // The result comes from the leader, and may contain leases whose ids this node has not applied
+  // yet. Catch up with a linearizable read. It goes through the node's own calls, which wait while
+  // the node lags: a client's read would be rejected at once.
   if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
     await client.own.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
       // The write is applied. Any other error would imply to the client that it is not.
@@ -105,7 +109,10 @@ export async function transact(
   return { ...response(result, reading), header: client.headers.at(result.revision) };
 }
 
-/** An invalid transaction is too long, changes a key twice, or reads a future revision. */
+/**
+ * Maps the error of an invalid transaction to etcd's: too long, a key changed twice, or a read of a
+ * future revision.
+ */
 function ofTxn(error: unknown): unknown {
   const fields = error instanceof HoldfastError ? error.fields : undefined;
   if (fields?.limit === 'maxTxnOps' || fields?.limit === 'maxTxnDepth')

@@ -10,13 +10,15 @@ import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { keyValuesOnDemand } from './records.ts';
 import { checkKept, ofRevision } from './revisions.ts';
 
-/** The heap for each record: a reference in the result, and in the two lists of a merge sort. */
+/**
+ * Heap bytes per record: a reference in the result, and one in each of a merge sort's two lists.
+ */
 const RECORD_HEAP_BYTES = 24;
 
 export interface LargeRanges {
-  /** The latest revision when they were read. */
+  /** The latest revision at the time of the read. */
   readonly revision: number;
-  /** Without headers. They are valid while the scope is open. */
+  /** One response per range, without a header. They are valid while the call's scope is open. */
   readonly responses: readonly Draft<'RangeResponse'>[];
 }
 
@@ -56,8 +58,9 @@ export async function readLargeRanges(
 }
 
 /**
- * The reader checks no permissions, so the client's own queries authorize it after it is opened. A
- * client whose permission was revoked while it waited for admission must not see later writes.
+ * Opens a reader, and then authorizes the ranges with the client's own queries, since the reader
+ * checks no permissions. In this order, a client whose permission was revoked while it waited for
+ * admission cannot see later writes.
  */
 async function openReader(
   client: Client,
@@ -68,7 +71,7 @@ async function openReader(
   for (;;) {
     const reader = client.node.openReader(queries.map(({ revision }) => revision));
     if (reader !== undefined) scope.use(reader);
-    // These also wait for the end of a long command, during which no reader opens.
+    // No reader opens while a long command is being applied. These queries also wait for its end.
     for (const query of queries) await authorize(client, query, timeoutMs).catch(rejectFor(query));
     if (reader !== undefined) return reader;
   }

@@ -92,7 +92,8 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
       }),
     };
   }
-  // The registry may also truncate a range by size. At earlier revisions, a count is a long scan.
+  // Count a current range even without a limit, since the registry may truncate it by size. At an
+  // earlier revision that would cost a long scan.
   const countsForFree = request.range_end.length > 0 && query.revision === 0;
   return {
     ops: leavesOut(query) || countsForFree ? [query, count] : [query],
@@ -147,7 +148,9 @@ function translateDeletion(request: Message<'DeleteRangeRequest'>): Translated {
   };
 }
 
-/** Results are in the order of their operations, so the type is known. */
+/**
+ * Narrows a result to `type`, which is known since results are in the order of their operations.
+ */
 function resultOf<Type extends IndexedOpResult['type']>(
   type: Type,
   result: IndexedOpResult | undefined,
@@ -161,7 +164,7 @@ function viewIn(result: IndexedOpResult | undefined): KeyView {
   return result.view;
 }
 
-/** Whether a transaction has changed a key, and so made a revision. */
+/** Whether a transaction has changed a key, and so created a new revision. */
 export function hasChanged({ results }: IndexedBranch): boolean {
   return results.some((result) => {
     if (result.type === 'txn') return hasChanged(result);

@@ -16,11 +16,11 @@ export interface Moment {
 
 export interface Page {
   readonly records: readonly KeyRecord[];
-  /** The range has more keys, whether or not the limit allows them. */
+  /** True if the range has keys after this page, even beyond the query's limit. */
   readonly more: boolean;
   /** The revision at which the range was read. */
   readonly revision: Revision;
-  /** The registry's latest revision at that time. */
+  /** The registry's latest revision when the page was read. */
   readonly latest: Revision;
   /** The query for the next page, with the same limit. Undefined after the last page. */
   readonly rest: RangeQuery | undefined;

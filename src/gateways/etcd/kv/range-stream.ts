@@ -10,7 +10,9 @@ import { keyValue } from './records.ts';
 import { checkKept, ofRevision } from './revisions.ts';
 
 const TIMEOUT_MS = 7_000;
-/** A page is encoded in one step, and stays in the heap until the client has it. */
+/**
+ * The most records per page. A page is encoded in one step, and stays in the heap until it is sent.
+ */
 const PAGE_RECORDS = 250;
 
 /**

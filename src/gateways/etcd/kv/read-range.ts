@@ -9,7 +9,7 @@ import { countQuery, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue } from './records.ts';
 import { checkKept, ofRevision } from './revisions.ts';
 
-/** The response is valid while the scope is open. */
+/** Serves `Range`. The response is valid only while the call's scope is open. */
 export async function range(
   client: Client,
   request: Message<'RangeRequest'>,
@@ -26,7 +26,10 @@ export interface SmallRange extends Draft<'RangeResponse'> {
   readonly kvs?: readonly Draft<'KeyValue'>[];
 }
 
-/** Undefined if the range has more than a few keys, or more bytes than a page. */
+/**
+ * Reads a range with one query. Returns undefined if the result has more than `FEW_RECORDS` keys,
+ * or more bytes than a page.
+ */
 export async function smallRange(
   client: Client,
   request: Message<'RangeRequest'>,
@@ -59,8 +62,8 @@ function isWhole({ more, records }: Page, { limit }: RangeQuery): boolean {
 }
 
 /**
- * A query sorts only a limited number of keys. If the error came from an overlong range bound
- * instead, the next query fails too.
+ * Ignores `too-large`, which a query reports if it has too many keys to sort, so that the caller
+ * reads a large range instead. If the cause was an overlong range bound, that read fails too.
  */
 function unlessTooLarge(error: unknown): undefined {
   if (error instanceof HoldfastError && error.code === 'too-large') return undefined;

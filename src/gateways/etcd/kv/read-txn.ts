@@ -7,7 +7,7 @@ import { bytesOf, FEW_RECORDS } from './records.ts';
 
 type RangeRequest = Message<'RangeRequest'>;
 
-/** Beyond either figure, the ranges of a transaction are read as large ranges. */
+/** A transaction whose result exceeds either limit is read with `readLargeRanges`. */
 const MAX_RECORDS = 2 * FEW_RECORDS;
 const MAX_BYTES = 1024 * 1024;
 

@@ -7,7 +7,7 @@ import type { List } from '../protobuf/index.ts';
 /** A response with at most this many records is encoded in one step. */
 export const FEW_RECORDS = 64;
 
-/** A record as etcd's clients see it. */
+/** Converts a registry record to etcd's `KeyValue`. */
 export function keyValue(
   record: KeyRecord,
   leases: Pick<LeaseNames, 'of'>,

@@ -4,7 +4,9 @@ import type { Revision } from '../../../registry/schema/index.ts';
 import { etcdError } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 
-/** Converts `invalid-argument` to etcd's error for a future revision, its only cause here. */
+/**
+ * Converts `invalid-argument` to etcd's future revision error. A read has no other cause for it.
+ */
 export function ofRevision(error: unknown): unknown {
   const isFuture = error instanceof HoldfastError && error.code === 'invalid-argument';
   return isFuture ? etcdError('futureRevision') : error;

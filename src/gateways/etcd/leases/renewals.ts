@@ -53,7 +53,7 @@ export class Renewals implements StreamReceiver<Message<'LeaseKeepAliveRequest'>
 
   async #renew(ids: readonly bigint[]): Promise<void> {
     const { calls, headers } = this.#client;
-    // Take the header first, so that its revision is not newer than the lease states returned.
+    // Build the header before the query, so that its revision is not newer than the TTLs returned.
     const header = headers.at();
     const query = { type: 'leases', renew: true, areSessions: false } as const;
     const response = await calls.leaderQuery({ ...query, leases: ids.map(leaseIdOf) }, TIMEOUT_MS);
@@ -71,7 +71,7 @@ export function keepAlive({ calls }: Client, lease: bigint): () => void {
   const wait = (): void => {
     stop = alarms.set(RENEWAL_MS, () => {
       const query = { type: 'leases', renew: true, areSessions: false, leases } as const;
-      // The caller notices the end of the lease by itself.
+      // Ignore errors: if the lease expires, its key is deleted, which the caller notices.
       calls.leaderQuery(query, TIMEOUT_MS).catch(() => undefined);
       wait();
     });

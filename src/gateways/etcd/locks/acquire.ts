@@ -15,13 +15,16 @@ import {
 } from './wait-queue.ts';
 import { sharePlace } from './shared-places.ts';
 
-/** The TTL of a lease that the node grants for a client. The node renews it until the wait ends. */
+/**
+ * The TTL of the lease that the node grants if the client sent none. The node renews that lease
+ * until the wait ends.
+ */
 const TTL_S = 60;
 
 /** A request for a lock or for leadership. */
 export interface Wanted {
   readonly name: Uint8Array;
-  /** With 0n, the node grants a lease. */
+  /** The lease of the queue entry; 0n makes the node grant a new lease. */
   readonly lease: bigint;
   readonly value: Uint8Array;
 }
@@ -58,8 +61,9 @@ export async function acquire(
 }
 
 /**
- * Calls with the same lease share one queue entry. The last of them at a node removes the entry
- * when it gives up. If a call at another node has removed it, this call enqueues again.
+ * Enqueues the lease, and waits until its entry is the first. Calls with the same lease share one
+ * entry, and the last of them on a node removes it when it gives up. If a call on another node has
+ * removed the entry, this call enqueues again.
  */
 async function awaitWith(
   client: Client,
@@ -70,12 +74,13 @@ async function awaitWith(
   const sharing = sharePlace(client.node, placeKey(name, lease));
   try {
     while (!gone.aborted) {
-      // The result is needed even if the connection ends, or the entry stays until its lease ends.
+      // Await the result even if the connection ends. Without it the entry could not be removed,
+      // and would block the queue until its lease ends.
       const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
       sharing.took(taken);
       const { key, created, isFirst } = taken;
       const first = isFirst ? taken : await awaitFirst(client, name, taken, lost, gone);
-      // The response would not reach a client that is gone.
+      // Enqueue again if the entry was removed. If the client is gone, the loop ends and gives up.
       if (first === undefined || gone.aborted) continue;
       sharing.leave();
       return { key, created, lease, header: first.header };
@@ -89,7 +94,10 @@ async function awaitWith(
   }
 }
 
-/** Resolves to undefined if another call with the same lease has removed the queue entry. */
+/**
+ * Waits until the queue entry has no predecessor. Resolves to undefined if another call with the
+ * same lease has removed the entry.
+ */
 async function awaitFirst(
   client: Client,
   name: Uint8Array,

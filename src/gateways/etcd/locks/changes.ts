@@ -3,7 +3,7 @@ import { decodeEvents, type KeyEvent } from '../../../registry/schema/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
 import type { NodeCalls, NodeWatch, WatchUpdate } from '../node/index.ts';
 
-/** One key, or all from `key` to before `range_end`. */
+/** One key, or the range [key, range_end). */
 interface Keys {
   readonly key: Uint8Array;
   readonly range_end?: Uint8Array;
@@ -25,7 +25,10 @@ export async function changed(
   await firstNews(calls, keys, { ...UNFILTERED, types, previous: false }, revision, gone);
 }
 
-/** The event of a key that was deleted after `revision`, if the node sends it at once. */
+/**
+ * Resolves to the event that deleted `key` after `revision`; undefined if the watch's first update
+ * has no events.
+ */
 export async function deletionOf(
   calls: NodeCalls,
   key: Uint8Array,

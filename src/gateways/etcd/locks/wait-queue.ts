@@ -23,12 +23,12 @@ export interface Taken extends Place {
   readonly isFirst: boolean;
   /** The lease already had this entry, so another call may rely on it. */
   readonly wasFound: boolean;
-  /** The revision at which this call has written the key. */
+  /** The revision at which this call wrote the key. */
   readonly written: number;
   readonly header: Message<'ResponseHeader'> | undefined;
 }
 
-/** All keys of the queue. */
+/** Returns the key range of the queue `name`. */
 export function queueRange(name: Uint8Array): { key: Uint8Array; range_end: Uint8Array } {
   return { key: join(name, '/'), range_end: join(name, '0') };
 }
@@ -41,7 +41,7 @@ function join(name: Uint8Array, end: string): Uint8Array {
   return Buffer.concat([name, Buffer.from(end)]);
 }
 
-/** The oldest key of the queue. */
+/** Returns a request for the oldest key of the queue. */
 export function oldest(name: Uint8Array): Draft<'RangeRequest'> {
   return { ...queueRange(name), sort_target: BY_CREATION, sort_order: ASCENDING, limit: 1 };
 }
@@ -96,7 +96,7 @@ export async function giveUp(
 
 /** The predecessor of a queue entry, as of the header's revision. */
 export interface Ahead {
-  /** The entry itself is gone. */
+  /** True if the caller's own entry has been deleted. */
   readonly isLost: boolean;
   /** The key of the predecessor; undefined if the entry is the first. */
   readonly next: Uint8Array | undefined;
@@ -116,7 +116,10 @@ export async function lookAhead(client: Client, name: Uint8Array, place: Place):
   return { isLost, next: kvs[1]?.key, header };
 }
 
-/** Changes an entry's value, and its lease unless that is 0. Returns undefined if it is gone. */
+/**
+ * Changes a queue entry's value, and its lease unless `lease` is 0. Returns undefined if the entry
+ * no longer exists.
+ */
 export async function changePlace(
   client: Client,
   { key, created }: Place,
@@ -130,7 +133,7 @@ export async function changePlace(
   return succeeded ? header : undefined;
 }
 
-/** Leaves the queue, if the lease still has this entry. */
+/** Deletes the queue entry, unless its key was deleted or created again meanwhile. */
 export async function leavePlace(
   client: Client,
   { key, created }: Place,

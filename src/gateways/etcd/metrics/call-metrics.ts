@@ -26,7 +26,7 @@ interface MethodCounts {
   started: number;
   /** The number of finished calls, by status code. */
   readonly handled: Map<number, number>;
-  /** Undefined for streams. */
+  /** The call durations; undefined for streaming methods. */
   readonly durations: Histogram | undefined;
 }
 
@@ -129,7 +129,7 @@ class ObservedCall implements Call, CallHandler {
   readonly #traffic: Traffic;
   readonly #handler: CallHandler;
   readonly #beganAtMs = performance.now();
-  /** Undefined once the end was counted. */
+  /** The method's counters; undefined once the end of this call was counted. */
   #counts: MethodCounts | undefined;
 
   constructor(

@@ -11,7 +11,7 @@ const ALIASES: readonly (readonly [string, string, string?])[] = [
   ['etcd_server_proposals_committed_total', 'commit_index'],
   ['etcd_server_proposals_applied_total', 'applied_index'],
   ['etcd_server_proposals_pending', 'pending_commands'],
-  // One log store write makes entries durable. There is no separate backend database.
+  // Both metrics show the log store's writes, since there is no separate backend database.
   ['etcd_disk_wal_fsync_duration_seconds', 'disk_write_seconds'],
   ['etcd_disk_backend_commit_duration_seconds', 'disk_write_seconds'],
   ['etcd_network_active_peers', 'peer_connected', 'Remote'],
@@ -60,7 +60,7 @@ export function statusMetrics(node: EtcdNode): readonly Metric[] {
     gauge('etcd_server_is_learner', '1 if this node is a learner.', Number(isLearner(report))),
     gauge('etcd_mvcc_db_total_size_in_bytes', size, dbSize),
     gauge('etcd_mvcc_db_total_size_in_use_in_bytes', size, dbSize),
-    // Alerts divide by the quota, so it is absent while it is unknown.
+    // Omit the sample while the quota is unknown, since alerts would divide by zero.
     gauge(
       'etcd_server_quota_backend_bytes',
       'The size at which the state is full.',

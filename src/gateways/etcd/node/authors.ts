@@ -1,6 +1,6 @@
 /**
- * Author sessions, which attribute the writes of etcd clients in a key's history. They own nothing,
- * so it does no harm when one ends.
+ * Author sessions: sessions that exist only so that a key's history shows which etcd client made
+ * each write. They own no keys or locks, so their expiry does no harm.
  */
 import { utf8ToByteString } from '../../../base/index.ts';
 import {
@@ -37,7 +37,10 @@ export class Author {
     this.#writing = writing;
   }
 
-  /** Returns a promise only for the first write, and `NO_SESSION` if no session could be opened. */
+  /**
+   * Returns the session for a write, or a promise while it is being opened. The result is
+   * `NO_SESSION` if opening failed.
+   */
   sessionFor(open: Open): SessionId | Promise<SessionId> {
     this.#wasUsed = true;
     this.#session ??= this.#begin(open);
@@ -60,7 +63,8 @@ export class Author {
   }
 
   /**
-   * Returns the session if the client has written since the last call. Otherwise lets it expire.
+   * Returns the session to renew if the client has written since the last call. Otherwise forgets
+   * the session, so that it expires.
    */
   sessionInUse(): SessionId | undefined {
     const session = this.#session;
@@ -73,10 +77,10 @@ export class Author {
   }
 }
 
-/** All authors at a node. */
+/** Holds the authors of all clients of a node, and renews their sessions. */
 export class Authors {
   readonly #renew: Renew;
-  /** Connections with the same key share an author. */
+  /** The authors by the key given to `find`. Connections with the same key share an author. */
   readonly #shared = new Map<unknown, Author>();
   readonly #writing = new Set<Author>();
   #cancelTimer: (() => void) | undefined = undefined;

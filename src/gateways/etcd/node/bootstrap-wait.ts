@@ -2,12 +2,12 @@ import { alarms, machineClock } from '../../../system/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 20;
-/** Counted from the node's start. Shorter than the 5 s timeout of `etcdctl`. */
+/** How long after the node's start calls are held. Shorter than the 5 s timeout of `etcdctl`. */
 const PATIENCE_MS = 4_000;
 
 /**
- * Holds calls while a new cluster elects its first leader and raises its level. etcd accepts no
- * connections until it is ready, so scripts begin to call at once.
+ * Holds calls while a new cluster elects its first leader and raises its level. Scripts call right
+ * after the start, since etcd accepts no connections until it is ready.
  */
 export class BootstrapWait {
   readonly #node: EtcdNode;
@@ -19,7 +19,7 @@ export class BootstrapWait {
     this.#node = node;
   }
 
-  /** Undefined if there is nothing to wait for. */
+  /** Returns a promise for the end of the wait; undefined if calls can proceed now. */
   wait(): Promise<void> | undefined {
     return this.#goesOn ? (this.#over ??= this.#poll()) : undefined;
   }

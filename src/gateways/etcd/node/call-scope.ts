@@ -33,8 +33,8 @@ export class CallScope {
   }
 
   /**
-   * Closes the reader with the scope. If the reader loses its revision first, the next step
-   * rejects.
+   * Ties the reader to this scope, which closes it. If the node drops the reader's revision before
+   * then, the next `step` rejects.
    */
   use(reader: RangeReader): void {
     this.#reader = reader;
@@ -60,12 +60,16 @@ export class CallScope {
     }
   }
 
-  /** Waits until `start` has called its argument. A scope waits for one thing at a time. */
+  /**
+   * Waits until `start` calls its `resolve` argument, or rejects when the scope closes. Only one
+   * wait may be pending at a time.
+   */
   until<T = void>(start: (resolve: (value: T | Promise<T>) => void) => void): Promise<T> {
     return new Promise((resolve, reject) => {
       if (this.#isClosed) throw ended();
       this.#interrupt = reject;
-      // A promise that is resolved with another one could not be interrupted any more.
+      // Resolve only once `value` has settled. After `resolve(promise)`, `close` could no longer
+      // reject the wait.
       start((value) => void Promise.resolve(value).then(resolve, reject));
     });
   }
@@ -87,7 +91,7 @@ function ended(): HoldfastError {
   return new HoldfastError('connection-lost', 'the call has ended');
 }
 
-/** Runs `work` in a new scope and closes that, so the result must not depend on the scope. */
+/** Runs `work` in a new scope, and then closes the scope. The result must not use its resources. */
 export async function inScope<T>(
   connection: ClientConnection,
   work: (scope: CallScope) => Promise<T>,

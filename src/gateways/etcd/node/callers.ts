@@ -10,18 +10,22 @@ type Texts = Readonly<Record<string, string | readonly string[] | undefined>>;
 /** The maximum number of concurrent logins on one connection. Proxies serve many users. */
 const MAX_CLIENTS = 100;
 /**
- * The size of the token cache, since clients log in again at times. An evicted token is rechecked.
+ * The most tokens cached per connection. They accumulate when a client logs in again. An evicted
+ * token is verified again on its next use.
  */
 const MAX_TOKENS = 100;
 const MAX_SOFTWARE_CHARS = 100;
-/** An unused login id. As after a login's end, the node rejects all that requires a permission. */
+/**
+ * A login id that never exists, used for invalid tokens. The node treats it as an ended login, and
+ * rejects every request that requires a permission.
+ */
 const ENDED = Number.MAX_SAFE_INTEGER;
 
 /** The callers on one connection. Each call can carry the token of a different user. */
 export class Callers {
   readonly #admitted: AdmittedConnection;
   readonly #common: SharedByClients & Pick<Client, 'address' | 'connection'>;
-  /** By login; undefined for calls without a token. */
+  /** The clients by login id. The key undefined stands for calls without a token. */
   readonly #clients = new Map<number | undefined, Client>();
   readonly #logins = new Map<string, number>();
   #isClosed = false;
@@ -36,9 +40,8 @@ export class Callers {
   }
 
   /**
-   * Authenticates a call by its token in `token` or `authorization`. Returns a promise only for an
-   * uncached token. It rejects if the node cannot verify the token.
-   *
+   * Authenticates a call by the token in its header `token` or `authorization`. Returns a promise
+   * only for an uncached token. The promise rejects if the node cannot verify the token.
    * @param headers with lowercase names
    */
   find(headers: Texts): Client | Promise<Client> {
@@ -49,13 +52,13 @@ export class Callers {
     return login === undefined ? this.#enter(token, headers) : this.#clientFor(login, headers);
   }
 
-  /** The ms until a call's token expires. Its login may end earlier. */
+  /** Returns the milliseconds until a call's token expires. Its login may end earlier. */
   msLeft(headers: Texts): number {
     const token = tokenIn(headers);
     return token === undefined ? Infinity : this.#common.node.logins.msLeft(token);
   }
 
-  /** The connection is gone. */
+  /** Closes all clients, once the connection is gone. */
   close(): void {
     this.#isClosed = true;
     for (const { calls } of this.#clients.values()) calls.close();
@@ -89,7 +92,7 @@ export class Callers {
     const software = softwareIn(headers);
     const admitted = this.#admitted;
     const { address, authors, node } = this.#common;
-    // A user with a certificate is identified only by its connection.
+    // A certificate user has no `login` to key its author on, so its connection is the key.
     const isNamed = login !== undefined || admitted.isGuest;
     const key = isNamed ? JSON.stringify([login, address, software]) : admitted;
     const author = authors.find(key, { name: software, host: address, pid: 0 });
@@ -131,13 +134,18 @@ export class Callers {
   }
 }
 
-/** Finds the token of a call: the first, since some clients send it twice, joined by a comma. */
+/**
+ * Returns the token of a call. Some clients send it twice, separated by a comma: the first counts.
+ */
 function tokenIn({ token, authorization }: Texts): string | undefined {
   const [first = ''] = (textOf(token) ?? textOf(authorization) ?? '').split(',');
   return first.trim().replace(/^Bearer +/i, '') || undefined;
 }
 
-/** Uses the first word of `user-agent`. The rest names components of the client's library. */
+/**
+ * Names the client's software by the first word of `user-agent`. The other words only name
+ * components of its library.
+ */
 function softwareIn({ 'user-agent': agent }: Texts): string {
   const [name = ''] = oneLine(textOf(agent) ?? '', MAX_SOFTWARE_CHARS).split(' ');
   return name === '' ? 'etcd client' : `etcd client ${name}`;

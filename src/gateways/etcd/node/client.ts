@@ -14,14 +14,14 @@ export interface SharedByClients {
   readonly authors: Authors;
 }
 
-/** The client that makes a call, as the methods of this API need it. */
+/** The caller of an API method: its identity, its connection and its access to the node. */
 export interface Client extends SharedByClients {
   /** Calls with the permissions of this client. */
   readonly calls: NodeCalls;
   readonly connection: ClientConnection;
   /** The client's software, for example `etcd client grpc-go/1.60.1`. */
   readonly software: string;
-  /** Its IP address. */
+  /** The client's IP address. */
   readonly address: string;
   /** Runs cleanup with the client's permissions, even after the client has disconnected. */
   tidyUp<T>(work: (client: Client) => Promise<T>): Promise<T>;

@@ -13,7 +13,7 @@ import type {
   SessionId,
 } from '../../../registry/schema/index.ts';
 
-/** The lowest cluster level for this API, which needs puts that name their lease. */
+/** The lowest cluster level that supports this API, which requires the operation `leasePut`. */
 export const NEEDED_LEVEL = 3;
 
 export interface EtcdNode {
@@ -23,24 +23,33 @@ export interface EtcdNode {
   revision(): number;
   /** The oldest revision that the node can read. */
   compactRevision(): Revision;
-  /** The revision of the last call of `Compact`; 0 without one, and below level 4. */
+  /**
+   * The revision that an etcd client last passed to `Compact`; 0 if none has, and below level 4.
+   */
   takeoverRevision(): number;
   status(): StatusReport;
-  /** `outside`: the node is no member, or has stopped. `behind`: it is still applying its log. */
+  /**
+   * Returns the node's state. `outside`: it is not a member, or has stopped. `behind`: it is still
+   * applying its log.
+   */
   condition(): 'outside' | 'behind' | 'leaderless' | 'current';
   readonly isQuarantined: boolean;
   /** The version of etcd that the node reports. */
   readonly version: string;
   limits(): { readonly maxTxnOps: number; readonly maxCommandBytes: number };
-  /** The size of the state: keys, values and history. */
+  /** The size of the state in bytes: keys, values and history. */
   stateBytes(): number;
-  /** The lease id of a session, even of an ended one that history still has. */
+  /**
+   * Returns the lease id of a session, even of an ended session that the history still refers to.
+   */
   shownLease(session: SessionId): LeaseId;
   /** Whether the members' addresses use TLS. */
   readonly usesTls: boolean;
-  /** Opens a reader for ranges at these revisions. Undefined during a long command. */
+  /**
+   * Opens a reader for ranges at these revisions; undefined while a long command is being applied.
+   */
   openReader(revisions: readonly Revision[]): RangeReader | undefined;
-  /** The bytes that are sent to a watch before it has to acknowledge some. */
+  /** A watch's flow control window: the most bytes that the node sends without acknowledgement. */
   readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;
   /** Opens a channel with the node's own permissions. */
@@ -55,11 +64,17 @@ type Steps<T> = Iterator<undefined, T, undefined>;
 export interface RangeReader {
   /** The latest revision when the reader was opened. Queries for revision 0 read this one. */
   readonly revision: Revision;
-  /** The node has dropped a needed revision. Steps and records must not be used any more. */
+  /**
+   * True once the node has dropped a revision that the reader uses. Its steps and records must not
+   * be used any more.
+   */
   readonly isLost: boolean;
   read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }>;
   count(query: RangeQuery): Steps<number>;
-  /** Undefined if the watch has lost events. The reader is at the compact revision. */
+  /**
+   * Resumes a watch that is behind the compact revision, at which the reader must have been opened.
+   * The result is undefined if the watch has lost events.
+   */
   resume(watch: OutdatedWatch): Steps<Resumption | undefined>;
   close(): void;
 }

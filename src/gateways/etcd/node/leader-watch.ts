@@ -2,7 +2,10 @@ import { alarms, machineClock } from '../../../system/index.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 500;
-/** After this many election timeouts, a new leader is unlikely to come soon. */
+/**
+ * Listeners are notified after this many election timeouts without a leader: by then a new leader
+ * is unlikely to come soon.
+ */
 const TIMEOUTS = 3;
 /** The default if the cluster reports no election timeout. */
 const ELECTION_TIMEOUT_MS = 1_000;
@@ -22,7 +25,7 @@ export class LeaderWatch {
     return this.#node.status().leader !== '';
   }
 
-  /** Calls `lost` once, unless the returned function is called before. */
+  /** Registers `lost`, which is called at most once. Returns a function that unregisters it. */
   add(lost: () => void): () => void {
     this.#listeners.add(lost);
     this.#cancelTimer ??= alarms.set(CHECK_MS, () => this.#check());

@@ -13,12 +13,15 @@ export class LeaseNames {
     this.#node = node;
   }
 
-  /** False for a session that is no lease, and for a lease that this node has yet to apply. */
+  /**
+   * Whether this node has a stored lease id for the session. False for a session that is not a
+   * lease, and for a lease that this node has yet to apply.
+   */
   isKnown(session: SessionId): boolean {
     return this.#node.shownLease(session) !== derivedLease(session, this.#node.level());
   }
 
-  /** 0 for no session. */
+  /** Returns the session's lease id as etcd clients see it; 0 for no session. */
   of(session: SessionId): bigint {
     return session === 0 ? 0n : leaseNumber(this.#node.shownLease(session));
   }

@@ -60,7 +60,7 @@ export interface WatchReceiver {
   failed(error: Error): void;
 }
 
-/** What the node sends on a backup, of which `ok` is the last. */
+/** A message of a backup stream. `ok` is the last. */
 export type BackupUpdate = Extract<Response, { type: 'backupStarted' | 'backupChunk' | 'ok' }>;
 
 export interface BackupReceiver {
@@ -126,7 +126,7 @@ export class NodeCalls {
     return this.#waiting.size === 0 && this.#holds === 0;
   }
 
-  /** Rejects with the registry's error, if there is one. */
+  /** Proposes a command, and resolves to its result. Rejects if the registry returns an error. */
   propose<Type extends RegistryResult['type']>(
     type: Type,
     command: RegistryCommand,
@@ -164,7 +164,10 @@ export class NodeCalls {
       : session.then((opened) => this.#propose(read, command, timeoutMs, opened));
   }
 
-  /** A user with a session limit needs its sessions for leases. History names the user anyway. */
+  /**
+   * Opens an author session, except for a user with a session limit, whose sessions are saved for
+   * leases. The history names the user even without a session.
+   */
   readonly #openSession = async (
     command: RegistryCommand,
     timeoutMs: number,
@@ -175,7 +178,10 @@ export class NodeCalls {
     return (await this.propose('session', command, timeoutMs)).session;
   };
 
-  /** A rate-limited write is retried after the given delay, as long as the call has time left. */
+  /**
+   * Proposes a command. If it is rate-limited, retries after `retryAfterMs` while the call has
+   * time.
+   */
   #propose<Result>(
     read: Read<Result>,
     command: RegistryCommand,
@@ -189,7 +195,8 @@ export class NodeCalls {
       this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
         if (!(error instanceof HoldfastError)) return undefined;
         if (error.code === 'session-expired' && session !== NO_SESSION) {
-          // Either the author session or a lease in the command has expired. Retry to find out.
+          // Either the author session or a lease in the command has expired. If a retry without the
+          // author session succeeds, it was the author session.
           return this.#propose(read, command, timeoutMs, NO_SESSION).then((result) => {
             this.#caller.author?.lost(session);
             return result;
@@ -212,7 +219,7 @@ export class NodeCalls {
     return this.#call(request, (payload) => expected(type, decodeQueryResponse(payload)));
   }
 
-  /** Asks the leader, which alone knows how long leases have left. */
+  /** Queries the leader, the only node that knows the remaining TTLs of leases. */
   async leaderQuery<Type extends LeaseResponse['type']>(
     query: LeaseQuery & { readonly type: Type },
     timeoutMs: number,
@@ -265,7 +272,7 @@ export class NodeCalls {
     }
   }
 
-  /** Further calls are rejected. */
+  /** Fails pending calls and rejects further ones, as soon as no `holding` task is running. */
   close(): void {
     this.#isLeaving = true;
     if (this.#holds > 0) return;
@@ -275,8 +282,7 @@ export class NodeCalls {
   }
 
   /**
-   * Sends a request with one response. Every call passes here, so it creates only one promise.
-   *
+   * Sends a request that has one response. This is the hot path, so it creates only one promise.
    * @param again may retry a call that has failed
    */
   #call<Result>(
@@ -318,9 +324,12 @@ export class NodeCalls {
     return id;
   }
 
-  /** The node sends each request only the response types that its receiver expects. */
+  /**
+   * Routes a response to its request's receiver. The node sends only the response types that the
+   * receiver expects, so the cast is safe.
+   */
   #received(response: Response): void {
-    // Notices of a new leader belong to no request.
+    // Id 0 marks the announcement of a new leader, which belongs to no request.
     const to = response.id === 0 ? undefined : this.#waiting.get(response.id);
     if (to === undefined) return;
     if (finishes(response)) this.#waiting.delete(response.id);
@@ -337,7 +346,10 @@ export class NodeCalls {
     for (const [, one] of open) one.failed(error);
   }
 
-  /** Clients log in, or log in again, on etcd's errors for a missing user or an invalid token. */
+  /**
+   * Converts an error response. Authentication failures become etcd's errors for a missing user or
+   * an invalid token, since those make clients log in, or log in again.
+   */
   #errorIn(response: Response & { type: 'error' }): Error {
     const { code, message, outcome } = response;
     const { isGuest } = this.#caller;

@@ -5,7 +5,7 @@ import { positiveId } from '../api/lease-numbers.ts';
 import type { Draft } from '../api/messages.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
-/** How old the term in a header may be. */
+/** How long the Raft term for response headers is cached. */
 const TERM_AGE_MS = 100;
 
 /**
@@ -22,14 +22,17 @@ export class Headers {
   #ids: { readonly cluster_id: bigint; readonly member_id: bigint } | undefined = undefined;
   #term = 0;
   #readAtMs = -Infinity;
-  /** Cached, since consecutive responses mostly have the same header. */
+  /** The last header, cached since consecutive responses mostly have the same one. */
   #last: Draft<'ResponseHeader'> = {};
 
   constructor(node: EtcdNode) {
     this.#node = node;
   }
 
-  /** @param revision by default the latest that the node has applied */
+  /**
+   * Returns a response header.
+   * @param revision by default the latest that the node has applied
+   */
   at(revision: number = this.#node.revision()): Draft<'ResponseHeader'> {
     const now = machineClock.now();
     if (this.#ids === undefined || now - this.#readAtMs > TERM_AGE_MS) {

@@ -2,7 +2,10 @@ import { machineClock } from '../../../system/index.ts';
 import type { Availability } from '../grpc/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
-/** Shorter than the 5 s timeout of `etcdctl`. */
+/**
+ * How long new clients wait for the node to become ready. Shorter than the 5 s timeout of
+ * `etcdctl`.
+ */
 const PATIENCE_MS = 4_000;
 
 /** Decides whether gRPC clients should send their calls to this node. */
@@ -25,8 +28,9 @@ export class Readiness {
   }
 
   /**
-   * A missing leader matters only for `PATIENCE_MS` after starting or catching up. Then the node is
-   * open even without one, so that its status and its serializable reads are available.
+   * Computes the availability. A node without a leader is `pending` only for `PATIENCE_MS` after
+   * starting or catching up. Then it is `open`, so that it serves its status and serializable
+   * reads.
    */
   #next(): Availability {
     const node = this.#node;

@@ -40,7 +40,9 @@ export class BackwardsWriter {
     this.#bytes[at] = rest;
   }
 
-  /** Avoids `bigint` arithmetic, which is slow: each response header has two such values. */
+  /**
+   * Writes a 64-bit varint. Avoids slow `bigint` arithmetic, since each response header has two.
+   */
   long(value: bigint): void {
     halves.setBigInt64(0, value);
     let high = halves.getUint32(0);
@@ -65,7 +67,7 @@ export class BackwardsWriter {
     this.raw(utf8.encode(text));
   }
 
-  /** What was written, from first to last. The writer must not be used afterwards. */
+  /** Returns the bytes written. The writer must not be used afterwards. */
   finish(): Uint8Array {
     return this.#bytes.subarray(this.#start);
   }

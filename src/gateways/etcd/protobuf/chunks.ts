@@ -13,7 +13,8 @@ export interface Chunks {
 }
 
 /**
- * Measures the message in steps, since each length precedes its content. The draft must not change.
+ * Measures a message in steps, since protobuf writes each length before its content, and returns
+ * its chunks. The draft must not change until all chunks are read.
  */
 export function* protobufChunks(
   plan: MessagePlan,

@@ -17,7 +17,7 @@ const MAX_DEPTH = 100;
 
 /** Encodes and decodes the messages of a table. */
 export class MessageCodec<Table extends MessageTable> {
-  /** Exposed for codecs of other formats. */
+  /** The message layouts by name. Public, so that the JSON codec can use them. */
   readonly plans: ReadonlyMap<string, MessagePlan>;
 
   constructor(table: Table) {
@@ -25,8 +25,8 @@ export class MessageCodec<Table extends MessageTable> {
   }
 
   /**
-   * Skips unknown fields, and takes the last value of a field. Bytes are views. Throws
-   * `MalformedBytesError`.
+   * Decodes a message. Skips unknown fields, and keeps the last value of a non-repeated field that
+   * occurs twice. Byte fields are views of `bytes`. Throws `MalformedBytesError`.
    */
   decode<Name extends keyof Table & string>(
     name: Name,

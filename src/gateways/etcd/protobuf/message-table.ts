@@ -1,8 +1,8 @@
 /** Describes protobuf messages by a table, and derives the types of their fields. */
 
 /**
- * For each message its fields by name, each as `'NUMBER TYPE'`, with a `*` behind the type if it is
- * repeated. A type is one of `Scalars` or the name of a message.
+ * Maps each message name to its fields. A field is written `'NUMBER TYPE'`, with a `*` after the
+ * type if it is repeated. A type is one of `Scalars` or the name of a message.
  */
 export type MessageTable = Readonly<Record<string, Readonly<Record<string, string>>>>;
 
@@ -70,7 +70,7 @@ export interface FieldPlan {
 
 export interface MessagePlan {
   readonly name: string;
-  /** In the order of their numbers. */
+  /** The fields, sorted by field number. */
   readonly fields: FieldPlan[];
   readonly byNumber: Map<number, FieldPlan>;
   /** All fields with their defaults. */
@@ -84,7 +84,7 @@ function isScalar(type: string): type is keyof Scalars {
   return Object.hasOwn(DEFAULTS, type);
 }
 
-/** Prepares all messages of a table. Throws for a field that it does not understand. */
+/** Parses a table into one plan per message. Throws for a malformed field or an unknown type. */
 export function planned(table: MessageTable): ReadonlyMap<string, MessagePlan> {
   const plans = new Map<string, MessagePlan>();
   for (const name of Object.keys(table)) {

@@ -1,12 +1,12 @@
 import { MalformedBytesError } from '../../../base/index.ts';
 
-/** How a field's value is written. */
+/** Protobuf's wire types. `counted` means length-delimited. */
 export const WireType = { varint: 0, eightBytes: 1, counted: 2, fourBytes: 5 } as const;
 
 const MORE = 0x80;
 const BITS = 0x7f;
 const LARGEST = Number.MAX_SAFE_INTEGER;
-/** Above this, a sum of 7-bit groups would not be exact. */
+/** The longest varint, in bytes, whose value a `number` always holds exactly. */
 const EXACT_GROUPS = 7;
 const MAX_GROUPS = 10;
 const utf8 = new TextDecoder();
@@ -54,7 +54,7 @@ export class FieldReader {
     throw new MalformedBytesError('a number takes more than ten bytes');
   }
 
-  /** A view of the bytes. */
+  /** Reads a length-delimited value, and returns it as a view. */
   bytes(): Uint8Array {
     const length = this.#length();
     return this.#bytes.subarray(this.#at - length, this.#at);

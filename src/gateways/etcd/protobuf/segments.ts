@@ -3,7 +3,7 @@ import { isDefault } from './codec.ts';
 import type { FieldPlan, List, MessagePlan } from './message-table.ts';
 import { fieldBytes } from './sizes.ts';
 
-/** A message with more list items than this is long. A segment has at most this many. */
+/** The most list items in one segment. A message with more items counts as long. */
 const MAX_ITEMS = 256;
 /** A segment ends as soon as it reaches this length. */
 const SEGMENT_BYTES = 128 * 1024;
@@ -38,7 +38,10 @@ export function isLong(plan: MessagePlan, draft: object): boolean {
   return itemsIn(plan, draft) > MAX_ITEMS;
 }
 
-/** A segment has to be used at once, since its values may be views of the store. */
+/**
+ * Yields the segments of a message. Encode each at once, since its values may be views of the
+ * store.
+ */
 export function* segmentsOf(plan: MessagePlan, draft: object): Generator<Segment, void> {
   const values = draft as Readonly<Record<string, unknown>>;
   for (const field of plan.fields) {

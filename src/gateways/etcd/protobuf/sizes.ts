@@ -15,7 +15,9 @@ export function fieldBytes(field: FieldPlan, value: unknown): number {
   return intBytes(number * 8) + own;
 }
 
-/** The length of a field whose content has this length. */
+/**
+ * The size of a length-delimited field with `length` bytes of content, including tag and prefix.
+ */
 export function countedBytes({ number }: FieldPlan, length: number): number {
   return intBytes(number * 8) + intBytes(length) + length;
 }

@@ -8,7 +8,7 @@ import { isLong } from '../protobuf/index.ts';
 import { sendInPieces } from './long-response.ts';
 import type { StreamMethod, UnaryMethod } from './method.ts';
 
-/** The longest timeout of a unary method, whatever its client allows. */
+/** The upper limit for the timeout of a unary call, even if the client allows more. */
 const TIMEOUT_MS = 7_000;
 
 /** The client's own deadline has passed. */
@@ -86,7 +86,8 @@ class UnaryHandler implements CallHandler {
     const { call, format } = this.#any;
     const { response } = this.#method;
     try {
-      // The connection paces its requests by their number, which is enough for small ones.
+      // Small messages skip `pace`: the connection already limits the number of requests that it
+      // handles per event loop iteration.
       const result = await (bytes.length < SMALL_MESSAGE_BYTES
         ? this.#respond(bytes)
         : Promise.resolve(call.pace(bytes.length, () => this.#respond(bytes))));
@@ -112,7 +113,7 @@ class UnaryHandler implements CallHandler {
   }
 
   halfClosed(): void {
-    // This has no effect after a response.
+    // Fail a call whose client sent no complete message. After a response, `end` has no effect.
     this.#any.call.end({ code: StatusCode.internal, message: 'grpc: no whole message' });
   }
 
@@ -141,7 +142,7 @@ function streaming(client: Client, method: StreamMethod, { call, format }: AnyCa
   const take = (bytes: Uint8Array): Promise<void> | void => {
     if (method.takesOneRequest === true) call.retain(bytes.length);
     if (isClosed) return;
-    // A request that is kept must not be a view of a larger buffer.
+    // Copy a request that is kept for the whole call: a view would keep a larger buffer in memory.
     const own = method.takesOneRequest === true ? new Uint8Array(bytes) : bytes;
     return inlet.message(format.decode(method.request, own));
   };

@@ -8,7 +8,10 @@ export interface UnaryMethod {
   readonly type: 'unary';
   readonly request: MessageName;
   readonly response: MessageName;
-  /** Rejects with what `statusOf` understands. The scope stays open until the response is sent. */
+  /**
+   * Serves a request. `statusOf` converts a rejection to the call's status. The scope stays open
+   * until the response is sent.
+   */
   handle(client: Client, request: unknown, timeoutMs: number, scope: CallScope): Promise<object>;
 }
 
@@ -42,7 +45,9 @@ export interface StreamSink<Response> {
 
 /** The incoming side of a stream. */
 export interface StreamReceiver<Request> {
-  /** The next message waits for the promise. If it rejects, the stream ends. */
+  /**
+   * Handles one request. The next waits for the returned promise. If that rejects, the stream ends.
+   */
   message(request: Request): Promise<void> | void;
   halfClosed(): void;
   /** Called once, however the stream ended. */
@@ -54,9 +59,9 @@ export interface StreamMethod {
   readonly type: 'stream';
   readonly request: MessageName;
   readonly response: MessageName;
-  /** Further messages are ignored, and the first may be kept until the call ends. */
+  /** Set if only the first request counts. The method may keep it in memory until the call ends. */
   readonly takesOneRequest?: true;
-  /** There is one request and one response, which may take as long as the client waits. */
+  /** Set if the call is unary for the client, but may take as long as the client waits. */
   readonly respondsOnce?: true;
   open(client: Client, sink: StreamSink<object>): StreamReceiver<unknown>;
 }

@@ -7,7 +7,10 @@ import { stream, type StreamReceiver, type StreamMethod, type StreamSink } from 
 /** Resolves once flow control has let the response pass, or the client is gone. */
 export type Send<Response> = (response: Response) => Promise<void>;
 
-/** Any number of responses. `gone` is aborted when the client stops waiting. */
+/**
+ * Defines a method with one request and any number of responses. `gone` is aborted when the client
+ * stops waiting.
+ */
 export function serverStreaming<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,
@@ -29,7 +32,7 @@ export function serverStreaming<Request extends MessageName, Response extends Me
   return { ...method, takesOneRequest: true };
 }
 
-/** One response, which may take long. */
+/** Defines a unary method without a server-side timeout, such as waiting for a lock. */
 export function waiting<Request extends MessageName, Response extends MessageName>(
   request: Request,
   response: Response,

@@ -15,11 +15,11 @@ import { MalformedBytesError } from '../../../base/index.ts';
 /** Bytes that can be read at any position. */
 export interface RandomAccess {
   readonly size: number;
-  /** The range has to lie within the size. */
+  /** Reads `length` bytes at `position`. The range must lie within `size`. */
   read(position: number, length: number): Buffer;
 }
 
-/** Both are views of a page. */
+/** A key and its value, both views of a page. */
 export interface BoltEntry {
   readonly key: Buffer;
   readonly value: Buffer;
@@ -59,7 +59,9 @@ export function readMeta(file: RandomAccess): BoltMeta {
   return { pageBytes, root: u64(meta, 16), pages: u64(meta, 40) };
 }
 
-/** Every method throws a `MalformedBytesError` that names the damaged page. */
+/**
+ * A read-only bbolt database. On damage, methods throw a `MalformedBytesError` that names the page.
+ */
 export class BoltDatabase {
   readonly #file: RandomAccess;
   readonly #meta: BoltMeta;
