@@ -67,7 +67,7 @@ export class BoltDatabase {
   readonly #meta: BoltMeta;
   readonly #buckets = new Map<string, Buffer>();
 
-  /** The file has to hold all pages that `meta` counts. */
+  /** `file` must contain all `meta.pages` pages. */
   constructor(file: RandomAccess, meta: BoltMeta) {
     this.#file = file;
     this.#meta = meta;

@@ -8,21 +8,20 @@ import { records } from './records.ts';
 import { withDatabase } from './snapshot-file.ts';
 import { lostPasswords, readAccess, withLogins } from './users.ts';
 
-/** Releases from 3.6 on record the version of their schema. */
+/** The supported values of `storageVersion`, which etcd records from release 3.6 on. */
 const KNOWN_SCHEMA = /^3\.[0-6]\./;
 const IMPORTER = { name: 'etcd snapshot', host: '', pid: 0 };
 
 export interface EtcdSnapshot {
   readonly state: ImportedState;
-  /** The users who had a password in etcd, and have none now. */
+  /** The users whose etcd password could not be imported, and who were given no new one. */
   readonly lostPasswords: readonly string[];
 }
 
 /**
- * Returns the same state for the same arguments.
- *
+ * Reads an etcd snapshot as a registry state. The same arguments always give the same state.
  * @param source the name of a regular file, or the bytes
- * @param passwords by the names of users
+ * @param passwords new passwords, by user name
  * @throws MalformedBytesError for a damaged file; HoldfastError `wrong-version`, `invalid-argument`
  */
 export async function readEtcdSnapshot(

@@ -8,7 +8,10 @@ import { codec, leaseIdOf } from '../api/index.ts';
 import type { BoltDatabase } from './bolt.ts';
 
 const REVISION_BYTES = 17;
-/** A compaction may have removed the last changes, so its revision can be the latest. */
+/**
+ * The keys in the bucket `meta` that hold a compaction's revision. It can be the latest revision,
+ * if the compaction has removed the last changes.
+ */
 const COMPACTION_KEYS = ['finishedCompactRev', 'scheduledCompactRev'];
 
 /** Returns the latest version of each key that exists. @throws MalformedBytesError */
@@ -35,7 +38,7 @@ export function readKeys(database: BoltDatabase): Pick<ImportedState, 'keys' | '
     }
     latest.set(key, {
       key,
-      // A view would keep its whole page in memory.
+      // Copy the value, since a view would keep its whole page in memory.
       value: new Uint8Array(stored.value),
       createRevision: stored.create_revision as Revision,
       modRevision: revision as Revision,

@@ -23,7 +23,10 @@ export interface StoredAccess {
   readonly isEnabled: boolean;
   readonly roles: readonly ImportedRole[];
   readonly users: readonly (Omit<ImportedUser, 'logins'> & { readonly hadPassword: boolean })[];
-  /** Replaces random bytes, since all nodes have to compute the same state. */
+  /**
+   * The seed for salts and the cluster's secret. It is derived from the snapshot instead of being
+   * random, since all nodes have to compute the same state.
+   */
   readonly entropy: Uint8Array;
 }
 
@@ -32,7 +35,7 @@ export function readAccess(database: BoltDatabase, snapshotHash: Uint8Array): St
   const entropy = createHmac('sha256', snapshotHash);
   const users = Array.from(database.entries('authUsers'), ({ value }) => {
     const { name, password, roles } = records.decode('User', value);
-    // The hash of a snapshot may be public. The salts of its passwords are not.
+    // Mix in the salted password hashes, which are secret. The snapshot's hash may be public.
     entropy.update(password);
     return {
       name: bytesToByteString(name),
@@ -53,7 +56,7 @@ function roleIn(bytes: Uint8Array): ImportedRole {
   const { name, keyPermission } = records.decode('Role', bytes);
   const grants = keyPermission.flatMap(({ permType, key, range_end: end }): Grant[] => {
     const [verbs, range] = [verbsOf(permType), rangeOf(key, end)];
-    // etcd 3.4 stores permissions that allow nothing.
+    // Skip permissions on an empty range, which etcd 3.4 stores although they allow nothing.
     const isEmpty = range.end !== undefined && range.end <= range.start;
     return verbs === undefined || isEmpty ? [] : [{ kind: 'keys', verbs, ...range }];
   });

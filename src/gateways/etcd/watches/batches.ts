@@ -17,7 +17,10 @@ const FRAGMENT_BYTES = 1024 * 1024;
 /** One encoding step ends as soon as it reaches either limit. */
 const EVENTS_PER_STEP = 256;
 const BYTES_PER_STEP = 1024 * 1024;
-/** A longer payload is encoded and sent when an event loop iteration has time for it. */
+/**
+ * A payload up to this size is encoded and sent at once. A longer one waits until an event loop
+ * iteration has time for it.
+ */
 const UNPACED_BYTES = 4096;
 /** The values of etcd's `FilterType`. */
 const [NO_PUT, NO_DELETE] = [0, 1];
@@ -51,8 +54,8 @@ export function eventOptionsOf(
 }
 
 /**
- * Passes the finished batch to a watch. Returns a promise only for a long payload, or if previous
- * records have to be looked up.
+ * Encodes a payload, or reuses its cached batch, and passes the batch to `to`. Returns a promise
+ * only for a long payload, or if previous records have to be looked up.
  */
 export function withBatch(
   client: Client,
@@ -88,7 +91,8 @@ async function finishAndSend(
 }
 
 /**
- * Every watch that waits for a batch advances its encoding, so none depends on another's client.
+ * One watch payload, encoded as etcd messages. Every watch that waits for the batch advances the
+ * encoding itself, so a slow or disconnected client cannot stall the other watches.
  */
 export class Batch {
   /**
@@ -96,12 +100,12 @@ export class Batch {
    * all events are filtered out.
    */
   messages: readonly (readonly Uint8Array[])[] = [];
-  /** Everything up to this revision is in this batch or an earlier one. */
+  /** All events up to this revision are in this batch or an earlier one. */
   revision = 0;
   isFinished = false;
   readonly #eventOptions: EventOptions;
   readonly #parts: Iterator<RevisionEvents, void>;
-  /** The decoded events that come next. */
+  /** The events that are decoded, but not encoded yet. */
   #events: readonly KeyEvent[] = [];
   #isLookedUp = false;
   #isDecoded = false;
@@ -148,11 +152,11 @@ export class Batch {
     this.#isLookedUp = false;
   }
 
-  /** Encodes the first of the decoded events, which all belong to one message. */
+  /** Encodes the next decoded events, as many as fit into one step and one message. */
   #encode({ leases, node }: Client): void {
     const { previous, fragments, format } = this.#eventOptions;
     const events: Draft<'Event'>[] = [];
-    // As in etcd, a compaction also removes the previous values for its own revision.
+    // As in etcd, events up to and including the compacted revision have no previous value.
     const compacted = node.takeoverRevision();
     let bytes = 0;
     for (const decoded of this.#events) {

@@ -17,15 +17,15 @@ const RESERVED: KeyRange = { start: '\0', end: '\0\0' };
 export interface WatchOwner {
   readonly client: Client;
   readonly sink: StreamSink<Draft<'WatchResponse'>>;
-  /** `sentUpTo` of a watch has grown. */
+  /** Called when a watch's `sentUpTo` has increased. */
   advanced(): void;
   /** The client was notified that this watch has ended. */
   ended(id: bigint): void;
 }
 
 /**
- * One etcd watch, backed by a registry watch. A change passes through all its watches, which have
- * left the CPU cache since the last change. So a watch has few objects and no closures: with
+ * One etcd watch, backed by a registry watch. Each change visits all matching watches, whose
+ * objects have left the CPU cache by then. So a watch uses few objects and no closures: with
  * closures, the median delay for 1,000 watchers was 14 ms instead of 8.
  */
 export class KeyWatch implements WatchReceiver {
@@ -37,20 +37,25 @@ export class KeyWatch implements WatchReceiver {
   readonly #eventOptions: EventOptions;
   readonly #from: number;
   readonly #wantsProgress: boolean;
-  /** Pending work. Later responses of the node wait until earlier events are encoded. */
+  /**
+   * The pending processing of earlier updates. Later updates wait for it, to keep events in order.
+   */
   #work: Promise<void> | undefined = undefined;
-  /** Bytes from the node for which no credit has been scheduled yet. */
+  /** Payload bytes received from the node that no flow control credit covers yet. */
   #unconfirmedBytes = 0;
   #watch: NodeWatch | undefined = undefined;
   #begun: () => void = () => undefined;
   #isCreated = false;
   #isOver = false;
   #wasQuiet = true;
-  /** The client was sent everything up to this revision. */
+  /** All events up to this revision were sent to the client. */
   sentUpTo = 0;
-  /** The client's position: the revision in the latest message, or the one before its start. */
+  /**
+   * The revision after which the client would resume: that of the latest message sent to it, or
+   * initially its start revision minus one.
+   */
   reportedUpTo: number;
-  /** The highest revision for which a mark was requested. */
+  /** The highest revision for which a progress notification was requested from the node. */
   #asked = 0;
 
   private constructor(
@@ -69,7 +74,7 @@ export class KeyWatch implements WatchReceiver {
     this.#wantsProgress = request.progress_notify;
   }
 
-  /** Undefined if the request names no keys. */
+  /** Creates the watch for a request. Returns undefined if the requested range is empty. */
   static of(
     owner: WatchOwner,
     id: bigint,
@@ -103,7 +108,9 @@ export class KeyWatch implements WatchReceiver {
     this.#begun();
   }
 
-  /** Requests a mark from the node once everything up to `revision` was sent. */
+  /**
+   * Requests a progress notification from the node, once it has sent all events up to `revision`.
+   */
   askProgress(revision: number): void {
     if (!this.#isCreated || this.#asked >= revision) return;
     this.#asked = revision;
@@ -141,7 +148,10 @@ export class KeyWatch implements WatchReceiver {
     if (this.#work === work) this.#work = undefined;
   }
 
-  /** Returns a promise only for many events, or if some need a lookup. It never rejects. */
+  /**
+   * Handles one update from the node. Returns a promise only if that takes longer, as with many
+   * events or a lookup. The promise never rejects.
+   */
   #take(news: WatchUpdate | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
     if (news instanceof Error) return this.#failed(news);
@@ -149,11 +159,14 @@ export class KeyWatch implements WatchReceiver {
     if (news.type === 'watchEvents') return this.#events(news.payload);
     if (news.code === 'compacted') return this.#resume(news.resumeFrom);
     if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
-    // Also after a revoked permission: clients reopen the watch, after a new login if needed.
+    // `stopped` also follows a revoked permission. `unavailable` makes clients reopen the watch,
+    // after a new login if needed.
     return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${news.message}`));
   }
 
-  /** Resumes after the compacted revisions, unless they have changed the watched keys. */
+  /**
+   * Resumes the watch after the compacted revisions, or cancels it if it has lost events in them.
+   */
   async #resume(oldestKept: number): Promise<void> {
     const from = Math.max(this.#from, this.sentUpTo + 1);
     try {
@@ -170,7 +183,10 @@ export class KeyWatch implements WatchReceiver {
     }
   }
 
-  /** Clients resume after the revision in the header, so it must not be too high. */
+  /**
+   * Confirms the watch to the client. Clients resume after the revision in the header, so it is
+   * capped at this node's revision: a higher one would skip events.
+   */
   #started(revision: number): undefined {
     this.sentUpTo = revision;
     this.#create(Math.max(1, Math.min(revision, this.#owner.client.node.revision())));
@@ -198,7 +214,7 @@ export class KeyWatch implements WatchReceiver {
     const last = messages.length - 1;
     // For a watch from a future revision, the node reports a revision that it has not reached.
     const reached = Math.min(revision, client.node.revision());
-    // A progress notification from a lagging node would move the client's position back.
+    // Skip a progress notification below `reportedUpTo`: a lagging node would move the client back.
     const sendsProgress = this.#wantsProgress && reached >= this.reportedUpTo;
     if (last >= 0 || sendsProgress) this.reportedUpTo = reached;
     if (last >= 0) {
@@ -215,7 +231,8 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /**
-   * Returns a callback for when these bytes are sent. Credit is batched to a share of the window.
+   * Counts `bytes` towards the next flow control credit. Once `CONFIRMED_SHARE` of the window has
+   * accumulated, returns a callback that grants the credit, to be called after the send.
    */
   #confirmation(bytes: number): (() => void) | undefined {
     const all = this.#unconfirmedBytes + bytes;
@@ -229,8 +246,9 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /**
-   * History does not reach back far enough, or a revision was too large to be sent. That may even
-   * be the latest revision, which etcd never rejects, but its deletions would be missed.
+   * Cancels the watch as compacted: its events are no longer in the history, or a revision was too
+   * large to send. Unlike in etcd, that may be the latest revision, since continuing would miss its
+   * deletions.
    */
   #lostUpTo(resumeFrom: number): undefined {
     this.#create();
@@ -249,7 +267,7 @@ export class KeyWatch implements WatchReceiver {
     const status = statusOf(error);
     if (status.code === StatusCode.unavailable) {
       this.#isOver = true;
-      // Clients then resume at another node, or later.
+      // End the whole stream, so that the client resumes its watches on another node, or later.
       this.#owner.sink.end(status);
       this.#begun();
       return;

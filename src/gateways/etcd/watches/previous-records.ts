@@ -11,7 +11,9 @@ import type { Client } from '../node/index.ts';
 
 const LOCAL = { consistency: 'local', timeoutMs: 7_000 } as const;
 
-/** The node leaves the previous records out of a revision that is very large. */
+/**
+ * Whether an event's previous record is missing. The node omits them from a very large revision.
+ */
 export function lacksPrevious({ type, record, previous }: KeyEvent): boolean {
   return previous === undefined && (type === 'delete' || record.version > 1);
 }
@@ -37,7 +39,10 @@ export async function completed(
   });
 }
 
-/** Reads the range from the first of these keys to the last. Compacted records stay absent. */
+/**
+ * Returns the records of `keys` just before `revision`, by reading the range that spans them.
+ * Compacted records are missing from the result.
+ */
 async function recordsBefore(
   client: Client,
   revision: Revision,

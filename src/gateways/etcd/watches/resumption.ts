@@ -4,8 +4,8 @@ import { inScope, type Client } from '../node/index.ts';
 const TIMEOUT_MS = 7_000;
 
 /**
- * Determines how to resume a watch from a compacted revision. etcd compacts only on request, so its
- * clients keep the position of an idle watch forever. Undefined if the watch has lost events.
+ * Determines how to resume a watch from a compacted revision; undefined if it has lost events. etcd
+ * compacts only on request, so its clients expect that an idle watch can always resume.
  */
 export function resumptionOf(
   { node, calls, connection }: Client,
@@ -20,7 +20,7 @@ export function resumptionOf(
         scope.use(reader);
         return await scope.run(reader.resume(watch));
       }
-      // A query waits for the end of the long command, during which no reader opens.
+      // No reader opens while a long command is being applied. This query waits for its end.
       await calls.query('limits', { type: 'limits' }, 'local', TIMEOUT_MS);
     }
   });

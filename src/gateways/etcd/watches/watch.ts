@@ -7,7 +7,7 @@ import { KeyWatch, type WatchOwner } from './key-watch.ts';
 
 /** How often idle watches with `progress_notify` receive the latest revision. */
 const PROGRESS_MS = 5_000;
-/** The id in messages that are about no single watch. */
+/** The watch id in responses that concern the whole stream. */
 const ALL = -1n;
 
 export const WATCH: Service = {
@@ -38,7 +38,7 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
     if (progress !== undefined) this.#askProgress();
   }
 
-  /** The client still wants events. */
+  /** A no-op: a client that has stopped sending requests still receives events. */
   halfClosed(): void {}
 
   closed(): void {
@@ -102,8 +102,9 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
   }
 
   /**
-   * Responds once all watches have caught up with the furthest one. Clients use the revision as
-   * their position in all watches, so no watch may have received later events, or start later.
+   * Responds to pending progress requests once all watches have caught up with the furthest one. A
+   * client takes the revision as its position in every watch, so no watch may have received later
+   * events, or start later.
    */
   #sendProgress(): void {
     if (this.#requests === 0) return;
@@ -113,7 +114,8 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
       this.#wanted,
     );
     if (ahead > this.client.node.revision()) {
-      // A watch has resumed beyond this node. Its next mark shows that the node has caught up.
+      // A watch starts after this node's revision. Wait for its next progress notification, which
+      // shows that the node has caught up.
       watches.find(({ reportedUpTo }) => reportedUpTo === ahead)?.askProgress(ahead + 1);
       return;
     }
