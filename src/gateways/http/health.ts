@@ -4,22 +4,23 @@ import { json, text, type Reply } from './reply.ts';
 import type { Call } from './route.ts';
 
 const SEEKS_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
-/** The conditions that depend on other members. */
+/** The names of the readiness checks that depend on other members. */
 const OF_THE_CLUSTER: readonly string[] = ['leader', 'log'];
 
 /** The probed node; undefined before it takes part in its cluster. */
 type Asked = Pick<Call, 'node' | 'preparing'>;
 
 /**
- * Always succeeds while the process responds. A restart would not help a node that waits for peers.
+ * The liveness probe. It always succeeds, since a restart would not help a node that waits for
+ * peers.
  */
 export function livez(): Reply {
   return text(200, 'ok');
 }
 
 /**
- * As in Kubernetes, `verbose` lists all checks, and `exclude` skips one. For example, a node
- * without a leader can still serve local reads.
+ * The readiness probe. As in Kubernetes, `verbose` lists all checks, and `exclude` skips one, such
+ * as `leader` where local reads are enough.
  */
 export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
   const excluded = query.getAll('exclude');
@@ -33,9 +34,9 @@ export function readyz({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
 }
 
 /**
- * The response of etcd's `/health`, for existing probes. With `serializable=true` it checks this
- * member alone, so that a lost quorum does not fail a liveness probe. Neither does a quarantine: a
- * restart would end it, and the node would serve its diverged data.
+ * Serves etcd's `/health`, for existing probes. With `serializable=true` it checks only this
+ * member, so that a lost quorum does not fail a liveness probe. A quarantine does not fail it
+ * either: a restart would end the quarantine, and the node would serve its diverged data.
  */
 export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply {
   const all = asked.node?.health?.() ?? checksOf(asked);

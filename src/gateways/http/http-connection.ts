@@ -12,11 +12,13 @@ import { Http1Response } from './http1-response.ts';
 import { RequestBody } from './request-body.ts';
 import { MAX_OPEN_REQUESTS, REQUEST_HEAP_BYTES, type RequestHandler } from './request-handler.ts';
 
-/** Longer than most scrapers and balancers wait, so that they close first. */
+/**
+ * The idle timeout. It exceeds that of most scrapers and load balancers, so that they close first.
+ */
 export const KEEP_ALIVE_MS = 65_000;
-/** The heap that a header takes beside its text. */
+/** Heap bytes per header name or value, in addition to its text. */
 const HEADER_HEAP_BYTES = 48;
-/** The parser of Node.js rejects longer headers. */
+/** The header size limit of Node.js's HTTP parser. */
 const MAX_HEADER_BYTES = 16 * 1024;
 
 const STATUS_OF_CUT: Readonly<Partial<Record<CutCause, number>>> = {
@@ -32,7 +34,7 @@ const STATUS_OF_CUT: Readonly<Partial<Record<CutCause, number>>> = {
 export class HttpConnection implements ProtocolHandler {
   protocol: 'http' | 'json' = 'http';
   readonly idleMs: number = KEEP_ALIVE_MS;
-  /** Responses are written straight to the socket. */
+  /** Always 0, since responses are written straight to the socket. */
   readonly outputBytes = 0;
   heapBytes = 0;
   readonly tracked: TrackedConnection;
@@ -43,7 +45,7 @@ export class HttpConnection implements ProtocolHandler {
   #arriving: { readonly request: IncomingMessage; readonly body: RequestBody } | undefined =
     undefined;
   #requests = 0;
-  /** `#parsedBytes` when a request last began or was complete. */
+  /** The value of `#parsedBytes` when a request's headers or body last ended. */
   #markBytes = 0;
   #status: number | undefined = undefined;
 
@@ -57,7 +59,7 @@ export class HttpConnection implements ProtocolHandler {
     return this.#socket.bytesRead - this.#socket.readableLength;
   }
 
-  /** The size of incomplete headers. Bodies do their own accounting. */
+  /** The buffered bytes of incomplete headers. `RequestBody` counts the bytes of a body itself. */
   get inputBytes(): number {
     if (this.#arriving !== undefined) return 0;
     return Math.min(this.#parsedBytes - this.#markBytes, MAX_HEADER_BYTES);
@@ -69,7 +71,7 @@ export class HttpConnection implements ProtocolHandler {
     const newBytes = this.#parsedBytes - this.#markBytes;
     const { request, body } = this.#arriving ?? {};
     if (request?.complete === false && body?.isBetweenMessages === false && this.#open.size <= 1) {
-      // Further bytes do not extend the deadline, so a rejected body cannot go on forever.
+      // Cap the progress that extends the deadline, or an oversized body could be sent forever.
       return { phase: 'body', step, progressBytes: Math.min(newBytes, 2 * body.maxBytes) };
     }
     if (this.#open.size > 0) return { phase: 'busy', step };
@@ -95,8 +97,8 @@ export class HttpConnection implements ProtocolHandler {
     this.#arriving = { request, body };
     this.#markBytes = this.#parsedBytes;
     this.#open.add(response);
-    // Leaving a `for await` over the request early would close the connection and lose the
-    // response.
+    // Use events instead of `for await`: leaving that loop early would close the connection and
+    // lose the response.
     request.on('data', (chunk: Buffer) => body.add(chunk)).on('error', () => body.discard());
     request.on('end', () => {
       body.end();
@@ -112,13 +114,14 @@ export class HttpConnection implements ProtocolHandler {
     const exchange = { request, body, response: new Http1Response(response, this.tracked) };
     const handle = (): void => void handler.handle(exchange);
     const startPaced = (): void => void this.tracked.work.run(0, handle);
-    // The event comes before the response is ready to be written.
+    // A pipelined response gets its socket when the previous one ends. The `socket` event fires
+    // before the response can be written, hence the microtask.
     if (response.socket === null) response.once('socket', () => queueMicrotask(startPaced));
     else handle();
     this.tracked.account();
   }
 
-  /** The parser has rejected what arrived, or the client is gone. */
+  /** Handles `clientError`: the parser has rejected the input, or the client is gone. */
   failed(error: NodeJS.ErrnoException): void {
     if (error.code?.startsWith('HPE_') !== true || error.code === 'HPE_INVALID_EOF_STATE') {
       this.#socket.destroy();

@@ -27,17 +27,17 @@ export interface PageUser {
   /** The token that authenticated the request; undefined for other credentials. */
   readonly token?: string | undefined;
   readonly host: string;
-  /** The names in the certificate, if there is one. */
+  /** The names in the client's certificate; empty without one. */
   readonly certificateNames: readonly string[];
 }
 
-/** Keys from `start` on, and before `end` if there is one; as byte strings. */
+/** The key range [start, end), as byte strings. Without `end` it has no upper bound. */
 export interface KeyRange {
   readonly start: string;
   readonly end: string | undefined;
 }
 
-/** What to show to a login. The registry still authorizes each call. */
+/** What the page may show to a login. The registry still authorizes each call. */
 export interface LoginAccess {
   /** The name of the user; undefined for guests and nodes. */
   readonly user: string | undefined;
@@ -66,19 +66,27 @@ export interface HttpLogins {
   /** Resolves once the node knows the permissions, which requires a leader after some restarts. */
   whenReady(): Promise<void>;
   byCertificate(socket: Socket): number;
-  /** Rejects with `not-logged-in` or `overloaded`. */
+  /**
+   * Resolves to the login id of a password or token. Rejects with `not-logged-in` or `overloaded`.
+   */
   bySecret(secret: Secret, host: string): Promise<number>;
-  /** The cookie for a token that was created by a password login. It ends when either ends. */
+  /**
+   * Returns the cookie for a token that was created by the password login `login`. The cookie is
+   * valid until the token or that login ends.
+   */
   cookieFor(login: number, token: string, host: string): string;
-  /** Resolves to the token in a cookie, or to any other text. Rejects with `not-logged-in`. */
+  /**
+   * Resolves to the token in a cookie from `cookieFor`. Any other text is returned unchanged.
+   * Rejects with `not-logged-in`.
+   */
   tokenInCookie(cookie: string, host: string): Promise<string>;
   /** Records a request with an unreadable token or cookie in the audit log. */
   rejected(way: 'token', host: string): void;
-  /** Undefined for a login that has ended. */
+  /** Returns what a login may see; undefined if it has ended. */
   accessOf(login: number): LoginAccess | undefined;
 }
 
-/** A registry, and the state machines beside it. */
+/** The registry's API, plus access to users' state machines. */
 export interface PageRegistry extends Registry {
   machine<Calls>(definition: NamedMachine<Calls>): Calls;
 }
@@ -87,11 +95,13 @@ export interface PageRegistry extends Registry {
 export interface HttpNode {
   /** The conditions under which the node can serve clients. */
   readiness(): readonly Check[];
-  /** The conditions of `/health`, if they differ: a replica stays ready without a leader. */
+  /**
+   * The checks for `/health`, if they differ from `readiness`: a replica is ready without a leader.
+   */
   health?(): readonly Check[];
   /**
-   * Present on a replica that runs no node. It cannot check logins, so it shows nothing of a
-   * cluster whose access may be closed.
+   * Present on a spare, a replica that runs no node. A spare cannot check logins, so it shows
+   * nothing if the cluster may require authentication.
    */
   readonly spare?: { readonly mayBeClosed: boolean };
   /** The cluster's level. */
@@ -100,9 +110,9 @@ export interface HttpNode {
   status(): StatusReport;
   /** The status of all members, this node first. */
   members(): Promise<readonly MemberReport[]>;
-  /** Absent on a spare, and on a node with a state machine of its own. */
+  /** Absent on a spare, and on a node that runs a custom state machine instead of the registry. */
   readonly registry?: Registry;
-  /** Absent where `registry` is, like the next two. */
+  /** Present only with `registry`, as are `registryOf` and `throughLeader`. */
   readonly logins?: HttpLogins;
   /** The registry with the permissions of this user, who is named in the log and the audit file. */
   registryOf?(user: PageUser): PageRegistry;

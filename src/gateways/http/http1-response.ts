@@ -2,7 +2,9 @@ import type { ServerResponse } from 'node:http';
 import type { HttpResponse, TrackedConnection } from '../../connections/index.ts';
 import { SAFE_HEADERS } from './reply.ts';
 
-/** A response in HTTP/1.1, whose unread bytes count for its connection. */
+/**
+ * An HTTP/1.1 response. Bytes that the client has not read count against the connection's memory.
+ */
 export class Http1Response implements HttpResponse {
   readonly #response: ServerResponse;
   readonly #connection: TrackedConnection;

@@ -20,7 +20,10 @@ export function http2Requests(
   handler: RequestHandler,
 ): (stream: Stream) => StreamHandler {
   const { tracked } = connection;
-  /** Requests count until their work is done, so cancelling them frees no capacity. */
+  /**
+   * The number of requests in progress. A cancelled request counts until its handler is done, so
+   * cancelling cannot bypass the limit.
+   */
   let open = 0;
   return (stream) => {
     if (open >= MAX_OPEN_REQUESTS) {

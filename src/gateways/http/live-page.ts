@@ -5,7 +5,7 @@ import { SCRIPT } from './page/joined.js';
 
 export interface PageFile {
   readonly html: string;
-  /** The value of its header `Content-Security-Policy`: it runs this one script, and no other. */
+  /** The page's `Content-Security-Policy` header, which allows only its own inline script. */
   readonly policy: string;
 }
 

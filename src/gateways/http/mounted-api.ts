@@ -1,4 +1,6 @@
-/** Another API on the connections of this server, with clients and responses of its own. */
+/**
+ * A second API, such as etcd's, that shares this server's connections and writes its own responses.
+ */
 import type { Socket } from 'node:net';
 import type { HttpExchange } from '../../connections/index.ts';
 import type { RequestsOf } from '../http2/index.ts';
@@ -8,8 +10,8 @@ export interface MountedApi {
   owns(path: string): boolean;
   readonly maxBodyBytes: number;
   /**
-   * May stream its response for as long as it likes. Its connections count as clients. Resolves
-   * when the body was handled. If it rejects, it has not begun a response.
+   * Serves a request, and may stream the response indefinitely. Its connection counts as a client.
+   * Resolves once the body is handled. Rejects only before a response has begun.
    */
   handle(path: string, exchange: HttpExchange): Promise<void>;
   /** Takes over an HTTP/2 connection, and passes the requests that are not gRPC to `others`. */

@@ -1,4 +1,4 @@
-/** Listens for HTTP on a port of its own, beside the node's. */
+/** Listens for HTTP on a port separate from the node's. */
 import type { Socket } from 'node:net';
 import { Port, type ConnectionTracker, type PortTls } from '../../connections/index.ts';
 import type { HostAndPort } from '../../wire/index.ts';
@@ -29,7 +29,7 @@ export async function openPort(
     tracker,
     isHttp: true,
     tls,
-    // Without a configured CA, Node.js would trust the certificates of all public CAs.
+    // Request one only with a configured CA, or Node.js would trust certificates of all public CAs.
     requestCert: tls?.ca !== undefined,
     protocols: ['h2', 'http/1.1'],
     accepted: ({ socket }) => serve(socket),

@@ -1,10 +1,16 @@
 import type { Socket } from 'node:net';
 import type { PacedWork } from '../../connections/index.ts';
 
-/** Parsing this much takes a few milliseconds, even if it is all tiny requests or chunks. */
+/**
+ * The most input parsed in one step. It takes a few milliseconds, even with tiny requests or
+ * chunks.
+ */
 const SLICE_BYTES = 16 * 1024;
 
-/** The HTTP server sets this flag while its client does not read, and must get no data then. */
+/**
+ * Whether the HTTP server may be given data. It sets `_paused` while the client is not reading its
+ * responses.
+ */
 function mayRead(socket: Socket): boolean {
   return !socket.destroyed && Reflect.get(socket, '_paused') !== true;
 }
@@ -25,7 +31,7 @@ export function readPaced(socket: Socket, work: PacedWork): void {
   const readAll = (): void => {
     while (!isQueued && mayRead(socket)) {
       if (socket.readableLength === 0) {
-        // This asks for more, or notices the end.
+        // Reading the empty buffer makes the socket fetch more data, or emit `end`.
         socket.read();
         return;
       }

@@ -21,7 +21,7 @@ export function pageScript(entry: URL): string {
   const modules = new Map<string, Module>();
   add(entry, modules, []);
   const text = [...modules.values()].map((one) => one.text).join('');
-  // This text would end the script, or hide the rest of it, anywhere in the file.
+  // Anywhere in an inline script, `</script` would end it and `<!--` could hide its end.
   if (/<\/script|<!--/i.test(text)) throw new Error('the script of the page must not hold markup');
   return `'use strict';\n${text}`;
 }

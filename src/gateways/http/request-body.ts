@@ -3,12 +3,17 @@ import type { BodyPart, HttpBody, TrackedConnection } from '../../connections/in
 import { parseBoundedJson } from '../../protocol/index.ts';
 import { HttpError } from './reply.ts';
 
-/** The body limit for the page's requests. It fits the longest usual value in hexadecimal. */
+/**
+ * The body limit for the page's requests. It fits a value of the usual maximum size in hexadecimal.
+ */
 export const MAX_BODY_BYTES: number = 4 * 1024 * 1024;
-/** Each chunk costs a JavaScript call. Beyond this number, chunks must not be tiny. */
+/**
+ * Chunks that a body may have regardless of size, plus one per `MIN_CHUNK_BYTES`. More close the
+ * connection, since each chunk costs a JavaScript call.
+ */
 const FREE_CHUNKS = 8192;
 const MIN_CHUNK_BYTES = 128;
-/** The bodies of the page have a few fields. */
+/** Limits for parsing the page's JSON bodies, which have only a few fields. */
 const PAGE_JSON = { maxDepth: 8, maxValues: 256 } as const;
 const EMPTY: Buffer = Buffer.alloc(0);
 
@@ -19,10 +24,12 @@ export class RequestBody implements HttpBody {
   /** One buffer that grows, since many small ones would take far more memory than their bytes. */
   #buffer: Buffer = EMPTY;
   #length = 0;
-  /** What has arrived since the last message of a stream, dropped chunks included. */
+  /**
+   * The chunks and bytes received since a stream's last complete message, dropped chunks included.
+   */
   #chunks = 0;
   #chunkBytes = 0;
-  /** The part of the buffer that `next` has returned. */
+  /** How many bytes at the start of the buffer `next` has already returned. */
   #returnedBytes = 0;
   #isStream = false;
   #state: 'open' | 'complete' | 'too-long' | 'dropped' = 'open';
@@ -33,12 +40,12 @@ export class RequestBody implements HttpBody {
     this.maxBytes = maxBytes;
   }
 
-  /** No partial message is pending, although the body may continue. */
+  /** Whether a streamed body is still open, but has no partial message buffered. */
   get isBetweenMessages(): boolean {
     return this.#isStream && this.#state === 'open' && this.#length === 0;
   }
 
-  /** Rejects with `HttpError`, as the next two methods do. */
+  /** Resolves to the whole body. Like `next` and `json`, rejects with `HttpError`. */
   async bytes(): Promise<Buffer> {
     while (this.#state === 'open') await this.#change();
     return this.#part().bytes;
@@ -67,7 +74,7 @@ export class RequestBody implements HttpBody {
     }
   }
 
-  /** @param chunk must not change any more */
+  /** Appends a chunk, which may be kept without a copy, so the caller must not modify it. */
   add(chunk: Buffer): void {
     this.#chunkBytes += chunk.length;
     if (++this.#chunks > FREE_CHUNKS + this.#chunkBytes / MIN_CHUNK_BYTES) {

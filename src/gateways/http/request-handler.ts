@@ -1,9 +1,9 @@
 import type { HttpExchange, HttpRequest } from '../../connections/index.ts';
 import type { RequestBody } from './request-body.ts';
 
-/** Requests of one connection that may wait for their responses. */
+/** The most requests per connection that may await their responses. */
 export const MAX_OPEN_REQUESTS = 1000;
-/** The heap that a request with its response takes, beside its headers. */
+/** Heap bytes per request and its response, excluding headers. */
 export const REQUEST_HEAP_BYTES = 4096;
 
 export interface Exchange extends HttpExchange {

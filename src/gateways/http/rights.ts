@@ -56,7 +56,7 @@ export function spareError(): HttpError {
   return new HttpError(403, `this replica is a spare, with neither data nor users: ${remedy}`);
 }
 
-/** Browsers send at least the first of these with each POST that a page makes. */
+/** Whether a web page made the request. Browsers send at least `Origin` with each POST. */
 function isOfPage({ headers }: HttpRequest): boolean {
   return headers.origin !== undefined || headers['sec-fetch-site'] !== undefined;
 }
@@ -67,7 +67,8 @@ function hasCertificate({ socket }: HttpRequest): boolean {
 
 function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
   if (!isLoopback(socket.remoteAddress ?? '')) return false;
-  // nginx adds no header by itself, but speaks HTTP/1.0. Browsers and curl do not.
+  // Treat HTTP/1.0 as proxied: by default nginx uses it and adds no header. Browsers and curl do
+  // not.
   if (httpVersion === '1.0') return false;
   return !Object.keys(headers).some((name) => OF_PROXIES.test(name));
 }
@@ -87,10 +88,13 @@ function checkHost({ headers }: HttpRequest, names: readonly string[]): void {
   throw new HttpError(421, `this node is not called by the Host of this request; use ${known}`);
 }
 
-/** A node that listens on all interfaces logs such an address, and users open the logged URL. */
+/**
+ * Wildcard addresses, accepted as `Host`: a node that listens on all interfaces logs such an
+ * address, and users open the logged URL.
+ */
 const UNSPECIFIED: ReadonlySet<string> = new Set(['0.0.0.0', '::']);
 
-/** A page of another site could send requests with the certificate of the browser's user. */
+/** Rejects cross-site requests, which a browser would send with its user's client certificate. */
 function checkOrigin({ headers }: HttpRequest): void {
   const { origin, host = '' } = headers;
   const site = headers['sec-fetch-site'];
@@ -110,7 +114,7 @@ function hostIn(url: string): string | undefined {
   return plainName(new URL(url).hostname.replace(/^\[(.*)\]$/, '$1'));
 }
 
-/** Host names ignore case and a trailing dot. */
+/** Normalizes a host name: lowercase, and without a trailing dot. */
 function plainName(name: string): string {
   return name.toLowerCase().replace(/\.$/, '');
 }

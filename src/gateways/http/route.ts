@@ -8,13 +8,15 @@ import type { LiveData } from './ui/live-data.ts';
 
 /** One request, as a route's handler receives it. */
 export interface Call {
-  /** Undefined until the node takes part in its cluster. */
+  /** The node; undefined until it has joined its cluster. */
   readonly node: HttpNode | undefined;
-  /** What the node is doing after it has found its cluster, but before it takes part. */
+  /** Describes the node's startup work between finding its cluster and taking part in it. */
   readonly preparing: string | undefined;
   readonly etcdVersion: string | undefined;
   readonly live: LiveData | undefined;
-  /** Undefined for probes and metrics, and while `live` is undefined. */
+  /**
+   * The request's identity; undefined for routes without a login, and while `live` is undefined.
+   */
   readonly principal: Principal | undefined;
   readonly query: URLSearchParams;
   readonly request: HttpRequest;

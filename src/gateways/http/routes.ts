@@ -58,7 +58,7 @@ function page(): Reply {
   return { status: 200, type: 'text/html', body: file.html, headers };
 }
 
-/** Throws `HttpError` when there is no such route, or when it is not shown. */
+/** Finds the route of a request. Throws `HttpError` if there is none, or if it is disabled. */
 export function routeOf(method: string, path: string, shown: Shown): Route {
   const routes = SHOWN[shown];
   const asked = method === 'HEAD' ? 'GET' : method;
@@ -85,7 +85,9 @@ function absent(path: string): string {
   return `${nothing}: clients of etcd use the node's own port, if its option \`etcd\` is on`;
 }
 
-/** As in the header `Allow`; '' for a path that no route has. `*` stands for the whole server. */
+/**
+ * Returns the `Allow` header for a path; '' for an unknown path. `*` stands for the whole server.
+ */
 function methodsOf(path: string, routes: Routes): string {
   const methods = [...routes.keys()]
     .filter((key) => path === '*' || key.endsWith(` ${path}`))

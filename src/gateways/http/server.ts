@@ -21,7 +21,7 @@ import { LiveData } from './ui/live-data.ts';
 export interface HttpApiOptions {
   /** Host names of this node, without ports. */
   readonly names: readonly string[];
-  /** Everything by default. */
+  /** Which routes are enabled; all by default. */
   readonly shown?: Shown;
   /** What `/version` reports. */
   readonly etcdVersion?: string;
@@ -39,17 +39,17 @@ export class HttpApiServer implements RequestHandler {
   readonly #options: HttpApiOptions;
   readonly #server: Server;
   readonly #connections = new Map<Socket, HttpConnection>();
-  /** Unused with a mounted API, which keeps the HTTP/2 connections itself. */
+  /** The HTTP/2 connections. Unused with a mounted API, which manages them itself. */
   readonly #http2 = new Connections(HTTP2_LIMITS);
   #isClosed = false;
-  /** Undefined until the node takes part in its cluster. */
+  /** The node; undefined until it has joined its cluster. */
   #node: HttpNode | undefined = undefined;
   #live: LiveData | undefined = undefined;
   #preparing: () => string | undefined = () => undefined;
 
   constructor(options: HttpApiOptions) {
     this.#options = options;
-    // This server never listens itself, and keeps no deadline: the connection tracker does.
+    // This server never listens, and enforces no timeouts: the connection tracker does that.
     // `keepAliveTimeout` only sets the header `Keep-Alive`.
     this.#server = createServer({ keepAliveTimeout: KEEP_ALIVE_MS }, (request, response) => {
       this.#connections.get(request.socket)?.begin(request, response, this);
@@ -68,7 +68,10 @@ export class HttpApiServer implements RequestHandler {
     this.#preparing = preparing;
   }
 
-  /** The node takes part in its cluster now. A replica calls this for each change of its node. */
+  /**
+   * Starts serving a node that has joined its cluster. A replica calls this whenever its node
+   * changes.
+   */
   started(node: HttpNode): void {
     this.#live?.close();
     this.#node = node;
@@ -121,7 +124,7 @@ export class HttpApiServer implements RequestHandler {
     });
   }
 
-  /** Returns undefined if the mounted API responds. */
+  /** Routes a request, and returns its reply; undefined if the mounted API responds itself. */
   async #reply(exchange: Exchange): Promise<Reply | undefined> {
     const { request, body } = exchange;
     let principal: Principal | undefined;
@@ -132,7 +135,7 @@ export class HttpApiServer implements RequestHandler {
         demandRight(request, 'guest', names);
         const connection = this.#connections.get(request.socket);
         if (connection !== undefined) connection.protocol = 'json';
-        // The mounted API sends any rejection in its own format.
+        // Ignore the result: the mounted API reports a rejected connection in its own format.
         connectionOf(request.socket).admit();
         await mounted.handle(path, exchange);
         return undefined;
@@ -158,7 +161,7 @@ export class HttpApiServer implements RequestHandler {
       const status = statusOf(error, principal);
       if (status === 500) this.#options.log('error', `HTTP request failed: ${messageOf(error)}`);
       const headers = error instanceof HttpError ? error.headers : undefined;
-      // Browsers would ask for a password by themselves if this said `Basic`.
+      // Use `Bearer`, since `Basic` would make browsers show their own password dialog.
       const more = status === 401 ? { 'www-authenticate': 'Bearer' } : undefined;
       return text(status, messageOf(error), headers ?? more);
     }
@@ -167,7 +170,9 @@ export class HttpApiServer implements RequestHandler {
 
 const NEED_LOGIN: ReadonlySet<Right> = new Set(['cluster', 'view', 'change']);
 
-/** A proxy may send an absolute URL, and `OPTIONS *` refers to the whole server. */
+/**
+ * Parses the request target. A proxy may send an absolute URL, and `OPTIONS *` means the server.
+ */
 function targetOf({ url = '/', method }: HttpRequest): {
   readonly path: string;
   readonly query: URLSearchParams;
@@ -201,7 +206,7 @@ const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
 
 function statusOf(error: unknown, principal: Principal | undefined): number {
   if (error instanceof HttpError) return error.status;
-  // An anonymous user may have the permission after logging in.
+  // Return 401 instead of 403, since an anonymous user may have the permission after logging in.
   if (error instanceof HoldfastError && error.code === 'denied' && principal?.isKnown === false) {
     return 401;
   }

@@ -38,7 +38,7 @@ export type RequestsOf = (connection: Connection) => ConnectionHandler['stream']
 export interface ConnectionLimits {
   /** The maximum number of concurrent streams. */
   readonly maxStreams: number;
-  /** The size of one request's headers, counted as in RFC 9113, 6.5.2. */
+  /** The size limit for one request's headers, counted as in RFC 9113, 6.5.2. */
   readonly maxHeaderBytes: number;
 }
 
@@ -47,7 +47,9 @@ const NOTHING = new Uint8Array(0);
  * The connection's window is refilled after this many bytes, so only stream windows limit input.
  */
 const WINDOW_STEP_BYTES = 2 ** 30;
-/** Reading pauses while more output is queued, since each client frame may cause a reply frame. */
+/**
+ * Reading pauses while more than this much output is queued, since each frame may cause a reply.
+ */
 const PAUSE_BYTES = 1024 * 1024;
 /** A client that sends nothing for this long, not even a ping reply, is considered dead. */
 const IDLE_MS = 50_000;
@@ -77,19 +79,22 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   readonly #handler: ConnectionHandler;
   readonly #incoming: FrameHandler;
   readonly #streams = new Map<number, Stream>();
-  /** Streams that ended before the client had sent everything. The rest is ignored. */
+  /**
+   * Ids of streams that were closed before the client had sent everything. Its late frames on them
+   * are ignored.
+   */
   readonly #cutShort = new Set<number>();
   #lastStream = 0;
   #received = 0;
-  /** Parts of messages that the handlers of streams keep. */
+  /** The bytes of incomplete messages that stream handlers retain. */
   #keptBytes = 0;
   /** The size of the headers of all open streams. */
   #headerBytes = 0;
-  /** All data that has arrived for open streams. */
+  /** The total DATA bytes received on open streams, as progress for the body deadline. */
   #dataBytes = 0;
-  /** The cost of the frames that arrived together and were not counted yet. */
+  /** The cost of the frames in the current chunk that was not reported to the pacer yet. */
   #uncounted = 0;
-  /** Further frames wait for a later iteration of the event loop. */
+  /** True while further frames are deferred to a later event loop iteration. */
   #waitsForTurn = false;
   /** `leaving`: the first GOAWAY was sent. `last`: no new streams are accepted. */
   #state: 'open' | 'leaving' | 'last' | 'over' = 'open';
@@ -139,8 +144,9 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   /**
-   * The oldest stream that waits for its client sets the deadline. Output of a stream that has not
-   * ended may wait forever: that is how the consumer of a watch applies backpressure.
+   * Reports what the connection is waiting for, which selects its deadline. The oldest stream that
+   * waits for the client counts. Output on a stream that has not ended has no deadline, since that
+   * is how the consumer of a watch applies backpressure.
    */
   activity(): Activity {
     const incoming = this.#incoming;
@@ -153,7 +159,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
         return { phase: 'response', step, progressBytes: this.outflow.releasedBytes };
       }
     }
-    // The steps of partial frames are negative, to differ from those of header blocks.
+    // A new `step` restarts the deadline. Negate it so that it cannot equal the stream id above.
     if (incoming.heldBytes > 0) return { phase: 'headers', step: -incoming.frameCount };
     return { phase: 'idle', step: incoming.frameCount };
   }
@@ -194,12 +200,12 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.writer.write(FrameType.ping, 0, 0, ALIVE_PING);
   }
 
-  /** Sends the server's settings. Until then, or until the first request, nothing is sent. */
+  /** Sends the server's SETTINGS frame. Nothing is sent before this call or the first request. */
   greet(): void {
     this.writer.open();
   }
 
-  /** Reads nothing until `release`. */
+  /** Pauses reading until `release` is called. */
   hold(): void {
     this.#isHeld = true;
     this.#socket.pause();
@@ -216,10 +222,11 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.#state !== 'open') return;
     if (!this.writer.isOpen) return this.#end();
     this.#state = 'leaving';
-    // New streams may be in flight, so a second GOAWAY names the last one after the ping reply.
+    // New streams may be in flight, so this GOAWAY has the highest stream id. A second one names
+    // the real last stream after the ping reply.
     this.#goAway(MAX_WINDOW, ErrorCode.none);
     this.writer.write(FrameType.ping, 0, 0, LAST_PING);
-    // The server may close the socket in this event loop iteration.
+    // Flush now, since the server may close the socket in this event loop iteration.
     this.writer.flush();
   }
 
@@ -299,7 +306,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#endIfLast();
   }
 
-  /** The client opens no more streams. */
+  /** Handles the client's GOAWAY: it opens no more streams. */
   goAway(): void {
     if (this.#state !== 'over') this.#state = 'last';
     this.#endIfLast();
@@ -357,14 +364,19 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     stream.take(NOTHING, true);
   }
 
-  /** False for a stream that was ignored, since the connection ends. */
+  /**
+   * Whether stream `id` was ever opened. False for a stream that was ignored because the connection
+   * is closing. Throws for any other unopened stream.
+   */
   #hasBegun(id: number): boolean {
     if (id <= this.#lastStream) return true;
     if (this.#state === 'last') return false;
     throw new ConnectionError('protocol', `stream ${id} is not open`);
   }
 
-  /** Something arrived on a stream that has ended. */
+  /**
+   * Handles a frame on a closed stream. It is an error unless the server closed the stream early.
+   */
   #late(id: number, isLast: boolean): void {
     if (!this.#hasBegun(id)) return;
     if (!this.#cutShort.has(id)) throw new ConnectionError('streamClosed', `stream ${id} is over`);
@@ -395,7 +407,10 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.#state === 'last' && this.#streams.size === 0) this.#end();
   }
 
-  /** Closes the socket. Input is still read, or the client might not receive the last frames. */
+  /**
+   * Ends the socket, but keeps reading: unread input could reset the connection before the client
+   * has received the last frames.
+   */
   #end(): void {
     this.#state = 'over';
     this.#incoming.end();

@@ -5,7 +5,7 @@ import { Connection, type ConnectionHandler, type ConnectionLimits } from './con
 export class Connections {
   readonly #limits: ConnectionLimits;
   readonly #open = new Set<Connection>();
-  /** Called when the last connection has ended. */
+  /** The resolvers of pending `close` calls, which run when the last connection has ended. */
   readonly #closing: (() => void)[] = [];
 
   constructor(limits: ConnectionLimits) {

@@ -19,11 +19,15 @@ interface Waiting {
 /** What `FlowControl` needs to know of a stream. */
 export interface Sender {
   readonly id: number;
-  /** What the client has allowed beyond the initial window, less what was sent. */
+  /**
+   * The stream's send window minus the initial window: WINDOW_UPDATE increments less bytes sent.
+   */
   credit: number;
   /** The data that could not be sent at once. */
   readonly waiting: Waiting[];
-  /** The headers that end the stream, once they are known. They may be empty. */
+  /**
+   * The trailers, set once the stream is ending. If they are empty, an empty DATA frame ends it.
+   */
   last: Uint8Array | undefined;
   /** Called once the last frame was written. */
   hasSentAll(): void;
@@ -39,20 +43,20 @@ export class FlowControl {
   readonly #ready = new Set<Sender>();
   /** The streams whose own window is closed. */
   readonly #stalled = new Set<Sender>();
-  /** The windows of all streams have changed. */
+  /** True if the initial window has changed, so that `resume` must retry all stalled streams. */
   #hasNewWindow = false;
   /** The size of the queued data of all streams. */
   waitingBytes = 0;
   /** The number of queued pieces. */
   waitingPieces = 0;
-  /** The total of queued bytes that were sent. */
+  /** The running total of bytes sent from the queues. */
   releasedBytes = 0;
 
   constructor(writer: FrameWriter) {
     this.#writer = writer;
   }
 
-  /** `sent` is called once all bytes are written. */
+  /** Sends bytes now, or queues them. `sent` is called once all of them are written. */
   send(stream: Sender, bytes: Uint8Array, sent: (() => void) | undefined): void {
     const { length } = bytes;
     const hasCapacity =
@@ -94,7 +98,10 @@ export class FlowControl {
     this.#stalled.delete(stream);
   }
 
-  /** Extends the connection's window. Call `resume` after this and the next two methods. */
+  /**
+   * Extends the connection's window. Call `resume` afterwards, as after `allowOn` and
+   * `setInitialWindow`.
+   */
   allow(bytes: number): void {
     this.#window += bytes;
     if (this.#window > MAX_WINDOW) throw new ConnectionError('flowControl', 'a window too large');

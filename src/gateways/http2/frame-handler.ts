@@ -29,7 +29,7 @@ const PING_BYTES = 8;
 const PRIORITY_BYTES = 5;
 /** Decoding this many bytes of headers or settings may take as long as handling a small frame. */
 const PARSED_BYTES_PER_COST = 128;
-/** The same for data, which is only copied. */
+/** Copying this many bytes of DATA may take as long as handling a small frame. */
 const COPIED_BYTES_PER_COST = 2048;
 
 /** Reads what a client sends, and checks the form and the order of the frames. */
@@ -38,13 +38,13 @@ export class FrameHandler {
   readonly #maxHeaderBytes: number;
   readonly #requests: RequestReader;
   readonly #frames = new FrameReader();
-  /** The part of the preface that has to follow. */
+  /** The part of the connection preface that has not arrived yet. */
   #preface = PREFACE;
   #hasSettings = false;
   /** A header block that continues in the next frame. */
   #block: HeaderBlock | undefined = undefined;
   #isOver = false;
-  /** Complete frames so far. */
+  /** The number of complete frames read so far. */
   frameCount = 0;
 
   constructor(receiver: FrameReceiver, maxHeaderBytes: number) {
@@ -77,9 +77,8 @@ export class FrameHandler {
   }
 
   /**
-   * Reads frames until none is left, or until `worked` returns false. Then call it again before
-   * the next `push`.
-   *
+   * Reads frames until none is left, or until `worked` returns false. In that case, call `resume`
+   * again before the next `push`.
    * @throws ConnectionError
    */
   resume(): void {
@@ -195,7 +194,9 @@ export class FrameHandler {
     else this.#receiver.pong(payload);
   }
 
-  /** Checks the length of the frame, and whether it may be about a stream or the connection. */
+  /**
+   * Checks the frame's payload length, and that its stream id fits `about`: 0 for the connection.
+   */
   #demand(length: number | undefined, about?: 'stream' | 'connection'): void {
     const { type, stream, start, end } = this.#frames;
     if (length !== undefined && end - start !== length) {

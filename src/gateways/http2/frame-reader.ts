@@ -16,7 +16,7 @@ export class FrameReader {
   end = 0;
   #chunk: Uint8Array = NOTHING;
   #at = 0;
-  /** The start of an incomplete frame, in a buffer of the length that is known so far. */
+  /** The buffer of an incomplete frame. It has the size of a header until the length is known. */
   #partial: Uint8Array | undefined = undefined;
   #filled = 0;
 
@@ -25,7 +25,7 @@ export class FrameReader {
     return this.#chunk.length + (this.#partial?.length ?? 0);
   }
 
-  /** All frames of the previous chunk must have been read. */
+  /** Sets the next input chunk. All frames of the previous chunk must have been read. */
   push(chunk: Uint8Array): void {
     this.#chunk = chunk;
     this.#at = 0;
@@ -64,13 +64,13 @@ export class FrameReader {
     return true;
   }
 
-  /** Returns whether `partial` is full. */
+  /** Copies input into `partial`, and returns whether it is full. */
   #fill(partial: Uint8Array): boolean {
     const end = Math.min(this.#at + partial.length - this.#filled, this.#chunk.length);
     partial.set(this.#chunk.subarray(this.#at, end), this.#filled);
     this.#filled += end - this.#at;
     this.#at = end;
-    // The last chunk is not kept in memory.
+    // Release the consumed chunk, so that an idle connection does not keep it in memory.
     if (end === this.#chunk.length) {
       this.push(NOTHING);
       this.bytes = NOTHING;

@@ -4,9 +4,13 @@ import { Flag, FRAME_HEADER_BYTES, FrameType } from './protocol.ts';
 
 const MIN_MEMORY_BYTES = 512;
 const MAX_MEMORY_BYTES = 32 * 1024;
-/** Longer payloads are not copied. */
+/**
+ * Payloads below this size are copied into the batch buffer. Longer ones are written by reference.
+ */
 const COPY_BELOW_BYTES = 2048;
-/** Above this, DATA frames are held back, so that pings and other streams can overtake them. */
+/**
+ * With this many unflushed bytes, DATA frames wait, so that pings and other streams can overtake.
+ */
 const FULL_BYTES = 128 * 1024;
 /** An HPACK dynamic table size update to 0. */
 const NO_TABLE = Uint8Array.of(0x20);
@@ -19,7 +23,7 @@ export class FrameWriter {
   #memory: Uint8Array = Buffer.allocUnsafeSlow(MIN_MEMORY_BYTES);
   #from = 0;
   #to = 0;
-  /** The unflushed pieces that precede that part of `#memory`. */
+  /** Unflushed pieces, to be written before the range from `#from` to `#to` of `#memory`. */
   #pieces: Uint8Array[] = [];
   #bytes = 0;
   #sent: (() => void)[] = [];
@@ -60,14 +64,14 @@ export class FrameWriter {
     return this.#bytes + this.#socket.writableLength;
   }
 
-  /** @param payload must not change any more, if it is long */
+  /** Queues a frame. A payload of `COPY_BELOW_BYTES` or more is not copied, and must not change. */
   write(type: number, flags: number, stream: number, payload: Uint8Array): void {
     this.writePart(type, flags, stream, payload, 0, payload.length);
   }
 
   /**
-   * A client that lowers the size of its table demands an update in the next block (RFC 9113,
-   * 4.3.1). The server uses no table, so its first block sets the size to 0 once and for all.
+   * Queues a HEADERS frame. A client that lowers its HPACK table size expects a size update in the
+   * next block (RFC 9113, 4.3.1). The server uses no table, so its first block sets the size to 0.
    */
   writeHeaders(flags: number, stream: number, block: Uint8Array): void {
     const payload = this.#hasSentHeaders ? block : Buffer.concat([NO_TABLE, block]);
@@ -135,7 +139,7 @@ export class FrameWriter {
 
   #renewMemory(length: number): void {
     const begun = this.#memory.subarray(this.#from, this.#to);
-    // One piece is quicker to write than several.
+    // Move short unflushed data to the new buffer, since one socket write is faster than several.
     const isMoved = begun.length < MAX_MEMORY_BYTES;
     if (!isMoved) this.#closeRun();
     const start = isMoved ? begun.length : 0;
@@ -165,7 +169,7 @@ export class FrameWriter {
     if (sent.length > 0) this.#sent = [];
     if (this.#socket.destroyed) return;
     this.#isBlocked = !this.#write(pieces, sent);
-    // Otherwise the socket emits `drain` later.
+    // If the socket is blocked, its `drain` event calls `#drained` later.
     if (!this.#isBlocked && wasFull) this.#drained();
   }
 

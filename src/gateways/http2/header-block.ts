@@ -1,6 +1,6 @@
 import { ConnectionError } from './protocol.ts';
 
-/** Empty pieces cost the client nothing, so their number needs a limit of its own. */
+/** The most frames per header block. The byte limit alone would allow endless empty frames. */
 const MAX_PIECES = 64;
 
 /** Headers that come in several frames. */
@@ -23,7 +23,7 @@ export class HeaderBlock {
   }
 
   add(piece: Uint8Array): void {
-    // `slice` of a Buffer is a view, which would keep the whole chunk in memory.
+    // Copy with the constructor: `slice` of a Buffer is a view, which would retain the whole chunk.
     this.#pieces.push(new Uint8Array(piece));
     this.#length += piece.length;
     if (this.#length > this.#maxBytes || this.#pieces.length > MAX_PIECES) {

@@ -47,7 +47,7 @@ export const ErrorCode = {
 /** The connection preface, which every client sends first. */
 export const PREFACE = 'PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n';
 export const FRAME_HEADER_BYTES = 9;
-/** The longest payload of a frame, in both directions: the least that every side has to accept. */
+/** The longest frame payload in both directions. It is the size that every peer must accept. */
 export const MAX_PAYLOAD_BYTES = 16_384;
 export const MAX_WINDOW: number = 2 ** 31 - 1;
 /** The window of streams and connections until a side changes it. */

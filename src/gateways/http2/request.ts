@@ -6,8 +6,8 @@ export interface Request {
   readonly method: string;
   readonly path: string;
   /**
-   * All headers by lowercase names, with `:authority`, which may be any text. Repeated ones are
-   * joined by commas, cookies by semicolons. Values are byte strings.
+   * All headers by lowercase name, including `:authority`, which is not validated. Repeated headers
+   * are joined by commas, cookies by semicolons. Values are byte strings.
    */
   readonly headers: Readonly<Record<string, string>>;
   /** The length of the body; undefined without `content-length`. */
@@ -30,7 +30,7 @@ export class RequestReader {
   /** The cache, by header block. It is valid until the decoder's table changes. */
   readonly #known = new Map<string, Request>();
   #version = 0;
-  /** The size of the headers in `#known`: a short block can stand for long ones. */
+  /** The decoded size of the headers in `#known`, which can far exceed the size of their blocks. */
   knownBytes = 0;
 
   constructor(maxListBytes: number) {
@@ -62,13 +62,13 @@ export class RequestReader {
   }
 }
 
-/** A malformed length is -1, which no body has. */
+/** Parses `content-length`. A malformed value gives -1, so that no body matches it. */
 function lengthIn({ 'content-length': length }: Request['headers']): number | undefined {
   if (length === undefined) return undefined;
   return /^\d{1,15}$/.test(length) ? Number(length) : -1;
 }
 
-/** See RFC 9113, 8.1.1. */
+/** Builds a request from header fields, and validates them by RFC 9113, 8.1.1. */
 function requestOf(fields: readonly HeaderField[]): Request | 'malformed' {
   const headers: Record<string, string> = {};
   let hasCommon = false;

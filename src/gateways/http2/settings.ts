@@ -14,10 +14,9 @@ export function encodeSettings(settings: readonly (readonly [number, number])[])
 }
 
 /**
- * Checks the client's settings, and returns the initial window of streams if it changes. The others
- * do not matter to a server whose headers use no table and whose frames are short.
- *
- * @throws ConnectionError for impossible values
+ * Checks the client's settings, and returns the initial stream window if it changes. Other settings
+ * are ignored, since the server uses no HPACK table and sends only short frames.
+ * @throws ConnectionError for invalid values
  */
 export function readInitialWindow(bytes: Uint8Array): number | undefined {
   if (bytes.length % ENTRY_BYTES !== 0) throw new ConnectionError('frameSize', 'half a setting');

@@ -8,15 +8,18 @@ const NOTHING = new Uint8Array(0);
 
 /** Receives the incoming data and the end of a stream. */
 export interface StreamHandler {
-  /** Whether a request, or the rest of one, is still due. By default true until the half-close. */
+  /**
+   * Whether the handler is waiting for request data, so that the body deadline applies. By default
+   * true until the client half-closes.
+   */
   readonly awaitsData?: boolean;
-  /** `bytes` is a view, and valid during this call only. Nothing follows the last. */
+  /** Receives body bytes, as a view that is valid only during this call. `isLast` marks the end. */
   data(bytes: Uint8Array, isLast: boolean): void;
   /** Called once, however the stream ended. */
   closed(): void;
 }
 
-/** Handles a stream that has its response already. */
+/** A handler that discards all input, for a stream whose response was already sent. */
 export const IGNORED: StreamHandler = { data: () => undefined, closed: () => undefined };
 
 /** The connection, as its streams need it. */
@@ -40,13 +43,15 @@ export class Stream implements Sender {
   readonly waiting: Sender['waiting'] = [];
   last: Uint8Array | undefined = undefined;
   handler: StreamHandler | undefined = undefined;
-  /** How much the client may still send. */
+  /** The receive window: how many bytes the client may still send. */
   window: number = INITIAL_WINDOW;
   /** The client has sent everything. */
   isHalfClosed = false;
-  /** The rest of the response follows as fast as the client reads it. */
+  /**
+   * True if the rest of the response waits only for the client to read, so that a deadline applies.
+   */
   isEnding = false;
-  /** The length of the body so far. */
+  /** The bytes of the request body received so far. */
   #length = 0;
   #isClosed = false;
   #keptBytes = 0;
@@ -62,7 +67,7 @@ export class Stream implements Sender {
     return this.#isClosed || this.last !== undefined;
   }
 
-  /** The stream would end if the client read its response. */
+  /** Whether only the client's reading keeps the stream from ending. */
   get awaitsReading(): boolean {
     return this.hasEnded || (this.isEnding && this.waiting.length > 0);
   }
@@ -71,15 +76,15 @@ export class Stream implements Sender {
     return !this.isHalfClosed && !this.hasEnded && this.handler?.awaitsData !== false;
   }
 
-  /** @param headers from `encodeHeaders` */
+  /** Sends the response headers, which come from `encodeHeaders`. */
   respond(headers: Uint8Array): void {
     if (this.hasEnded) return;
     this.#owner.writer.writeHeaders(0, this.id, headers);
   }
 
   /**
-   * `sent` is called once flow control and the socket have let all bytes pass. The bytes must not
-   * change any more.
+   * Sends body bytes, which must not change afterwards. `sent` is called once flow control and the
+   * socket have let all of them pass.
    */
   send(bytes: Uint8Array, sent?: () => void): void {
     if (this.hasEnded) return;
@@ -115,19 +120,19 @@ export class Stream implements Sender {
   }
 
   hasSentAll(): void {
-    // The client need not finish a request whose response is complete.
+    // If the client is still sending, stop it with RST_STREAM(NO_ERROR): the response is complete.
     if (this.isHalfClosed) this.close();
     else this.reset('none');
   }
 
-  /** The stream has opened. Only the connection calls this and the following methods. */
+  /** Attaches the handler. Only the connection calls this method, `take` and `close`. */
   begin(handler: StreamHandler): void {
     this.handler = handler;
     if (this.#isClosed) handler.closed();
     else if (this.isHalfClosed) this.take(NOTHING, true);
   }
 
-  /** A part of the body has arrived. */
+  /** Passes body bytes to the handler, or resets the stream if they contradict `content-length`. */
   take(bytes: Uint8Array, isLast: boolean): void {
     const { length } = this.request;
     this.isHalfClosed = isLast;
@@ -138,7 +143,7 @@ export class Stream implements Sender {
     else this.handler?.data(bytes, isLast);
   }
 
-  /** The stream is over on both sides. */
+  /** Releases the stream once it has ended in both directions. */
   close(): void {
     if (this.#isClosed) return;
     this.#isClosed = true;

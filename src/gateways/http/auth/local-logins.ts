@@ -7,7 +7,9 @@ const MAX_COOKIES = 1_000;
 export const LOCAL_SECONDS = 3600;
 
 interface LocalLogin {
-  /** The password's login. The cookie ends when the password is replaced or its user removed. */
+  /**
+   * The login id of the password. The cookie ends when the password changes or its user is removed.
+   */
   readonly login: number;
   /** The expiry date, in ms since 1970. */
   readonly endsAt: number;
@@ -22,10 +24,13 @@ export function isLocalCookie(cookie: string): boolean {
  * the page most during an outage.
  */
 export class LocalLogins {
-  /** By the hash of the cookie, so that a lookup's time reveals nothing. The oldest come first. */
+  /**
+   * The logins by the hash of their cookie, oldest first. Hashing keeps the lookup time from
+   * revealing a cookie.
+   */
   readonly #logins = new Map<string, LocalLogin>();
 
-  /** Returns the value of a new cookie. */
+  /** Creates a cookie for `login`, and returns its value. */
   add(login: number): string {
     const cookie = PREFIX + randomBytes(SECRET_BYTES).toString('base64url');
     this.#logins.set(hashOf(cookie), { login, endsAt: Date.now() + LOCAL_SECONDS * 1000 });

@@ -7,11 +7,12 @@ interface Made {
 
 /** Caches the login page's tokens for ten minutes, so that a repeated login reuses its token. */
 export class PageTokens {
-  /** The oldest come first. */
+  /** The cached tokens by owner, oldest first. */
   readonly #made = new Map<string, Made>();
 
   /**
-   * @param owner the cache key: the login and its address
+   * Returns the owner's cached token, or creates one with `make`.
+   * @param owner the cache key: the login id and the client's address
    * @param isValid whether a cached token is still valid
    */
   async find(

@@ -16,7 +16,7 @@ export interface Principal extends PageUser, LoginAccess {
   readonly key: string;
   /** Whether the request is authenticated, or access is open. */
   readonly isKnown: boolean;
-  /** A cookie holds its login, so it can log out. */
+  /** True if a cookie authenticated the request, so that the user can log out. */
   readonly hasCookie: boolean;
 }
 
@@ -24,7 +24,7 @@ const GUEST = 0;
 /** The error codes for a cookie that has ended or is damaged. */
 const ENDED: ReadonlySet<string> = new Set(['not-logged-in', 'invalid-argument']);
 const COOKIE_SECONDS = 12 * 3600;
-/** How long a login waits for the cluster. */
+/** How long `POST /login` waits for the cluster to store a token. */
 const CLUSTER_TIMEOUT_MS = 2_000;
 const ALL = [{ start: '', end: undefined }];
 const NO_USERS: LoginAccess = { user: undefined, seesSessions: true, reads: ALL, seesLocks: ALL };
@@ -42,7 +42,10 @@ export class Principals {
     return cookieName(this.#node.status().clusterId);
   }
 
-  /** @throws HttpError, HoldfastError `not-logged-in`, `overloaded` */
+  /**
+   * Authenticates a request.
+   * @throws HttpError, HoldfastError `not-logged-in`, `overloaded`
+   */
   async of(request: HttpRequest, trust: Trust): Promise<Principal> {
     const { logins, spare } = this.#node;
     if (spare?.mayBeClosed === true) throw spareError();
@@ -67,7 +70,8 @@ export class Principals {
   }
 
   /**
-   * Returns undefined for a request without a credential, or with a bad one that it does not need.
+   * Verifies the request's header or cookie, and returns its login. Returns undefined without a
+   * credential, or for an invalid one if the request is allowed without a login.
    */
   async #proven(
     request: HttpRequest,
@@ -80,7 +84,7 @@ export class Principals {
       if (isLocalCookie(cookie)) return { login: this.#localLogin(cookie, logins) };
       const secret = secretIn(request, await logins.tokenInCookie(cookie, hostOf(request)));
       if (secret === undefined) return undefined;
-      // A password may be meant for a proxy in front of the node.
+      // Ignore a password that is not required: it may be meant for a proxy in front of the node.
       if (!isNeeded && secret.way === 'password') return undefined;
       const login = await loginBy(secret, logins, hostOf(request));
       return secret.way === 'token' ? { login, token: secret.text } : { login };
@@ -96,7 +100,10 @@ export class Principals {
     }
   }
 
-  /** @throws HoldfastError `invalid-argument`, as for any other cookie that cannot be used */
+  /**
+   * Returns the login of a node-local cookie.
+   * @throws HoldfastError `invalid-argument`, as for any other cookie that cannot be used
+   */
   #localLogin(cookie: string, logins: HttpLogins): number {
     const login = this.#local.find(cookie);
     if (login !== undefined && logins.accessOf(login) !== undefined) return login;
@@ -122,7 +129,8 @@ export class Principals {
         (made) => logins.accessOf(Number(readLoginToken(made).id)) !== undefined,
       )
       .catch((error: unknown) => {
-        // The cluster stores no token without a majority, or while its memory or disks are full.
+        // Fall back to a node-local cookie: the cluster cannot store a token without a quorum, or
+        // while its memory or disks are full.
         if (!(error instanceof HoldfastError) || ENDED.has(error.code)) throw error;
         return this.#local.add(login);
       });

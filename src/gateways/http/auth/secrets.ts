@@ -7,10 +7,16 @@ import { readLoginToken } from '../../../wire/index.ts';
 import type { HttpLogins, Secret } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
 
-/** `lossy` has U+FFFD for bytes that are not UTF-8, as release 0.3.0 stored such a password. */
+/**
+ * A request's credential. For a password that is not valid UTF-8, `lossy` is a second candidate
+ * with U+FFFD for the invalid bytes, which is how release 0.3.0 stored it.
+ */
 type SentSecret = Secret & { readonly lossy?: Secret };
 
-/** Clusters on one host have different ports, and browsers send cookies to all ports. */
+/**
+ * Returns a cookie name that is specific to the cluster. Browsers send cookies to all ports of a
+ * host, so two clusters there would otherwise overwrite each other's cookie.
+ */
 export function cookieName(clusterId: string): string {
   return `holdfast-${clusterId.replace(/[^\w-]/g, '').slice(0, 8)}`;
 }
@@ -54,7 +60,7 @@ function secretOf(authorization: string): SentSecret {
     );
   }
   const secret = passwordSecret(bytes.toString());
-  // Basic names no encoding, and some clients, such as Python's requests, send Latin-1.
+  // Basic authentication specifies no encoding. Some clients, like Python's requests, send Latin-1.
   return isUtf8(bytes) ? secret : { ...passwordSecret(bytes.toString('latin1')), lossy: secret };
 }
 

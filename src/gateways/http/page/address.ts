@@ -6,12 +6,12 @@ export type Tab = (typeof TABS)[number];
 
 export interface Route {
   readonly tab: Tab;
-  /** The past time that is shown; undefined for the present. */
+  /** The past time that is shown, in ms since 1970; undefined for the present. */
   readonly at: number | undefined;
   readonly search: string;
-  /** The folder of keys. */
+  /** The key prefix that the keys tab shows as a folder. */
   readonly prefix: Text;
-  /** Only locks that sessions wait for. */
+  /** Whether the list shows only locks that have waiters. */
   readonly isWaited: boolean;
   /** The lock, session, key, revision or machine whose details are open. */
   readonly chosen: Text | undefined;
@@ -55,7 +55,7 @@ export function addressOfEntry(tab: Tab, chosen: Text, at: number | undefined): 
   return addressOf({ tab, at, chosen, prefix, search: '', isWaited: false });
 }
 
-/** Sets `name`, or `nameHex` for bytes that are no text. */
+/** Sets the URL parameter `name`, or `nameHex` for bytes that are not valid UTF-8. */
 export function setText(fields: URLSearchParams, name: string, text: Text): void {
   if (typeof text === 'string') fields.set(name, text);
   else fields.set(`${name}Hex`, text.hex);

@@ -11,8 +11,8 @@
 import type { ReplicaSummary } from '../../../base/index.ts';
 
 /**
- * A key, value or name: text, or the bytes in hexadecimal when they are not valid UTF-8. A query
- * has `key` for the first and `keyHex` for the second, also `prefix` and `prefixHex`.
+ * A key, value or name: text, or the bytes in hexadecimal when they are not valid UTF-8. In a
+ * query, text goes into `key` or `prefix`, and hexadecimal into `keyHex` or `prefixHex`.
  */
 export type Text = string | { readonly hex: string };
 
@@ -36,9 +36,9 @@ export interface ClusterView {
   readonly nodes: readonly NodeView[];
   /** The logged-in user; absent for guests. */
   readonly user?: UserView;
-  /** State machines of users beside the registry; absent without any. */
+  /** The users' state machines that run alongside the registry; absent if there are none. */
   readonly machines?: readonly MachineView[];
-  /** The nodes have a state machine of their own, and no keys, locks or sessions. */
+  /** The nodes run a custom state machine instead of the registry: no keys, locks or sessions. */
   readonly hasOwnMachine?: true;
   /** Present in a cluster of identical replicas. */
   readonly replicas?: ReplicasView;
@@ -53,12 +53,12 @@ export interface ClusterView {
 }
 
 export interface ReplicasView {
-  /** A spare knows only the members and itself. */
+  /** The known replicas. A spare knows only the members and itself. */
   readonly all: readonly ReplicaView[];
   readonly wantedVoters: number;
   /** Why the responding replica is not ready; '' if it is. */
   readonly waitsFor: string;
-  /** Names another cluster among the discovered addresses; '' if there is none. */
+  /** A warning that the discovered addresses include another cluster; '' if they do not. */
   readonly otherCluster: string;
 }
 
@@ -66,7 +66,7 @@ export interface ReplicaView extends ReplicaSummary, Pick<NodeView, 'pageUrl'> {
 
 export interface UserView {
   readonly name: string;
-  /** The browser keeps the login, and `POST /logout` ends it. */
+  /** True if the login is kept in a cookie, which `POST /logout` ends. */
   readonly canLogOut: boolean;
   /** The first few key prefixes that the user may read; absent if all keys are readable. */
   readonly sees?: readonly Text[];
@@ -80,15 +80,17 @@ export interface LoginBody {
 
 export interface MachineView {
   readonly name: string;
-  /** 0 while the cluster does not use the machine. */
+  /** The active version; 0 while the cluster does not use the machine. */
   readonly version: number;
-  /** The size on the responding node. */
+  /** The size of the machine's state on the responding node. */
   readonly bytes: number;
   readonly timers: number;
-  /** This field and the next are absent instead of 0. */
+  /** The number of pending effects. Like `deadLetters`, it is absent instead of 0. */
   readonly effects?: number;
   readonly deadLetters?: number;
-  /** The log index since which the responding node does not serve the machine. */
+  /**
+   * The log index at which the machine diverged on the responding node, which no longer serves it.
+   */
   readonly divergedAt?: number;
   /** Why a newer version is not active yet. */
   readonly waitsFor?: string;
@@ -142,7 +144,7 @@ export interface PulseView {
   readonly points: readonly PulsePoint[];
 }
 
-/** One interval. Latencies are null when nothing was measured in it. */
+/** The measurements of one interval. Latencies are null when nothing was measured in it. */
 export interface PulsePoint {
   readonly at: number;
   /** Per second: the commands that the cluster committed, and the reads that this node served. */
@@ -168,7 +170,7 @@ export interface Moment {
   readonly at: number;
 }
 
-/** `GET /ui/timeline`: the part of the past that history still has. */
+/** `GET /ui/timeline`: the oldest and newest revisions of the retained history. */
 export interface TimelineView {
   readonly now: number;
   readonly oldest: Moment;
@@ -211,7 +213,7 @@ export interface PlaceView {
   readonly since: number;
   /** The mode that this session requested, which may differ from that of the holders. */
   readonly mode?: 'exclusive' | 'shared' | 'semaphore';
-  /** The permits of a semaphore that it has or asks for. */
+  /** The number of semaphore permits that the session holds or requests. */
   readonly permits?: number;
   /**
    * Time until the session ends unless it is renewed; when `delayed`, until the lock is free.
@@ -225,8 +227,8 @@ export interface PlaceView {
 }
 
 /**
- * `GET /ui/sessions?at=&search=&after=&limit=`, by id. `search` finds its text in id, label, name
- * and host of the client. `session` selects one by its whole id.
+ * `GET /ui/sessions?at=&search=&after=&limit=`: sessions, sorted by id. `search` matches the id,
+ * the label, and the client's name and host. `session` selects one session by its exact id.
  */
 export interface SessionsView {
   readonly revision: number;
@@ -256,7 +258,7 @@ export interface KeysView {
   readonly keys: readonly KeyView[];
   /** The folders of this page, with `fold` only. `limit` counts them with the keys. */
   readonly folders?: readonly FolderView[];
-  /** A page may hold fewer keys than `limit` and still have a `next`, when few keys match. */
+  /** The cursor of the next page. A search with few matches may set it even on a short page. */
   readonly next?: string;
 }
 
@@ -269,9 +271,9 @@ export interface FolderView {
 
 export interface KeyView {
   readonly key: Text;
-  /** The length of the value. */
+  /** The length of the value in bytes. */
   readonly bytes: number;
-  /** The first characters of the value, or its first bytes in hexadecimal if it is no text. */
+  /** The first characters of the value, or its first bytes in hexadecimal if it is not UTF-8. */
   readonly preview: string;
   readonly isText: boolean;
   readonly createRevision: number;
@@ -332,13 +334,17 @@ export interface ChangeView {
   readonly type: 'put' | 'delete' | 'locked' | 'unlocked' | 'waits' | 'left' | 'delayed';
   /** The key, or the name of the lock. */
   readonly key: Text;
-  /** What `key` belongs to if it is no plain key, such as `map flags`. */
+  /**
+   * The map, table or machine that `key` belongs to, such as `map flags`; absent for a plain key.
+   */
   readonly home?: string;
   readonly preview?: string;
   readonly cause: 'request' | 'expired' | 'sessionEnded' | 'broken';
   /** Why an operator broke the lock. */
   readonly reason?: string;
-  /** The session that got or lost the lock; for a key the one that sent the command. */
+  /**
+   * For a lock, the session that acquired or lost it. For a key, the session that sent the command.
+   */
   readonly session?: number;
   readonly client?: ClientView;
   readonly node?: string;

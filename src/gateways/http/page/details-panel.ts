@@ -30,7 +30,7 @@ export class DetailsPanel {
 
   #open(): Details | undefined {
     const { chosen, tab } = this.#model.route;
-    // No entry has an empty name, but a link may.
+    // A link may carry an empty name, which no entry has.
     if (chosen === undefined || chosen === '') return undefined;
     if (tab === 'locks') return new LockDetails(this.#model, chosen);
     if (tab === 'sessions') return new SessionDetails(this.#model, chosen);

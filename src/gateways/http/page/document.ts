@@ -35,7 +35,7 @@ const shortcuts = SHORTCUTS.map(([keys, what]) => {
   return `<dt>${marks.join(' ')}</dt><dd>${what}</dd>`;
 }).join('');
 
-/** Narrow screens leave out columns that are `wide`. */
+/** The columns of the node table. Narrow screens hide those with the class `wide`. */
 const NODE_COLUMNS: readonly (readonly [name: string, className: string])[] = [
   ['Node', ''],
   ['Role', ''],

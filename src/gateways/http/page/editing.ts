@@ -1,7 +1,9 @@
 /** Converts values to text for a text field and back, without changing any byte. */
 import type { Text } from './data.ts';
 
-/** `crlf`: a text field turns CRLF into `\n`, and saving converts it back. */
+/**
+ * How a value is edited. With `crlf`, the field shows each CRLF as `\n`, and saving restores it.
+ */
 export type Form = 'text' | 'crlf' | 'hex';
 
 export interface Editable {
@@ -22,7 +24,7 @@ export function editable(value: Text): Editable {
   };
 }
 
-/** Returns undefined if the form is hexadecimal and the text is not. */
+/** Converts the edited text back to a value. Returns undefined for invalid hexadecimal. */
 export function valueOf({ text, form }: Editable): Text | undefined {
   if (form === 'text') return text;
   if (form === 'crlf') return text.replaceAll('\n', '\r\n');
@@ -30,7 +32,7 @@ export function valueOf({ text, form }: Editable): Text | undefined {
   return /^(?:[\da-f]{2})*$/.test(hex) ? { hex } : undefined;
 }
 
-/** Pairs of digits, 16 bytes a line. */
+/** Formats hexadecimal as pairs of digits, 16 bytes per line. */
 function hexLines(hex: string): string {
   return hex.replace(/../g, (pair, at: number) => pair + (at % 32 === 30 ? '\n' : ' ')).trim();
 }

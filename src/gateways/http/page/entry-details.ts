@@ -220,7 +220,7 @@ async function valueText(fields: Fields): Promise<Child> {
   }
 }
 
-/** Names with their values, without those that are empty. */
+/** Renders names and values as a definition list, and skips empty values. */
 export function facts(list: readonly (readonly [name: string, value: string])[]): Child {
   const shown = list.filter(([, value]) => value !== '');
   return h(

@@ -31,7 +31,7 @@ export class KeyDetails implements Details {
   readonly #editor = document.createElement('textarea');
   #record: KeyRecord | undefined;
   #isLoaded = false;
-  /** The revision that the text in the editor was read at; 0: there was no such key. */
+  /** The key's `modRevision` when the editor's text was read; 0 if the key did not exist. */
   #base = 0;
   #form: Form = 'text';
   /** The text that the editor began with. */
@@ -65,7 +65,10 @@ export class KeyDetails implements Details {
     if (isFirst || !this.#isEdited) this.#take();
   }
 
-  /** Fetches only the key's metadata, since the value may be long. */
+  /**
+   * Whether the key has changed since it was loaded. Fetches only metadata, since values may be
+   * long.
+   */
   async #hasChanged(): Promise<boolean> {
     if (!this.#isLoaded) return true;
     const { at } = this.#model.route;
@@ -208,7 +211,9 @@ export class KeyDetails implements Details {
   }
 }
 
-/** The height that the text needs. Only its beginning is looked at, since it may be very long. */
+/**
+ * Returns the editor rows that a text needs. Measures only its start, since it may be very long.
+ */
 function rowsOf(text: string): number {
   const lines = text.slice(0, MOST_ROWS * ROW_LENGTH).split('\n');
   return lines.reduce((rows, line) => rows + 1 + Math.floor(line.length / ROW_LENGTH), 0);

@@ -13,14 +13,14 @@ import { draw, find, h, type Tree } from './tree.ts';
 const SPARE_ROWS = 8;
 /** Further pages are loaded when fewer rows than this are left below the view. */
 const ROWS_AHEAD = 100;
-/** The pause between two searches for the same text. */
+/** The minimum interval between automatic refreshes of a key search. */
 const SEARCH_MS = 20_000;
 
-/** A list as of one time and search. */
+/** The loaded pages of a list, for one point in time and one search. */
 interface Shown {
   readonly route: Route;
   readonly pages: Pages<Entry>;
-  /** Later lists have higher numbers. */
+  /** A sequence number: a list that was requested later has a higher one. */
   readonly order: number;
 }
 
@@ -30,14 +30,16 @@ export class ListView {
   readonly #rows = find('rows');
   readonly #head = find('columns');
   #shown: Shown;
-  /** The list as of another time or search, while it is loaded. The old one stays until then. */
+  /**
+   * The list being loaded after the time or search has changed. `#shown` stays until it arrives.
+   */
   #coming: Shown | undefined;
   #message = 'Loading …';
   #isLoading = false;
   /** The user may not see the list. */
   #isDenied = false;
   #loadedAt = 0;
-  /** The first item that has a row. */
+  /** The index of the first item that is rendered. */
   #first = 0;
   /** The row with the keyboard focus. */
   #active = 0;
@@ -74,7 +76,7 @@ export class ListView {
     const { route } = shown;
     const { from, to } = shown === this.#shown ? this.#inView(0) : { from: 0, to: 0 };
     if (this.#list.isFeed && from > 0) return;
-    // A search reads many keys, so it is not repeated all the time.
+    // A key search scans many keys, so it is refreshed less often.
     const isSearch = route.tab === 'keys' && route.search !== '';
     const pauseMs = isSearch ? SEARCH_MS : this.#isDenied ? DENIED_MS : 0;
     if (shown === this.#shown && Date.now() < this.#loadedAt + pauseMs) return;
@@ -84,7 +86,9 @@ export class ListView {
     this.#loadedAt = Date.now();
   }
 
-  /** Returns whether the list was loaded, and is shown now. */
+  /**
+   * Runs `work`, which loads pages, and displays the list. Returns false if it failed or is stale.
+   */
   async #load(shown: Shown, work: () => Promise<void>): Promise<boolean> {
     let message = '';
     let isDenied = false;
@@ -169,8 +173,8 @@ export class ListView {
   }
 
   /**
-   * Moves rows that have left the view to its other end, so that those still in view keep their
-   * elements.
+   * Recycles rows that have scrolled out of view to the opposite end, so that visible rows keep
+   * their DOM elements.
    */
   #shift(from: number, to: number): void {
     const by = from - this.#first;

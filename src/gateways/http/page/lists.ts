@@ -44,7 +44,10 @@ export interface List {
   readonly label: string;
   readonly columns: readonly string[];
   readonly placeholder: string;
-  /** New entries appear at the top, so the list must not shift while the user reads it. */
+  /**
+   * True if new entries appear at the top. Such a list is not refreshed while it is scrolled down,
+   * so that it does not shift under the reader.
+   */
   readonly isFeed: boolean;
   readonly load: (route: Route, after: string | undefined) => Promise<ListPage<Entry>>;
   readonly emptyText: (route: Route) => string;
@@ -150,7 +153,7 @@ async function loadKeys(route: Route, after?: string): Promise<ListPage<Entry>> 
   return { items, next, count: fold === undefined ? count : undefined };
 }
 
-/** Folders and keys come in two sorted lists. Binary names sort last. */
+/** Returns the sort key that merges folders and keys into one list. Binary names sort last. */
 function sortName({ id }: Entry): string {
   return typeof id === 'string' ? id : `\u{10ffff}${id.hex}`;
 }
@@ -209,7 +212,7 @@ export function changeText({ type, cause, reason = '', omitted = 0 }: ChangeView
   return `${CHANGES[type]}${why === '' ? '' : `: ${why}`}${more}`;
 }
 
-/** What changed: the key or the lock, with what it belongs to. */
+/** Names the changed key or lock, and the map or table that it belongs to. */
 export function subjectOf({ key, home }: ChangeView): string {
   return home === undefined ? nameText(key) : `${nameText(key)} in ${lineText(home)}`;
 }
@@ -231,7 +234,7 @@ async function loadChanges({ at }: Route, after?: string): Promise<ListPage<Entr
   return { items, next: next === undefined ? undefined : String(next) };
 }
 
-/** Revision and position within it, such as `1204.0`. */
+/** Returns a change's id: its revision and its position in that revision, such as `1204.0`. */
 export function changeId(changes: readonly ChangeView[], position: number): string {
   const { revision } = changes[position]!;
   return `${revision}.${position - changes.findIndex((change) => change.revision === revision)}`;

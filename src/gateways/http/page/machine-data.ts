@@ -19,7 +19,7 @@ export interface MachineItem {
   readonly note?: string | undefined;
   readonly attempts?: number | undefined;
   readonly error?: string | undefined;
-  /** The size of a property whose content takes another request. */
+  /** The size of a property that is not sent inline. Its content requires another request. */
   readonly bytes?: number | undefined;
   readonly entries?: number | undefined;
 }
@@ -32,6 +32,6 @@ export interface Settlement {
 }
 
 export interface SettledView {
-  /** 0 if the dead letter was gone. */
+  /** The number of dead letters that were retried or discarded; 0 if it no longer existed. */
   readonly found: number;
 }

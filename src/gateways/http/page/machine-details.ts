@@ -16,7 +16,7 @@ import { button, h, type Child } from './tree.ts';
 
 const PAGE = 50;
 
-/** `when` is the label before an item's date. */
+/** The tabs of the panel. `when` is the label before an item's date. */
 const PARTS: readonly {
   readonly part: MachinePart;
   readonly label: string;
@@ -31,7 +31,7 @@ const PARTS: readonly {
 interface Choice {
   readonly part: MachinePart;
   readonly property?: string;
-  /** The `after` of the second page and of each one up to the page that is shown. */
+  /** The `after` cursors that led to the current page, for going back. Empty on the first page. */
   readonly cursors: readonly string[];
 }
 

@@ -31,7 +31,9 @@ function hasRegistry(): boolean {
   return model.cluster?.hasOwnMachine !== true && model.cluster?.isSpare !== true;
 }
 
-/** Skips work that needs keys, locks or sessions where there are none to see. */
+/**
+ * Wraps `work` so that it is skipped if the node has no registry, or the user must log in first.
+ */
 function ofRegistry(work: () => Promise<void>): () => Promise<void> {
   return async () => {
     if (hasRegistry() && !model.needsLogin) await work();
@@ -107,7 +109,7 @@ function drawTools(): void {
   draw(find('folders'), ...(tab === 'keys' ? foldersOf(prefix) : []));
 }
 
-/** Most clusters have no machines. */
+/** Hides the Machines tab if the cluster has no state machines, as most do not. */
 function drawMachinesTab(): void {
   const hasMachines = (model.cluster?.machines?.length ?? 0) > 0;
   find('tab-machines').hidden = !hasMachines && model.route.tab !== 'machines';
@@ -145,7 +147,7 @@ model.onRoute((before) => {
   followDetails();
   const { tab, chosen } = model.route;
   if (before.tab !== tab && chosen === undefined) list.showTop();
-  // The button that closed the details is gone, and the focus with it.
+  // Closing the details removed the focused button, so move the focus to the list.
   if (before.chosen !== undefined && document.activeElement === document.body) list.focus();
 });
 model.onChanged(() => details.draw());

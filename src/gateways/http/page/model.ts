@@ -15,7 +15,7 @@ import { ask, DENIED_MS, NoResponse, Rejection } from './server.ts';
 const PULSE_MS = 10 * 60_000;
 /** The maximum number of contended locks that are checked for holders that may be dead. */
 const MOST_QUEUES = 100;
-/** The longest pause after a slow call. */
+/** The upper limit of the polling backoff after a slow request. */
 const MOST_PAUSE_MS = 10_000;
 /** The maximum number of changes shown beside the list. */
 const MOST_CHANGES = 30;
@@ -53,12 +53,12 @@ export class Model {
     return this.#rejected?.message ?? '';
   }
 
-  /** Whether the node shows its cluster to users only. */
+  /** Whether the node requires a login before it shows the cluster. */
   get needsLogin(): boolean {
     return this.#rejected?.isGuest === true;
   }
 
-  /** The time at the node. */
+  /** The current time by the node's clock, in ms since 1970. */
   get now(): number {
     return Date.now() + this.#aheadMs;
   }
@@ -68,7 +68,7 @@ export class Model {
     this.#listeners.push(listener);
   }
 
-  /** Sets the listener for `changed`, by which details request an immediate redraw. */
+  /** Sets the listener that `changed` calls. The details panel uses it for an immediate redraw. */
   onChanged(listener: () => void): void {
     this.#onChanged = listener;
   }
@@ -89,7 +89,7 @@ export class Model {
     this.#setRoute(route);
   }
 
-  /** Shows another list, as a whole. */
+  /** Switches to a tab, and clears the search and the selection. */
   openTab(tab: Tab): void {
     this.go({ tab, chosen: undefined, search: '' });
   }
@@ -137,7 +137,9 @@ export class Model {
     if (this.deniedChanges !== '') this.changes = [];
   }
 
-  /** Returns the node's rejection; undefined if there was none. */
+  /**
+   * Runs `work`, and records whether the node responded. Returns its rejection, if there was one.
+   */
   async #watched(work: () => Promise<void>): Promise<Rejection | undefined> {
     let rejection: Rejection | undefined;
     try {
@@ -157,8 +159,8 @@ export class Model {
 }
 
 /**
- * Backs off after a permission error, since the node logs each denial. Meanwhile it throws the
- * cached error.
+ * Wraps `work` to back off after a permission error, since the node logs each denial. During the
+ * backoff the wrapper throws the cached error.
  */
 function patient<Args extends readonly unknown[], T>(
   work: (...args: Args) => Promise<T>,
@@ -180,7 +182,7 @@ function patient<Args extends readonly unknown[], T>(
   };
 }
 
-/** The first locks that sessions wait for. Pages without any may come before them. */
+/** Fetches the first locks that have waiters. A page may be empty although more follow. */
 async function queuesOf(): Promise<readonly LockView[]> {
   const queues: LockView[] = [];
   let after: string | undefined;

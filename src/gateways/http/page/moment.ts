@@ -3,12 +3,12 @@
 const UNITS: Readonly<Record<string, number>> = { s: 1000, m: 60_000, h: 3_600_000 };
 const MINUTE_END_MS = 59_000;
 
-/** `live` follows the present. */
+/** A time that the user typed, in ms since 1970, or `live` to follow the present. */
 export type Typed = number | 'live';
 
 /**
- * Returns undefined for text that is no time. Times without a date are the last ones before `now`.
- * `03:12` is the end of that minute: the changes made "at 03:12" are then the latest ones.
+ * Parses a typed time; undefined if it is invalid. A time without a date is its last occurrence
+ * before `now`. `03:12` means the end of that minute, so that changes made "at 03:12" are included.
  */
 export function readMoment(text: string, now: number): Typed | undefined {
   const typed = text.trim().toLowerCase();

@@ -145,7 +145,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
   );
 }
 
-/** The name of another member leads to the same view on its page. */
+/** Renders a replica's row. The name of another member links to the same view on that member. */
 function replicaRow({ cluster, route }: Model, replica: ReplicaView): Tree {
   const { id, address, role, zone, state, pageUrl = '' } = replica;
   const isOwn = id === cluster?.node;

@@ -68,7 +68,7 @@ export class Pages<T> {
   }
 }
 
-/** The items that are in view: those between two heights, and `spare` more on each side. */
+/** Returns the index range of the items between two pixel offsets, plus `spare` on each side. */
 export function itemsIn(
   top: number,
   bottom: number,

@@ -13,7 +13,7 @@ export interface Series {
   readonly isArea?: boolean;
 }
 
-/** `markAt` draws a line at that time. */
+/** Plots series between two times. `markAt` adds a vertical line at that time. */
 export function plot(
   series: readonly Series[],
   fromMs: number,
@@ -59,7 +59,7 @@ function pathOf(
   return path + end();
 }
 
-/** A round number slightly above the value, so that the plot stays steady. */
+/** Rounds the top of the y-axis up to a round number, so that the scale rarely changes. */
 export function roundTop(value: number): number {
   const power = 10 ** Math.floor(Math.log10(value));
   return power * ([1, 1.5, 2, 3, 4, 6, 8].find((factor) => power * factor >= value) ?? 10);

@@ -2,12 +2,14 @@
 import type { LockView, PlaceView } from './data.ts';
 import { clientText, countText, durationText, lineText, plural } from './text.ts';
 
-/** A client renews its session each third of the TTL. One that is this late has missed renewals. */
+/**
+ * A session counts as late after this share of its TTL without renewal. Clients renew every third.
+ */
 const LATE_SHARE = 0.5;
 
 const UNLESS = ' unless renewed';
 
-/** `session 81 of nightly.js on host db-3, pid 4711` */
+/** Describes a lock holder or waiter, such as `session 81 of nightly.js on host db-3, pid 4711`. */
 export function placeText({ session, client, label }: PlaceView): string {
   if (client !== undefined) return `session ${session} of ${clientText(client)}`;
   const isLabelled = label !== undefined && label !== '';

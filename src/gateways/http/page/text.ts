@@ -18,7 +18,7 @@ export function durationText(ms: number): string {
   return `${countText(Math.floor(ms / DAY))} days`;
 }
 
-/** How long ago something happened. Clocks may differ, so that the future counts as now. */
+/** Formats how long ago `at` was. A future time, caused by clock skew, is shown as "now". */
 export function agoText(at: number, now: number): string {
   return now - at < SECOND ? 'now' : `${durationText(now - at)} ago`;
 }
@@ -56,7 +56,7 @@ export function countText(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, '\u2009');
 }
 
-/** Nine digits and the spaces between them. */
+/** The longest log index that is shown in full: nine digits and two separators. */
 const POSITION_LENGTH = 11;
 
 /**
@@ -84,7 +84,7 @@ export function bytesText(bytes: number): string {
   return `${value < 10 ? value.toFixed(1) : value.toFixed(0)} ${units[unit]}`;
 }
 
-/** These set the direction of the text after them, and could so disguise it. */
+/** Bidirectional control characters, which could disguise the text after them by reordering it. */
 const DIRECTIONS = /[\u202a-\u202e\u2066-\u2069]/g;
 const RIGHT_TO_LEFT = /[\u0590-\u08ff\ufb1d-\ufdff\ufe70-\ufefc]|[\ud802\ud803\ud83a\ud83b]/;
 // oxlint-disable-next-line no-control-regex
@@ -98,8 +98,8 @@ const CONTROL_NAMES: Readonly<Record<string, string>> = {
 };
 
 /**
- * Users' text in one line: control characters appear by name, such as `‹NUL›` and `‹LF›`, and text
- * that runs from right to left does not reorder what stands beside it.
+ * Formats user-supplied text for one line. Control characters appear by name, such as `‹NUL›` and
+ * `‹LF›`. Right-to-left text is isolated, so that it does not reorder adjacent text.
  */
 export function lineText(text: string): string {
   const visible = text.replace(CONTROLS, controlName).replace(DIRECTIONS, controlName);
@@ -116,13 +116,15 @@ export function previewText(text: string): string {
   return lineText(text.replace(/\s+/g, ' ').trim());
 }
 
-/** A key or name in one line. Bytes that are no text appear as `0x…`. */
+/** Formats a key or name for one line. Bytes that are not UTF-8 appear as `0x…`. */
 export function nameText(name: Text): string {
   if (typeof name !== 'string') return `0x${name.hex}`;
   return name === '' ? '(empty)' : lineText(name);
 }
 
-/** `nightly.js on host db-3, pid 4711`. etcd clients do not send their pid, which is then 0. */
+/**
+ * Describes a client, such as `nightly.js on host db-3, pid 4711`. etcd clients send no pid (0).
+ */
 export function clientText({ name, host, pid }: ClientView): string {
   const program = name === '' ? 'a program' : lineText(name);
   return `${program} on host ${lineText(host)}${pid === 0 ? '' : `, pid ${pid}`}`;

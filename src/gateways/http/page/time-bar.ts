@@ -6,7 +6,7 @@ import { agoText, clockText, momentText } from './text.ts';
 import { draw, find, findAs } from './tree.ts';
 
 const STEP_MS = 1000;
-/** A slider this close to its end follows the present. */
+/** A slider position this close to the right end selects the live view. */
 const PRESENT_MS = 1500;
 
 export class TimeBar {
@@ -81,7 +81,7 @@ export class TimeBar {
   draw(): void {
     const { timeline, route, now, points } = this.#model;
     const oldest = Math.min(timeline?.oldest.at ?? now - STEP_MS, now - STEP_MS);
-    // With an empty range the slider would sit at its left end.
+    // `oldest` is at least one step back: with an empty range the slider would sit at its left end.
     this.#slider.min = String(Math.floor(oldest / STEP_MS) * STEP_MS);
     this.#slider.max = String(Math.floor(now / STEP_MS) * STEP_MS);
     this.#slider.value = String(route.at ?? now);

@@ -1,7 +1,7 @@
 /**
- * Draws parts of the page from data. A part is described as a tree, and only what differs from the
- * elements on the page is changed, so that focus and selection stay. All text becomes text nodes or
- * attributes, never markup.
+ * A minimal virtual DOM. Content is described as a tree, and only the elements that differ are
+ * updated, so that focus and selection stay. All text becomes text nodes or attributes, never
+ * markup.
  */
 
 type Attribute = string | number | boolean | undefined;
@@ -13,7 +13,7 @@ export interface Tree {
   readonly onClick: (() => void) | undefined;
 }
 
-/** A tree may also contain a DOM element that manages itself. */
+/** A child is a tree, a text, or an existing DOM element that is inserted unchanged. */
 export type Child = Tree | string | Element;
 
 const SVG = 'http://www.w3.org/2000/svg';
@@ -58,7 +58,7 @@ function nodeFor(child: Child, present: ChildNode | undefined): Node {
     return present;
   }
   if (child instanceof Element) return child;
-  // Elements that manage themselves are not in `drawn`, and are never reused for another child.
+  // Reuse only elements created here (`drawn`), never a DOM element that a caller passed in.
   const isSame =
     present instanceof Element && drawn.has(present) && present.localName === child.tag;
   const element = isSame ? present : created(child.tag);
@@ -96,7 +96,7 @@ function setAttributes(element: Element, attributes: Readonly<Record<string, Att
   }
 }
 
-/** @throws Error when the page lacks the element: page and script belong together */
+/** @throws Error if the element is missing, which is a bug: page and script are built together */
 export function find(id: string): HTMLElement {
   const element = document.getElementById(id);
   if (element === null) throw new Error(`the page has no element #${id}`);

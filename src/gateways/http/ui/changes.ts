@@ -51,7 +51,7 @@ async function changesIn(
   );
   const [first, ...others] = pages;
   if (first !== undefined && others.length === 0) return first;
-  // Drop older revisions, for which some prefixes may have unread changes.
+  // Keep only the revisions that the pages of all prefixes cover. Older ones may be incomplete.
   const next = Math.max(0, ...pages.map((page) => page.next ?? 0));
   const revisions = pages
     .flatMap((page) => page.revisions)

@@ -33,7 +33,7 @@ export class ClusterWatch {
     const use = await this.#nearlyFull.sessions();
     const sessionUse =
       use === undefined || principal.seesSessions ? use : { open: use.open, limit: use.limit };
-    // A learner reports its Raft role as follower.
+    // Take learners from the membership, since a learner reports its own Raft role as follower.
     const learners = new Set(own.members.flatMap(({ id, role }) => (role === 'learner' ? id : [])));
     return {
       now: Date.now(),
@@ -110,7 +110,10 @@ export class ClusterWatch {
   }
 }
 
-/** Only the leader knows the spares, and it is the first to learn of another cluster. */
+/**
+ * Lists the replicas, from the leader's status if possible: only the leader knows the spares, and
+ * it is the first to learn of another cluster.
+ */
 function replicasOf(
   own: StatusReport,
   reports: readonly MemberReport[],
@@ -136,7 +139,10 @@ function userOf({ user, reads, hasCookie }: Principal): Pick<ClusterView, 'user'
   return { user: { name: user, canLogOut: hasCookie, ...(names && { sees: names }) } };
 }
 
-/** If this node shows the page on its own port, the others do so on theirs. */
+/**
+ * Returns a member's page URL if this request came in on the node's main port, assuming that all
+ * members serve the page there. A separate HTTP port of another member is unknown.
+ */
 function pageOf(address: string, own: string, socket: Socket): Pick<NodeView, 'pageUrl'> {
   if (!own.endsWith(`:${socket.localPort}`)) return {};
   return { pageUrl: `${socket instanceof TLSSocket ? 'https' : 'http'}://${address}/` };

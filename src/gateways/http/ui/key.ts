@@ -18,7 +18,7 @@ export async function keyResponse(
 ): Promise<KeyResponse> {
   const key = demandKey(query);
   const revision = moment.revision ?? moment.timeline.newest.revision;
-  // Before the first revision there were no keys. To the registry, 0 would mean the latest.
+  // No key existed at revision 0. Do not query, since the registry reads 0 as the latest revision.
   if (revision === 0) return { revision };
   const record = await registry.get(key, readAt(moment));
   if (record === undefined) return { revision };
@@ -28,7 +28,7 @@ export async function keyResponse(
   return { revision, record: client === undefined ? view : { ...view, client } };
 }
 
-/** Keeps the time to live and the session of the key. `body` is a `KeyWrite`, unchecked. */
+/** Writes a key, and keeps its TTL and session. `body` is an unvalidated `KeyWrite`. */
 export async function putKey(registry: Registry, body: unknown): Promise<WriteResponse> {
   const { key: name, value, modRevision } = Object(body) as Record<string, unknown>;
   const [key, bytes] = [bytesOf(name, 'key'), bytesOf(value, 'value')];

@@ -43,7 +43,7 @@ export async function keysView(
   };
 }
 
-/** Merges duplicates, since several parts may be in one folder. */
+/** Merges folders with the same prefix, since a folder may contain several readable parts. */
 function joined(folders: readonly FolderView[]): FolderView[] {
   const counts = new Map<string, FolderView>();
   for (const { prefix, count = 0 } of folders) {
@@ -100,7 +100,7 @@ class KeyReader {
     this.#limit = limit;
   }
 
-  /** Reads a part that is a single key. */
+  /** Lists a readable part that is a single key instead of a prefix. */
   async one(search: string, separator: string): Promise<KeysView> {
     const record = await this.#registry.get(this.#prefix, readAt(this.#moment));
     const revision = this.#moment.revision ?? this.#moment.timeline.newest.revision;
@@ -134,7 +134,7 @@ class KeyReader {
     }
   }
 
-  /** Lists keys up to the next `separator`, each folder once. */
+  /** Lists one folder level. Keys with a further `separator` are folded into their subfolder. */
   async folders(separator: string, after: Uint8Array | undefined): Promise<KeysView> {
     const keys: KeyView[] = [];
     const folders: FolderView[] = [];
@@ -160,7 +160,9 @@ class KeyReader {
     }
   }
 
-  /** The start of a key, up to and including the first separator after the prefix. */
+  /**
+   * Returns the subfolder of a key, up to and including the next separator; undefined without one.
+   */
   #folderOf(key: Uint8Array, separator: string): Uint8Array | undefined {
     const at = Buffer.from(key).indexOf(separator, this.#folder.length);
     return at < 0 ? undefined : key.slice(0, at + Buffer.byteLength(separator));
@@ -176,13 +178,13 @@ class KeyReader {
     });
   }
 
-  /** The key with its value; nothing if it was deleted meanwhile. */
+  /** Fetches a listed key with its value. The result is empty if the key was deleted meanwhile. */
   async #read({ keyBytes }: RegistryRecord): Promise<KeyView[]> {
     const record = await this.#registry.get(keyBytes, readAt(this.#moment));
     return record === undefined ? [] : [keyViewOf(record, this.#moment)];
   }
 
-  /** Counts the keys that are both in the folder and in this part. */
+  /** Counts the keys in `folder` that lie within this reader's readable part. */
   #count(folder: Uint8Array): Promise<number> {
     const prefix = folder.length > this.#prefix.length ? folder : this.#prefix;
     return this.#registry.count({

@@ -25,9 +25,8 @@ export class LiveData {
   }
 
   /**
-   * The registry with the permissions of this principal.
-   *
-   * @throws HttpError on a spare, and on a node with a state machine of its own
+   * Returns the registry with the permissions of this principal.
+   * @throws HttpError on a spare, and on a node that runs a custom state machine instead
    */
   registryOf(principal: Principal): PageRegistry {
     const registry = this.#node.registryOf?.(principal);

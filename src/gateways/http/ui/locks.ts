@@ -8,7 +8,7 @@ import { keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts
 
 /** The maximum number of waiting sessions listed for each lock. */
 const MAX_WAITING = 50;
-/** A search looks at this many locks for one page at most. */
+/** The most locks that a search scans for one page. */
 const MAX_SEARCHED = 2_000;
 
 export async function locksView(
@@ -64,7 +64,7 @@ async function locksIn(
 /** A list with only this lock; empty if the lock is not held. */
 async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
   const { registry, moment } = source;
-  // A name sorts before all longer ones that begin with it.
+  // The lock is the first under its own name as a prefix, since a name sorts before longer ones.
   const page = await registry.locks({ ...readAt(moment), prefix: name, limit: 1 });
   const found = page.locks.filter(({ nameBytes }) => Buffer.compare(nameBytes, name) === 0);
   const locks = await Promise.all(found.map((lock) => viewOf(lock, source)));

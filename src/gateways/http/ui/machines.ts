@@ -7,7 +7,7 @@ import { HttpError } from '../reply.ts';
 import { LOCAL } from './moment.ts';
 import { limitIn } from './parameters.ts';
 
-/** The page shows the beginning of a longer value. */
+/** Longer values are truncated to this many characters. */
 const MAX_CHARS = 2_000;
 /** How long a change may wait for the cluster. */
 const TIMEOUT = '5s';
@@ -63,7 +63,7 @@ async function stateView(
   );
 }
 
-/** `body` is a `Settlement`, unchecked. */
+/** Retries or discards a dead letter. `body` is an unvalidated `Settlement`. */
 export async function settle(registry: PageRegistry, body: unknown): Promise<SettledView> {
   const { machine, id, action } = Object(body) as Record<string, unknown>;
   if (typeof id !== 'string' || (action !== 'retry' && action !== 'discard')) {

@@ -6,12 +6,12 @@ import { numberIn } from './parameters.ts';
 export const LOCAL = { consistency: 'local' } as const;
 
 export interface Moment {
-  /** Undefined for the present. */
+  /** The revision to read; undefined for the present. */
   readonly revision: number | undefined;
   readonly timeline: Timeline;
 }
 
-/** Reads `revision`, or else `at`. */
+/** Determines the moment from the query parameter `revision`, or else from `at`. */
 export async function momentIn(query: URLSearchParams, registry: Registry): Promise<Moment> {
   const at = numberIn(query, 'at');
   const timeline = await registry.timeline(LOCAL);

@@ -7,7 +7,7 @@ const DEFAULT_PAGE = 100;
 /** Keeps a byte order mark at the start of a key. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
-/** A non-negative integer; undefined when it is not given. */
+/** Reads a query parameter as a non-negative integer; undefined if it is absent. */
 export function numberIn(query: URLSearchParams, name: string): number | undefined {
   const given = query.get(name);
   if (given === null || given === '') return undefined;
@@ -40,7 +40,7 @@ export function textOf(bytes: Uint8Array): Text {
   return plainText(bytes) ?? { hex: Buffer.from(bytes).toString('hex') };
 }
 
-/** Undefined when the bytes are no UTF-8. */
+/** Decodes UTF-8; undefined if the bytes are invalid. */
 export function plainText(bytes: Uint8Array): string | undefined {
   try {
     return decoder.decode(bytes);

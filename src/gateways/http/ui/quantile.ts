@@ -23,14 +23,14 @@ export class Gained {
     this.count = buckets.at(-1)?.[1] ?? 0;
   }
 
-  /** In ms; between two bounds it is interpolated. Null without observations. */
+  /** Returns a quantile in ms, interpolated within its bucket; null without observations. */
   quantileMs(share: number): number | null {
     if (this.count === 0) return null;
     const wanted = share * this.count;
     let [low, below] = [0, 0];
     for (const [bound, count] of this.#buckets) {
       if (count >= wanted && count > below) {
-        // Beyond the last finite bound nothing more is known.
+        // The last bucket has no upper bound, so report its lower bound.
         const high = bound === Infinity ? low : bound;
         return (low + ((wanted - below) / (count - below)) * (high - low)) * 1000;
       }

@@ -16,7 +16,7 @@ export class RateHistory {
     this.#read = read;
   }
 
-  /** The timer does not keep the process alive. */
+  /** Starts sampling. The timer does not keep the process alive. */
   start(): void {
     this.#timer = setInterval(() => this.note(Date.now()), EVERY_MS).unref();
   }

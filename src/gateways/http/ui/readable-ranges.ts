@@ -6,13 +6,15 @@ import { byteStringToBytes, bytesToByteString, prefixEnd } from '../../../base/i
 import type { KeyRange } from '../http-node.ts';
 import { markOf } from './parameters.ts';
 
-/** All keys with the prefix `name`, or that single key. */
+/**
+ * A readable part of the key space: all keys with the prefix `name`, or with `isKey` only that key.
+ */
 export interface Part {
   readonly name: Uint8Array;
   readonly isKey: boolean;
 }
 
-/** A range with arbitrary bounds could have very many parts. */
+/** The most parts in one listing. A range with arbitrary bounds could split into very many. */
 const MAX_PARTS = 1_000;
 /**
  * A prefix plus this suffix sorts after all keys with the prefix, unless one has as many 0xff
@@ -21,8 +23,8 @@ const MAX_PARTS = 1_000;
 const LAST = new Uint8Array(64).fill(0xff);
 
 /**
- * The readable parts of a folder, in order. The folder is a single part if all of it is allowed, or
- * if none is: the registry then returns the error.
+ * Returns the readable parts of a folder, in order. If nothing in it is readable, returns the whole
+ * folder, so that the registry reports the permission error.
  */
 export function partsOf(
   allowed: readonly KeyRange[],
@@ -38,7 +40,9 @@ export function partsOf(
   return parts.length === 0 ? [{ name: folder, isKey: false }] : parts.slice(0, MAX_PARTS);
 }
 
-/** Only the prefixes, since locks and changes cannot be listed by an exact name. */
+/**
+ * Returns the readable prefixes without single keys: locks and changes are listed only by prefix.
+ */
 export function foldersOf(allowed: readonly KeyRange[]): readonly Part[] {
   const folders = partsOf(allowed).filter(({ isKey }) => !isKey);
   return folders.length === 0 ? partsOf([]) : folders;

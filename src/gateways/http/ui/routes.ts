@@ -101,7 +101,8 @@ function change(handler: Handler): Route {
       try {
         return await reply(handler, live, { ...call, principal: call.principal! });
       } finally {
-        // Also after a failure: the key may have changed meanwhile, or still change.
+        // Clear the cache even after a failure: the key may have changed, or the write may still
+        // apply.
         live.replies.clear();
       }
     },

@@ -5,7 +5,7 @@ import { LOCAL } from './moment.ts';
 import { valueOf } from './quantile.ts';
 
 const NEARLY = 0.8;
-/** Counting very many sessions takes time, and their number changes slowly. */
+/** How often sessions are counted by client. Counting is slow, and the result changes slowly. */
 const COUNT_EVERY_MS = 10_000;
 const COUNT_WITHIN_MS = 1_000;
 
@@ -26,7 +26,7 @@ export class NearlyFull {
     if (limit === 0 || open < limit * NEARLY) return undefined;
     if (performance.now() > this.#countedAt + COUNT_EVERY_MS) {
       this.#countedAt = performance.now();
-      // A quarantined node rejects reads, but its page must still show the status.
+      // Ignore errors: a quarantined node rejects reads, but its page must still show the status.
       this.#most = await this.#findMost().catch(() => undefined);
     }
     return { open, limit, ...(this.#most === undefined ? {} : { most: this.#most }) };

@@ -4,9 +4,9 @@ import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
 import { dateIn, readAt, type Moment } from './moment.ts';
 import { limitIn, numberIn } from './parameters.ts';
 
-/** Sessions are read and searched in pieces of this many. */
+/** The number of sessions read per query. */
 const PIECE = 1_000;
-/** A search looks at this many sessions for one page at most. */
+/** The most sessions that a search scans for one page. */
 const MAX_SEARCHED = 20_000;
 
 export async function sessionsView(

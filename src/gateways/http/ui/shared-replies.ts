@@ -1,17 +1,22 @@
 import type { Reply } from '../reply.ts';
 
-/** Shorter than the pause between two requests of one page. */
+/**
+ * How long a response is cached. Shorter than the page's polling interval, so each poll is fresh.
+ */
 const SHARED_MS = 800;
 
 /** Briefly caches responses, since several open pages send the same requests. */
 export class SharedReplies {
   readonly #known = new Map<string, { readonly at: number; readonly reply: Promise<Reply> }>();
 
-  /** Requests may have the same `key` only if they may see the same response. */
+  /**
+   * Returns the cached response for `key`, or calls `handler`. Requests may share a key only if
+   * they may see the same response.
+   */
   get(key: string, handler: () => Promise<Reply>): Promise<Reply> {
     const now = Date.now();
     for (const [old, { at }] of this.#known) {
-      // The oldest come first.
+      // Entries are in order of age, so stop at the first fresh one.
       if (now - at < SHARED_MS) break;
       this.#known.delete(old);
     }

@@ -19,12 +19,14 @@ export class HeaderDecoder {
   #at = 0;
   #end = 0;
 
-  /** @param maxListBytes the sum of the `size` of all fields of one block */
+  /** @param maxListBytes the limit for the total `size` of the fields in one block */
   constructor(maxListBytes: number) {
     this.#maxListBytes = maxListBytes;
   }
 
-  /** While this stays the same, equal header blocks decode to equal fields. */
+  /**
+   * The version of the dynamic table. While it is unchanged, equal blocks decode to equal fields.
+   */
   get version(): number {
     return this.#table.version;
   }
@@ -51,7 +53,9 @@ export class HeaderDecoder {
     return size <= this.#maxListBytes ? fields : undefined;
   }
 
-  /** Undefined for a change of the table's size, which must come before all fields. */
+  /**
+   * Reads the next field. Returns undefined for a table size update, which must precede all fields.
+   */
   #next(isFirst: boolean): HeaderField | undefined {
     const byte = this.#bytes[this.#at]!;
     if (byte >= 0x80) return this.#known(this.#number(7));

@@ -14,7 +14,7 @@ export interface HeaderField {
   readonly name: string;
   readonly value: string;
   readonly size: number;
-  /** Whether a request may have it (RFC 9113, 8.2). */
+  /** Whether this field is valid in a request (RFC 9113, 8.2). */
   readonly isLegal: boolean;
 }
 

@@ -70,19 +70,19 @@ const FIXED: readonly HeaderField[] = [
 
 /** The index space of header fields: the static table, then the dynamic table, newest first. */
 export class HeaderTable {
-  /** Newest last. */
+  /** The dynamic table, newest field last. */
   readonly #added: HeaderField[] = [];
   #size = 0;
   #maxSize: number;
-  /** Grows with each change. */
+  /** Incremented on each change of the dynamic table. */
   version = 0;
 
-  /** @param maxSize the sum of the `size` of all added fields */
+  /** @param maxSize the limit for the total `size` of the fields in the dynamic table */
   constructor(maxSize: number) {
     this.#maxSize = maxSize;
   }
 
-  /** Undefined if no field has this number. */
+  /** Returns the field at a 1-based HPACK index; undefined if there is none. */
   at(number: number): HeaderField | undefined {
     if (number <= FIXED.length) return FIXED[number - 1];
     return this.#added[this.#added.length - (number - FIXED.length)];

@@ -27,10 +27,12 @@ const QUICK_BITS = 8;
 interface Codes {
   /** All symbols, in the order of their codes. */
   readonly symbols: readonly number[];
-  /** For each length its first code, and where its symbols begin. */
+  /**
+   * By code length: the first code (`first`), and the index of its symbol in `symbols` (`begin`).
+   */
   readonly first: readonly number[];
   readonly begin: readonly number[];
-  /** For the next 8 bits, the symbol that they begin with times 16, plus its length; else 0. */
+  /** A lookup table by the next 8 bits: symbol * 16 + code length, or 0 if the code is longer. */
   readonly quick: Uint16Array;
 }
 
@@ -58,7 +60,7 @@ function makeCodes(): Codes {
 }
 
 const { symbols, first, begin, quick } = makeCodes();
-/** The shortest code has 5 bits, so this is enough for strings of 160 bytes. */
+/** A reused output buffer. The shortest code has 5 bits, so it fits inputs of up to 160 bytes. */
 const scratch = new Uint8Array(256);
 
 /** @throws ConnectionError for bytes that no encoder makes */
