@@ -176,7 +176,7 @@ class Calls implements ConnectionHandler, CallOwner {
       return this.#others(stream);
     }
     if (this.#server.isClosed(this.#peer === undefined)) {
-      // Clients retry a call after REFUSED_STREAM, and GOAWAY makes them choose another server.
+      // Clients retry a call after `REFUSED_STREAM`, and GOAWAY makes them choose another server.
       this.connection.close();
       stream.reset('refusedStream');
       return IGNORED;
