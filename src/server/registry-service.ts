@@ -56,7 +56,7 @@ export interface RegistryServiceOptions {
     'now' | 'date' | 'defer' | 'setTimer' | 'log' | 'logsDebug'
   >;
   readonly limits?: Partial<ServiceLimits>;
-  /** For metrics; undefined without a network. */
+  /** The connection counts for the metrics; undefined if the node has no network port. */
   readonly connections?: Pick<ConnectionTracker, 'clients' | 'rejectedCount'>;
   /** The node's capacity for pending commands; the default settings if omitted. */
   readonly capacity?: NodeCapacity;
@@ -64,12 +64,17 @@ export interface RegistryServiceOptions {
   readonly diagnose?: Diagnose | undefined;
   /** Which certificates are accepted from nodes; undefined when none are required. */
   readonly peerRule?: PeerCertificates | undefined;
-  /** The level that the node had applied before it was reinstalled; undefined if it was not. */
+  /**
+   * The cluster level that the node had applied before a reinstall; undefined without a reinstall.
+   */
   readonly previousLevel?: number | undefined;
   readonly tls?: Pick<RenewableTls, 'warning' | 'cert'> | undefined;
-  /** Undefined unless the node belongs to a replica. */
+  /**
+   * Returns the status of the replica that runs this node; undefined if the node is not a
+   * replica's.
+   */
   readonly replica?: (() => ReplicaStatus) | undefined;
-  /** Undefined without the option `audit`. */
+  /** The audit log; undefined without the option `audit`. */
   readonly audit?: AuditLog | undefined;
   /** Metrics of users' state machines; undefined if there are none. */
   readonly activity?: MachineActivity;
@@ -81,16 +86,16 @@ export interface RegistryServiceOptions {
 const CLOSE_TIMEOUT_MS = 1000;
 /** The time budget for notifying clients in one event loop iteration. */
 const NOTIFY_MS = 5;
-/** Space for the envelope around the payload in a message of events. */
+/** The bytes that a watch message needs around its payload of events. */
 const MESSAGE_OVERHEAD_BYTES = 1024;
 
 /**
  * Serves a node's registry to clients, in process and over the network. Call `applied` and
- * `leaderChanged` from the node's hooks of these names.
+ * `leaderChanged` from the node's hooks `onApplied` and `onLeaderChanged`.
  */
 export class RegistryService {
   readonly limits: ServiceLimits;
-  /** Authenticates HTTP and etcd clients, which send their secrets. */
+  /** Authenticates HTTP and etcd clients, which send a password or token instead of a proof. */
   readonly webLogins: WebLogins;
   readonly #options: RegistryServiceOptions;
   readonly #context: HandlerContext;
@@ -257,7 +262,7 @@ export class RegistryService {
     connection.start({ nodeId: id, clusterName, clusterId, leaderAddress, level, members });
   }
 
-  /** See `Logins`. */
+  /** The keys with which nodes log in to each other; see `Logins.nodeKeys`. */
   get nodeKeys(): LoginKeys | undefined {
     return this.#context.logins.nodeKeys;
   }
@@ -284,7 +289,10 @@ export class RegistryService {
     return rejection;
   }
 
-  /** `fault` describes the connection's error. The tracker logs the clients that it disconnects. */
+  /**
+   * Logs that a client disconnected; `fault` describes the connection's error, if any. Forced
+   * disconnects are logged by the connection tracker.
+   */
   #logEnd({ client }: SocketClient, fault: string | undefined): void {
     const { environment } = this.#options;
     if (fault !== undefined) {
@@ -331,7 +339,9 @@ export class RegistryService {
     return [...served, near, this.#rejections.metric, ...(audit?.metrics ?? []), ...ofMachines];
   }
 
-  /** The node applied a batch, or restored a snapshot. */
+  /**
+   * Updates clients, watches and backups after the node has applied a batch or restored a snapshot.
+   */
   applied(): void {
     const { level, rights } = this.#options.registry;
     if (level !== this.#level || rights !== this.#rights) {
@@ -354,7 +364,8 @@ export class RegistryService {
   }
 
   /**
-   * Sends clients the current voters, so that they survive the removal of all initial addresses.
+   * Sends clients the voters' addresses when they change, so that a client can still connect after
+   * all the nodes that it was configured with are removed.
    */
   #reportMembers(): void {
     const { members } = this.#options.node;
@@ -385,7 +396,7 @@ export class RegistryService {
     this.#notifiesLater = true;
     environment.defer(() => {
       this.#notifiesLater = false;
-      // Otherwise a long command is unfinished, and `applied` is called after it.
+      // Skip this while a long command is half applied: `applied` dispatches once it is finished.
       if (registry.isWhole) this.#notifyClients();
     });
   }
@@ -409,7 +420,7 @@ export class RegistryService {
     return this.#level === FIRST_LEVEL ? notice : { ...notice, level: this.#level };
   }
 
-  /** `login` is the caller, whose permissions filter the report. */
+  /** Returns the node's status, filtered by the permissions of the caller's `login`. */
   statusReport(login: number = NODE): StatusReport {
     const { node, registry, clusterName, peerRule, tls, unhandled, replica } = this.#options;
     const { revision, machineSizes: machines, skippedEntries } = registry;

@@ -13,7 +13,7 @@ type FileEnvironment = Pick<Environment, 'now' | 'defer' | 'log'>;
 
 /** Only the owner may read a new file. */
 const MODE = 0o600;
-/** The buffer limit for a slow disk. Further lines are dropped. */
+/** The most characters to buffer while the disk is slow. Further lines are dropped. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
 /** How often the node checks whether the file was renamed or deleted, for example by logrotate. */
 const LOOK_MS = 1_000;
@@ -58,7 +58,10 @@ export class AuditFile {
     this.#lookedAt = environment.now();
   }
 
-  /** @throws HoldfastError `invalid-argument` when the file cannot be written */
+  /**
+   * Opens the file for appending.
+   * @throws HoldfastError `invalid-argument` when the file cannot be written
+   */
   static async open(path: string, environment: FileEnvironment): Promise<AuditFile> {
     checkPath('audit', path);
     try {
@@ -170,7 +173,7 @@ export class AuditFile {
 async function openFile(path: string): Promise<OpenFile> {
   const stream = standardStream(path);
   if (stream !== undefined) return { handle: stream };
-  // Opening a pipe would wait for its reader.
+  // Check the file type first: opening a named pipe would block until the pipe has a reader.
   const present = await stat(path).catch(() => undefined);
   if (present !== undefined && !present.isFile() && !present.isCharacterDevice()) {
     throw new Error('it is no file');

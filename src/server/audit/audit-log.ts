@@ -46,8 +46,8 @@ export class AuditLog implements LoginAudit {
   }
 
   /**
-   * Called with a request's final response. For a cancelled request it is called again once the
-   * result is known.
+   * Logs a request that has received its final response. For a cancelled request, this is called
+   * again once the result is known.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void {
     if (open.type === 'backup') this.#write(client, 'backup', '', resultOf(response));
@@ -70,7 +70,7 @@ export class AuditLog implements LoginAudit {
     }
   }
 
-  /** A watch has begun. */
+  /** Logs the start of a watch, if this client's reads are audited. */
   watches({ start, end }: KeyRange, client: ConnectedClient): void {
     if (client.auditsReads !== true) return;
     this.#write(client, 'watch', readNames({ type: 'watch', start, end }), ',"result":"done"');
@@ -82,7 +82,9 @@ export class AuditLog implements LoginAudit {
     this.#write(client, request.type, actionJson(action), `,"result":"${code}"`);
   }
 
-  /** `attempt.name` has no secret in it. */
+  /**
+   * Logs a failed login, subject to the rate limit. The caller has redacted secrets from `name`.
+   */
   loginFailed({ way, name }: LoginAttempt, result: string, client: LoginClient): void {
     const tried = `,"way":"${way}"${name === '' ? '' : `,"name":${textJson(name)}`}`;
     const who = { program: undefined, ...client };
@@ -97,7 +99,7 @@ export class AuditLog implements LoginAudit {
   #asked(bytes: Uint8Array, response: Response, client: ConnectedClient): void {
     const query = readQuery(bytes);
     const names = query === undefined ? '' : readNames(query);
-    // Queries without names only read the cluster's statistics and lists.
+    // Skip queries that name no key or other data: they only read cluster statistics and lists.
     if (query !== undefined && names !== '') {
       this.#write(client, query.type, names, resultOf(response));
     }
@@ -109,7 +111,8 @@ export class AuditLog implements LoginAudit {
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    // A rejected batch may be malformed, for example nested.
+    // Do not split a batch that the registry rejects as a whole: it may be malformed, for example
+    // nested.
     const parts =
       useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : commandsInBatch(bytes);
     if (parts === undefined) {
@@ -136,7 +139,8 @@ export class AuditLog implements LoginAudit {
       return;
     }
     const { command, header } = sent;
-    // Most commands are puts, whose names do not depend on the result.
+    // Skip decoding the result of a put, the most common command: the key to log does not depend on
+    // it.
     const result =
       isResult && command.type !== 'put'
         ? decodeResult(response, { command, node: header.node })
@@ -194,7 +198,8 @@ function actionJson(action: string | undefined): string {
 function resultJson(result: Uint8Array | ErrorResponse | undefined): string {
   if (result === undefined) return '';
   if (!(result instanceof Uint8Array)) return failureJson(result);
-  // The result did not fit into the response. It is returned when the client retries the command.
+  // An empty result means that the real one did not fit into the response. The client gets it by
+  // retrying the command.
   if (result.length === 0) return ',"result":"unknown"';
   if (!isRejection(result)) return `,"revision":${revisionIn(result)},"result":"done"`;
   const rejection = decodeResult(result);

@@ -20,7 +20,7 @@ const MAX_NAMES = 100;
 const PLAIN = /^[ !#-[\]-~]*$/;
 const decoder = new TextDecoder();
 
-/** A name as JSON. It may be any bytes. */
+/** Formats a key or other name, which may hold arbitrary bytes, as a JSON string. */
 function nameJson(name: ByteString): string {
   return PLAIN.test(name) ? `"${name}"` : textJson(decoder.decode(byteStringToBytes(name)));
 }
@@ -30,8 +30,9 @@ export function textJson(text: string): string {
 }
 
 /**
- * For example `,"keys":["config/rate"]`. Without a result, as after a rejection, lists all names
- * that could have changed. Returns undefined if the command changed nothing.
+ * Returns the names that a command changed, as JSON fields such as `,"keys":["config/rate"]`, or
+ * undefined if it changed nothing. Without a result, as after a rejection, lists all names that
+ * could have changed.
  */
 export function changedNames(
   command: RegistryCommand,
@@ -68,7 +69,8 @@ function namedFields(command: RegistryCommand | RegistryQuery): string {
   if ('table' in command) json += `,"tables":[${nameJson(command.table)}]`;
   if ('machine' in command) json += `,"machines":[${nameJson(command.machine)}]`;
   if ('key' in command) json += `,"keys":[${nameJson(command.key)}]`;
-  // A lock has the name of the key that it protects.
+  // `name` is a lock's name. It is logged as a key, since a lock is named after the key it
+  // protects.
   if ('name' in command) json += `,"keys":[${nameJson(command.name)}]`;
   if ('session' in command) json += `,"session":${command.session}`;
   return json;

@@ -10,7 +10,7 @@ const LINES_IN_ALL = 120;
  */
 export class FailureRateLimit {
   readonly #report: (omitted: number) => void;
-  /** The lines of this window, by IP address. */
+  /** The number of lines written in the current time window, by IP address. */
   readonly #lines = new Map<string, number>();
   #total = 0;
   #omitted = 0;

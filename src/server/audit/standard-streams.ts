@@ -11,8 +11,9 @@ const STANDARD_OUTPUT = /^(?:-|\/dev\/stdout|\/(?:dev|proc\/self)\/fd\/1)$/;
 const STANDARD_ERROR = /^(?:\/dev\/stderr|\/(?:dev|proc\/self)\/fd\/2)$/;
 
 /**
- * Undefined unless the path names a standard stream. Lines go through the stream of the process
- * instead of a second descriptor, so that they never land inside a line of the node's log.
+ * Returns a sink if the path names stdout or stderr, otherwise undefined. The sink uses the
+ * process's own stream instead of a second file descriptor, so that an audit line never lands
+ * inside a line of the node's log.
  */
 export function standardStream(path: string): AuditSink | undefined {
   if (STANDARD_OUTPUT.test(path)) return sinkOf(process.stdout);
@@ -20,8 +21,8 @@ export function standardStream(path: string): AuditSink | undefined {
 }
 
 /**
- * The callback of `write` also receives each error. An `error` event without a listener would crash
- * the process.
+ * A listener that keeps an `error` event from crashing the process. The error is not lost: the
+ * callback of `write` receives it too.
  */
 function ignore(): void {}
 

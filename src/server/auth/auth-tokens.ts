@@ -20,7 +20,7 @@ export interface AuthToken {
   readonly login: number;
   /** The expiry date, in ms since 1970. */
   readonly endsAt: number;
-  /** `LoginKeys.client` */
+  /** The client key derived from the password: `LoginKeys.client`. */
   readonly key: Uint8Array;
 }
 
@@ -28,20 +28,24 @@ export function isAuthToken(text: string): boolean {
   return PATTERN.test(text);
 }
 
-/** The expiry date of a pass, unverified (see `openAuthToken`); undefined for other texts. */
+/**
+ * Returns the expiry date that an auth token claims, without verifying it (see `openAuthToken`).
+ * Returns undefined if the text is not an auth token.
+ */
 export function authTokenExpiry(text: string): number | undefined {
   const endsAt = PATTERN.exec(text)?.[2];
   return endsAt === undefined ? undefined : Number(endsAt);
 }
 
-/** The login id that a pass claims, unverified. */
+/** Returns the login id that an auth token claims, without verifying it. */
 export function loginInAuthToken(text: string): number {
   return Number(PATTERN.exec(text)?.[1]);
 }
 
 /**
- * @param secret the cluster secret; see `RightsRecords`. It does not exist until access is first
- * closed, and the login's server key is used instead.
+ * Encrypts the key, and returns the text of the auth token.
+ * @param secret the cluster secret; see `RightsRecords`. It does not exist until authentication is
+ * first enabled; until then, callers pass the login's server key.
  */
 export function sealAuthToken(secret: Uint8Array, { login, endsAt, key }: AuthToken): string {
   const about = `hp1.${login}.${endsAt}`;
@@ -51,7 +55,7 @@ export function sealAuthToken(secret: Uint8Array, { login, endsAt, key }: AuthTo
   return `${about}.${sealed.toString('base64url')}`;
 }
 
-/** Returns undefined for a text that no node of the cluster has issued. */
+/** Verifies and decrypts an auth token. Returns undefined unless it was sealed with `secret`. */
 export function openAuthToken(secret: Uint8Array, text: string): AuthToken | undefined {
   const [, login, endsAt, encoded = ''] = PATTERN.exec(text) ?? [];
   const sealed = Buffer.from(encoded, 'base64url');

@@ -9,18 +9,21 @@ import { commonNamesShownBy, namesShownBy } from '../../wire/index.ts';
 
 export interface CertificateMatch {
   readonly login: Login;
-  /** Whether a DNS name or URI has matched. */
+  /** Whether the match was by a DNS name or URI, rather than by a common name. */
   readonly isAlternative: boolean;
 }
 
 /** The names in a trusted certificate, followed by `CN=NAME` for each common name. */
 export function loginNamesOf(socket: Socket): readonly string[] {
-  // Otherwise the DNS name `CN=root` would be mistaken for a common name.
+  // Drop names that start with `CN=`, or the DNS name `CN=root` would pass for a common name.
   const plain = namesShownBy(socket).filter((name) => !isCommon(name));
   return [...plain, ...commonNamesShownBy(socket).map((name) => COMMON_NAME_PREFIX + name)];
 }
 
-/** @param names the result of `loginNamesOf` */
+/**
+ * Finds the login that matches a certificate.
+ * @param names the certificate's names, from `loginNamesOf`
+ */
 export function matchCertificate(
   rights: Rights,
   names: readonly string[],
@@ -32,7 +35,7 @@ export function matchCertificate(
     const isAlternative = !isCommon(name) && !names.includes(COMMON_NAME_PREFIX + name);
     return [{ match: { login, isAlternative }, isExact: login.way.name === bytes }];
   });
-  // Another Unicode form of a name may belong to another user.
+  // Prefer a byte-exact match: another Unicode form of the name may belong to another user.
   return (matches.find(({ isExact }) => isExact) ?? matches[0])?.match;
 }
 

@@ -29,7 +29,10 @@ export interface LoginPeer {
 interface Challenge {
   readonly begin: Begin;
   readonly terms: ProofTerms;
-  /** Undefined for an unknown name. The client does not learn that before it sends its proof. */
+  /**
+   * The login that the client claims; undefined if there is none with that name. The client gets a
+   * challenge either way.
+   */
   readonly login: Login | undefined;
 }
 
@@ -40,22 +43,26 @@ const NO_PROOF = new Uint8Array(0);
 export class ClientLogin {
   readonly #logins: Logins;
   readonly #client: LoginPeer;
-  /** The login that was assigned to the client, or that it has proven. */
+  /** The id of the login that the client has proven, or that the constructor was given. */
   #proven: number | undefined;
   #challenge: Challenge | undefined = undefined;
-  /** The permissions from which the next two fields were computed. */
+  /** The version of the permissions from which `#id` and `#hasEnded` were last computed. */
   #authorizedBy: Rights | undefined = undefined;
   #id = GUEST;
   #hasEnded = false;
 
-  /** @param given a login that needs no proof; undefined to use the client's certificate */
+  /**
+   * @param given the id of a login that needs no proof; undefined to use the client's certificate
+   */
   constructor(logins: Logins, client: LoginPeer, given: number | undefined) {
     this.#logins = logins;
     this.#client = client;
     this.#proven = given;
   }
 
-  /** The id of the login. A proven login is kept, even after it has ended. */
+  /**
+   * The id of the client's login. A proven login stays here even after it is removed or expires.
+   */
   get id(): number {
     this.#reauthorize();
     return this.#id;
@@ -81,7 +88,10 @@ export class ClientLogin {
     return this.#client.certificateNames.length > 0;
   }
 
-  /** A client that logs in again was rejected by another node, so this node may be behind. */
+  /**
+   * Whether the client already holds a login that looks valid here. If it logs in again, another
+   * node has rejected that login, so this node's state may be stale.
+   */
   get #mayHaveEnded(): boolean {
     return this.#proven !== undefined && this.#proven !== GUEST && this.rejection() === undefined;
   }
@@ -121,8 +131,8 @@ export class ClientLogin {
   }
 
   /**
-   * A node may drop its own permissions to act for the user who called it. No other client may
-   * switch to another login.
+   * Switches this client to `login`. Only a node may do so, to drop its own permissions and act for
+   * the user who called it.
    */
   #actFor(login: number): LoginResponse | HoldfastError {
     const isAllowed = this.id === NODE || this.id === login;
@@ -141,7 +151,10 @@ export class ClientLogin {
     return name === String(NODE) ? this.#loginOfNodes() : tokenOf(this.#logins, name);
   }
 
-  /** Where any certificate may join as a node, the node login also requires a certificate. */
+  /**
+   * Returns the login that nodes use among themselves. If nodes have certificates, the client must
+   * also present one.
+   */
   #loginOfNodes(): Login | undefined {
     const keys = this.#logins.nodeKeys;
     if (keys === undefined || (this.#logins.haveCertificates && !this.#hasCertificate)) {
@@ -184,7 +197,7 @@ export class ClientLogin {
     if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
       if (error !== undefined) reject(error);
-      // The user, the password or the token may be new.
+      // Catching up has applied a new user, password or token: send a new challenge for it.
       else if (this.#find(begin)?.id !== login?.id) result(this.#begin(begin));
       else reject();
     });
@@ -200,7 +213,10 @@ export class ClientLogin {
   }
 }
 
-/** The user's newest password. The previous one may still be in use, but not for new logins. */
+/**
+ * Returns the login of the user's newest password. Clients that logged in with the previous
+ * password may still be connected, but new logins cannot use it.
+ */
 export function passwordOf(rights: Rights, name: string): Login | undefined {
   const logins = rights.loginsOf(utf8ToByteString(name));
   return logins.findLast(({ way }) => way.type === 'password');
@@ -211,7 +227,10 @@ export function tokenOf(logins: Logins, id: string): Login | undefined {
   return login?.way.type === 'token' ? login : undefined;
 }
 
-/** No later entry of the log makes such a token valid, so it is rejected without a leader, too. */
+/**
+ * Whether the login attempt uses an expired token. No later log entry can make that token valid, so
+ * it is rejected without a read barrier, even when there is no leader.
+ */
 export function isExpiredToken(
   logins: Logins,
   { way, name }: Pick<Begin, 'way' | 'name'>,

@@ -14,7 +14,7 @@ export interface LoginClient {
 }
 
 export interface LoginAudit {
-  /** @param result the error code that the client receives */
+  /** Records a failed login. `result` is the error code that the client receives. */
   loginFailed(attempt: LoginAttempt, result: string, client: LoginClient): void;
 }
 
@@ -24,7 +24,10 @@ export function shownName({ way, name }: LoginAttempt): string {
   return oneLine(name.replace(/(:|h[fp]1\.\d+\.).*/s, '$1...'));
 }
 
-/** The error is the same for an unknown user and a wrong password, so it reveals no names. */
+/**
+ * Builds the error for a failed login. It is the same for an unknown user and a wrong password, so
+ * that it does not reveal which users exist.
+ */
 export function rejectionOf(attempt: LoginAttempt): HoldfastError {
   const shown = shownName(attempt);
   const text =

@@ -1,7 +1,10 @@
 import type { Environment } from '../../node/index.ts';
 import type { Logins } from './logins.ts';
 
-/** The longest timer, since timers do not follow changes of the system clock. */
+/**
+ * The longest wait before the date is read again, since timers do not follow changes of the system
+ * clock.
+ */
 const LONGEST_WAIT_MS = 1_000;
 
 /**
@@ -24,7 +27,9 @@ export class LoginExpiry {
     this.#onExpired = onExpired;
   }
 
-  /** To be called after each applied batch, before its events are sent. */
+  /**
+   * Checks for expired logins. Call it after each applied batch, before its watch events are sent.
+   */
   check(): void {
     const ends = this.#logins.registry.loginEnds.sorted;
     if (ends === this.#ends && this.#nextDate === Infinity) return;

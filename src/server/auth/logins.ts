@@ -32,10 +32,13 @@ export interface LoginsOptions {
   readonly audit?: LoginAudit | undefined;
 }
 
-/** A failed proof is checked again after a read barrier, since this node's logins may be stale. */
+/**
+ * The timeout of the read barrier after a failed proof. This node's logins may be stale, so it
+ * catches up before it rejects the client.
+ */
 const BARRIER_MS = 2_000;
 
-/** An unused login id, so that every request that requires a permission is rejected. */
+/** Stands in for an expired login. No login has this id, so every permission check on it fails. */
 const ENDED = Number.MAX_SAFE_INTEGER;
 
 export class Logins {
@@ -104,7 +107,9 @@ export class Logins {
     return !this.#hasCaughtUp;
   }
 
-  /** Whether every member is known to decode the login that prefixes a command. */
+  /**
+   * Whether commands may be prefixed with a login id, which every member must be able to decode.
+   */
   get mayNameLogins(): boolean {
     const { registry, previousLevel = 0 } = this.#options;
     return registry.level >= RIGHTS_LEVEL || previousLevel >= RIGHTS_LEVEL;
@@ -140,7 +145,11 @@ export class Logins {
     return match?.login;
   }
 
-  /** Release 0.3 gave each user who was added through etcd's API a login with the user's name. */
+  /**
+   * Warns once that a certificate login named after its user matched by DNS name or URI. Release
+   * 0.3 gave such a login to each user added through etcd's API, but etcd matches only the common
+   * name.
+   */
   #warnOfAlternative({ id, user, way }: Login): void {
     const name = this.registry.rights.records.users.get(user)?.name;
     if (way.type !== 'certificate' || way.name !== name || this.#warned.has(id)) return;

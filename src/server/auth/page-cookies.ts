@@ -12,27 +12,33 @@ import { loginTokenText, readLoginToken } from '../../wire/index.ts';
 const PATTERN = /^hc1\.(\d{1,16})\.(\d{1,16})\.([\w-]{43})$/;
 
 export interface PageCookie {
-  /** The id of the password's login. */
+  /** The id of the password login with which the user logged in. */
   readonly login: number;
   readonly token: number;
   readonly masked: Uint8Array;
 }
 
-/** Undefined if the password's login is gone. */
+/** Builds the cookie for a token. Returns undefined if the password login was removed. */
 export function cookieOf(rights: Rights, login: number, token: string): string | undefined {
   const { id, secret } = readLoginToken(token);
   const masked = toggleMask(rights, login, Number(id), secret);
   return masked && `hc1.${login}.${id}.${masked.toString('base64url')}`;
 }
 
-/** Undefined for other texts, such as the plain tokens that release 0.3 has put into cookies. */
+/**
+ * Parses a cookie. Returns undefined for any other text, such as the plain tokens that release 0.3
+ * put into cookies.
+ */
 export function readCookie(text: string): PageCookie | undefined {
   const [, login, token, masked] = PATTERN.exec(text) ?? [];
   if (masked === undefined) return undefined;
   return { login: Number(login), token: Number(token), masked: Buffer.from(masked, 'base64url') };
 }
 
-/** Returns undefined if the password's login is gone. The caller must still verify the token. */
+/**
+ * Recovers the token from a cookie; the caller must still verify it. Returns undefined if the
+ * password login was removed.
+ */
 export function tokenIn(rights: Rights, { login, token, masked }: PageCookie): string | undefined {
   const secret = toggleMask(rights, login, token, masked);
   return secret && loginTokenText(token, secret);

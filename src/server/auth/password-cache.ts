@@ -15,12 +15,11 @@ export interface Known<Found> {
  */
 export class PasswordCache<Found> {
   readonly #key = randomBytes(32);
-  /** The oldest come first. */
+  /** The cache entries by HMAC of user name and password, oldest first. */
   readonly #known = new Map<string, Known<Found> & { readonly at: number }>();
 
   /**
-   * Verifies the password unless it is cached. Rejects like `check`.
-   *
+   * Returns the cached result for a password, or verifies it with `check`. Rejects if `check` does.
    * @param isValid whether a cached result is still valid
    */
   async find(

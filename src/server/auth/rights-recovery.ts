@@ -15,7 +15,10 @@ export type RecoveringNode = Pick<
   'appliedIndex' | 'level' | 'readBarrier' | 'replayTarget' | 'unreplayed'
 >;
 
-/** The indexes of the last permission changes in the log to be replayed; 0 if it has none. */
+/**
+ * The log indexes of the last permission changes still to be replayed: for any user, and for
+ * guests. 0 if there is no such change.
+ */
 interface LastChanges {
   any: number;
   ofGuests: number;
@@ -23,7 +26,7 @@ interface LastChanges {
 
 type Done = (error: HoldfastError | undefined) => void;
 
-/** Short, so that clients have time left to try another node. */
+/** The timeout of the read barrier. It is short, so that clients have time to try another node. */
 const BARRIER_MS = 2_000;
 const NOT_READ: LastChanges = { any: Infinity, ofGuests: Infinity };
 
@@ -39,25 +42,32 @@ export class RightsRecovery {
     this.#registry = registry;
   }
 
-  /** The permissions and logins in the state are at least as new as in any earlier run. */
+  /**
+   * Whether the applied permissions and logins are at least as new as in any earlier run of this
+   * node.
+   */
   get isComplete(): boolean {
     return (this.#isComplete ||= this.#hasApplied(this.#lastChanges.any));
   }
 
   /**
-   * Guests have all permissions, and no earlier run can have applied an entry that revokes them.
+   * Whether guests have all permissions, and no earlier run can have applied an entry revoking
+   * them.
    */
   get isOpen(): boolean {
     const { isOpen } = this.#registry.rights;
     return isOpen && (this.isComplete || this.#hasApplied(this.#lastChanges.ofGuests));
   }
 
-  /** The state may be used to authorize requests. */
+  /** Whether the applied state is recent enough to authorize requests. */
   get canAuthorize(): boolean {
     return this.isComplete || this.isOpen;
   }
 
-  /** The node has not yet learned from the cluster what its previous store may have held. */
+  /**
+   * Whether the node has yet to learn from the cluster how much log its previous store may have
+   * held.
+   */
   get isBlank(): boolean {
     return !this.isComplete && this.#node.replayTarget === Infinity;
   }
@@ -68,7 +78,7 @@ export class RightsRecovery {
     return level < RIGHTS_LEVEL || appliedIndex >= Math.min(replayTarget, lastChange);
   }
 
-  /** The node has passed a linearizable read barrier. */
+  /** Marks recovery as complete. Called after a successful linearizable read barrier. */
   caughtUp(): void {
     this.#isComplete = true;
   }

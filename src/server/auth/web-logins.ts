@@ -1,6 +1,6 @@
 /**
- * Authenticates gateway requests. They carry the secret instead of a proof, so the node verifies
- * it.
+ * Authenticates requests to the HTTP and etcd gateways. Unlike native clients, which send a proof,
+ * they carry the password or token itself.
  */
 import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -31,9 +31,12 @@ import {
 } from './auth-tokens.ts';
 import { SerialQueue } from './serial-queue.ts';
 
-/** Each password check occupies a thread of the pool that also writes the log. */
+/**
+ * The most password checks that may be queued. Each check occupies a thread of the pool that also
+ * writes the log.
+ */
 const MOST_WAITING = 8;
-/** The lifetime of a pass: how long further nodes accept it. */
+/** The lifetime of an auth token ("pass"); see `auth-tokens.ts`. */
 const PASS_MS = 24 * 3600_000;
 
 interface Password {
@@ -49,7 +52,7 @@ export type WebSecret =
 /** The result of a successful authentication. */
 interface Proven {
   readonly login: number;
-  /** '' for tokens. */
+  /** The auth token issued for a password; '' if the client logged in with a token. */
   readonly pass: string;
 }
 
@@ -75,7 +78,7 @@ export class WebLogins {
     this.#isMember = isMember;
   }
 
-  /** Guests have all permissions. */
+  /** Whether guests have all permissions, that is, authentication is disabled. */
   get isOpen(): boolean {
     return this.#logins.recovery.isOpen;
   }
@@ -110,23 +113,25 @@ export class WebLogins {
     return this.#logins.byCertificate(loginNamesOf(socket));
   }
 
-  /** Writes to the audit log that a request had a credential which cannot be used. */
+  /** Audits a request whose credential is invalid or has ended, and returns the error to throw. */
   rejected(way: LoginAttempt['way'], host: string): HoldfastError {
     const error = new HoldfastError('not-logged-in', `this ${way} has ended: log in again`);
     this.#logins.audit({ way, name: '' }, error, clientAt(host));
     return error;
   }
 
-  /** The ms until a pass expires; `Infinity` for other tokens, which end with their logins. */
+  /**
+   * Returns the ms until an auth token expires; `Infinity` for a user's token, which ends with its
+   * login.
+   */
   msLeft(token: string): number {
     const end = authTokenExpiry(token);
     return end === undefined ? Infinity : end - this.#logins.date;
   }
 
   /**
-   * Resolves to the id of the login. Rejects with `not-logged-in`, and with `overloaded` if too
-   * many passwords wait to be checked.
-   *
+   * Verifies a password or token, and resolves to its login id. Rejects with `not-logged-in`, or
+   * with `overloaded` if too many password checks are queued.
    * @param host the IP address of the client
    */
   async bySecret(secret: WebSecret, host: string): Promise<number> {
@@ -136,8 +141,8 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to the login id for a user's token or a pass. Rejects with `not-logged-in` if the
-   * token has ended or is invalid.
+   * Resolves to the login id for a user's token or an auth token. Rejects with `not-logged-in` if
+   * the token has ended or is invalid.
    */
   async byToken(text: string, host: string): Promise<number> {
     if (!isAuthToken(text)) {
@@ -157,10 +162,10 @@ export class WebLogins {
   }
 
   /**
-   * Resolves to a pass for a user with this password; see `auth-tokens.ts`. Rejects like
-   * `bySecret`, but while access is open, a wrong password resolves to undefined. A correct
-   * password gets a pass even then, so that the client's leases belong to the user once access is
-   * closed.
+   * Verifies a password, and resolves to an auth token; see `auth-tokens.ts`. Rejects like
+   * `bySecret`, except that while authentication is disabled, a wrong password resolves to
+   * undefined. A correct password gets a token even then, so that the client's leases belong to the
+   * user once authentication is enabled.
    */
   async passFor(user: Password, host: string): Promise<string | undefined> {
     await this.#recovered('isComplete');
@@ -217,7 +222,8 @@ export class WebLogins {
       () => this.#prove(secret, host),
       ({ login }) => this.#logins.registry.rights.records.logins.has(login),
     );
-    // Correct passwords are delayed too, or the response time would reveal them.
+    // A throttled address waits for a correct password too, or the response time would reveal a
+    // right guess.
     if (!hosts.has(host)) await this.#pause(host);
     hosts.add(host);
     return await found;
@@ -264,7 +270,7 @@ export class WebLogins {
     if (secret.way === 'token') return keysOf(secret.secret);
     const { records } = this.#logins.registry.rights;
     const kept = login?.way;
-    // An unknown user takes as long as a known one.
+    // Hash the password for an unknown user too, so that timing does not reveal which users exist.
     const hash = kept?.type === 'password' ? kept : unknownUserHash(records.secret, secret.name);
     return await this.#queue.take(() => keysOfPassword(secret.password, hash));
   }
@@ -278,7 +284,7 @@ export class WebLogins {
     });
   }
 
-  /** Returns the login of a valid pass. */
+  /** Returns the login id in an auth token, or undefined if the token is invalid or has expired. */
   #openAuthToken(text: string): number | undefined {
     const { secret, logins } = this.#logins.registry.rights.records;
     const way = logins.get(loginInAuthToken(text))?.way;
@@ -291,7 +297,7 @@ export class WebLogins {
     return timingSafeEqual(stored, way.stored) ? pass.login : undefined;
   }
 
-  /** Undefined for a login that has ended. */
+  /** Returns a login's permissions, or undefined if the login was removed or has expired. */
   accessOf(login: number): WebAccess | undefined {
     const { rights } = this.#logins.registry;
     const id = this.#logins.userOf(login);

@@ -4,16 +4,18 @@ import type { ServiceLimits } from '../limits.ts';
 import type { RequestHandler } from '../requests/request-handler.ts';
 
 /**
- * Watches pause at this multiple of `pauseOutputBytes`, since a client may read some watches late.
+ * Watches pause at this multiple of `pauseOutputBytes`. The margin is for a client that reads some
+ * of its watches later than others.
  */
 const EVENT_PAUSES = 4;
 
 type Limits = Pick<ServiceLimits, 'pauseOutputBytes' | 'maxOutputBytes'>;
 
 /**
- * Backpressure for one gateway client. It may have many watches, each with a full window in flight,
- * so while much output is unread, they fall back to history. Queries pause only at a higher
- * threshold, since the client may need their results before it reads its watches.
+ * Backpressure for one gateway client, which may have many watches, each with a full flow control
+ * window in flight. While much output is unread, its watches pause, and later catch up from
+ * history. Queries pause only at a higher threshold, since the client may need their results before
+ * it reads its watches.
  */
 export class GatewayBackpressure {
   readonly connection: TrackedConnection;
@@ -52,7 +54,7 @@ export class GatewayBackpressure {
     const goesOn = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
     this.#holdsEvents = holdsEvents;
     this.#holdsQueries = holdsQueries;
-    // Deferred, to avoid re-entering the call that has just sent something.
+    // Wake the handlers later: `#update` may be running inside a handler's own `send`.
     if (goesOn) setImmediate(() => this.#wake());
   }
 

@@ -10,9 +10,15 @@ import type { GatewayBackpressure } from './gateway-backpressure.ts';
 export interface LocalChannelHooks {
   /** Called once, when either side has ended the channel. */
   readonly onClosed: (end: ClientEnd) => void;
-  /** The client's code threw while it received a response. That must not harm the node. */
+  /**
+   * Receives an error that the client's code threw while handling a response, so that it does not
+   * reach the node.
+   */
   readonly onFault: (error: unknown) => void;
-  /** Present for a gateway client, which is in another process. */
+  /**
+   * The backpressure of a gateway client, whose responses go on to another process. Absent
+   * otherwise.
+   */
   readonly backlog?: GatewayBackpressure | undefined;
 }
 
@@ -44,7 +50,7 @@ export class LocalChannel implements Channel, ClientEnd {
     this.#sink.hold(() => this.handler.handle(request));
   }
 
-  /** Called by the client, which receives nothing more. */
+  /** Closes the channel from the client's side. The client receives no further events. */
   close(): void {
     this.#end(undefined);
   }
@@ -90,7 +96,10 @@ class LocalSink implements ResponseSink {
     this.#onAbandon = onAbandon;
   }
 
-  /** A client in the same process reads at once, and its watches are limited by their credit. */
+  /**
+   * Only gateway clients get backpressure here. A client in this process reads at once, and flow
+   * control credit limits its watches.
+   */
   get writable(): boolean {
     return this.#hooks.backlog?.takesResults ?? true;
   }
@@ -104,7 +113,7 @@ class LocalSink implements ResponseSink {
   }
 
   send(response: Response): void {
-    // Queued responses are delivered first.
+    // Queue behind any pending responses, to keep their order.
     if (this.#holding || this.#waiting.length > 0) this.#later(() => this.#respond(response));
     else this.#respond(response);
   }
@@ -113,7 +122,7 @@ class LocalSink implements ResponseSink {
     this.#onAbandon(reason);
   }
 
-  /** Delivers the responses to `work` after it has returned. */
+  /** Runs `work`, and holds back the responses that it sends until after it has returned. */
   hold(work: () => void): void {
     const before = this.#holding;
     this.#holding = true;

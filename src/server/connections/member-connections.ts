@@ -29,7 +29,10 @@ export class MemberConnections {
     this.#verified.delete(client);
   }
 
-  /** Cheap to call often: it only acts after a membership change. */
+  /**
+   * Closes the connections whose certificate has begun or ceased to name a member. Returns at once
+   * if the membership is unchanged.
+   */
   reverify(): void {
     const { members } = this.#node;
     if (members === this.#members) return;

@@ -21,7 +21,9 @@ export class PacedWrites {
     this.#now = now;
   }
 
-  /** Writes after all work of the current event is done, or soon afterwards. */
+  /**
+   * Schedules a socket write for the next tick, or a later iteration if the time budget runs out.
+   */
   readonly addWrite = (write: Write): void => {
     if (this.#due.length === 0) nextTick(this.#writeDue);
     this.#due.push(write);
@@ -39,7 +41,7 @@ export class PacedWrites {
     this.#write(writes);
   };
 
-  /** Defers the writes that do not fit into the time budget. */
+  /** Runs writes for up to `WRITING_MS`, and defers the rest to the next event loop iteration. */
   #write(writes: readonly Write[]): void {
     const until = this.#now() + WRITING_MS;
     let done = 0;

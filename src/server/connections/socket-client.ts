@@ -45,21 +45,27 @@ export interface SocketClientHooks {
   readonly isMember: boolean;
   readonly writes: PacedWrites;
   readonly now: () => number;
-  /** Called once. `fault` describes the connection's error, unless the node disconnected it. */
+  /**
+   * Called once when the connection ends. `fault` describes its error, and is undefined if the node
+   * disconnected the client.
+   */
   readonly onClosed: (end: ClientEnd, fault: string | undefined) => void;
-  /** Why this client may not change the members; undefined when it may. */
+  /** Returns an error if this client may not make the membership change, otherwise undefined. */
   readonly checkChange: (request: MemberRequest) => HoldfastError | undefined;
 }
 
 /** The delay before TCP keep-alive probes an idle connection. */
 const KEEP_ALIVE_DELAY_MS = 15_000;
-/** Smaller amounts of unread responses are counted at the tracker's next check, not at once. */
+/**
+ * Unread responses are reported to the connection tracker at once from this size on. Less output is
+ * counted at the tracker's next periodic check.
+ */
 const BACKLOG_FROM_BYTES = 16 * 1024;
 /** While a request of at least this size arrives, the node sends the client heartbeats. */
 const LONG_REQUEST_BYTES = 128 * 1024;
-/** Copying a chunk of a long request takes as long as this many requests. */
+/** The pacing cost of copying one chunk of a long request, in ordinary requests. */
 const CHUNK_COST = 8;
-/** Clients consider a node dead after 2 s of silence. */
+/** The minimum interval between heartbeats. Clients consider a node dead after 2 s of silence. */
 const SIGN_INTERVAL_MS = 500;
 
 /**
@@ -69,7 +75,7 @@ const SIGN_INTERVAL_MS = 500;
  */
 export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   readonly protocol = 'native';
-  /** The request handler accounts for its requests and watches itself. */
+  /** Always 0: the request handler reports the memory of open requests and watches itself. */
   readonly heapBytes = 0;
   readonly connection: TrackedConnection;
   readonly handler: RequestHandler;
@@ -88,16 +94,24 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   /** Set when `pauseOutputBytes` are queued, until the socket has drained. */
   #full = false;
   #willDrain = false;
-  /** Below this many queued bytes, `send` skips the accounting. */
+  /**
+   * Below this many queued bytes, `send` skips the backpressure check and the memory accounting.
+   */
   readonly #noticeBytes: number;
   /** When the last heartbeat was sent during a long request. */
   #lastSignMs = -Infinity;
   /** The number of complete frames received. */
   #received = 0;
   #flow: FrameFlow | undefined = undefined;
-  /** Requests that arrived together and were not counted yet. */
+  /**
+   * The number of requests in the current socket read that are not yet charged to the pacing
+   * budget.
+   */
   #uncounted = 0;
-  /** Further requests wait for a later iteration of the event loop. */
+  /**
+   * Whether reading is paused until a later event loop iteration, because the pacing budget is
+   * spent.
+   */
   #waitsForTurn = false;
   #closed = false;
 
@@ -144,7 +158,8 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
         this.#pace(CHUNK_COST);
       },
     });
-    // This listener runs after the one that handles the received frames.
+    // Registered after `receiveFrames`, so this runs once the frames of each chunk have been
+    // handled.
     this.#socket.on('data', () => {
       this.#uncounted = 0;
       this.connection.account();
@@ -197,14 +212,17 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     if (!this.#full && queued >= this.#limits.pauseOutputBytes) {
       this.#full = true;
       this.#socket.pause();
-      // The responses are written by then. A socket that accepts them all at once emits no `drain`
-      // event.
+      // Check again in the next iteration, when the responses have been written: a socket that
+      // accepts them all at once emits no `drain` event.
       this.#drainLater();
     }
     this.connection.account();
   }
 
-  /** Resumes in the next event loop iteration, or a fast reader could prolong this one forever. */
+  /**
+   * Resumes output in the next event loop iteration. Resuming at once would let a client that reads
+   * fast keep the current iteration running forever.
+   */
   #drainLater(): void {
     if (this.#willDrain) return;
     this.#willDrain = true;
@@ -281,7 +299,10 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     }
   }
 
-  /** Any client may request metrics, which cost as much as hundreds of other requests. */
+  /**
+   * Handles a diagnostic request, and charges its run time to the pacing budget. Any client may
+   * request metrics, which cost as much as hundreds of other requests.
+   */
   #diagnose(request: Request): void {
     this.connection.pace.measure(() => this.handler.handle(request));
     this.#pace(0);
@@ -300,7 +321,9 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     });
   }
 
-  /** Sends an error and returns undefined for a request that is oversized or unknown. */
+  /**
+   * Decodes a request. If it is oversized or of unknown type, sends an error and returns undefined.
+   */
   #read({ head }: Frame): Request | undefined {
     try {
       return decodeRequest(head);
@@ -328,7 +351,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   #drained(): void {
     if (this.#closed) return;
     this.#frames.flush();
-    // The socket will send another `drain` event.
+    // The socket's buffer is still full, so another `drain` event will follow.
     if (this.#frames.queuedBytes >= this.#socket.writableHighWaterMark) return;
     this.connection.measure();
     const wasFull = this.#full;

@@ -19,7 +19,10 @@ import {
 } from '../../wire/index.ts';
 import { voterAddresses } from '../monitoring/status-report.ts';
 
-/** Clients move on to the leader, so only a misbehaving one leaves more than this unread. */
+/**
+ * A client with more unread output is disconnected. A correct client never gets there, since it
+ * follows the redirect to the leader.
+ */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
 
 /**

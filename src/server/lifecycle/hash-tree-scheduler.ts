@@ -1,7 +1,10 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine } from '../../registry/index.ts';
 
-/** The pause between two slices, about as long as a slice, so that other work has priority. */
+/**
+ * The pause between two time slices of hashing. It is about as long as a slice, to leave time for
+ * other work.
+ */
 const PAUSE_MS = 1;
 
 /**

@@ -2,7 +2,8 @@ import type { Environment } from '../../node/index.ts';
 import type { RegistryLimits } from '../../registry/index.ts';
 
 /**
- * A cluster that was just started has this long to adopt the limits its nodes were started with.
+ * The delay before the limits are compared, so that a newly started cluster can first adopt the
+ * limits that its nodes were started with.
  */
 const SETTLE_MS = 2_000;
 
@@ -24,7 +25,7 @@ export class LimitsNotice {
     this.#options = options;
   }
 
-  /** Must be called after entries were applied. */
+  /** Schedules a comparison if the active limits have changed. Call it after applying entries. */
   applied(): void {
     const { activeLimits, environment } = this.#options;
     const limits = activeLimits();

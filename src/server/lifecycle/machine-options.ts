@@ -16,7 +16,9 @@ export interface MachineSource {
 export type Machines = Readonly<Record<string, MachineSource>>;
 
 /**
- * @throws HoldfastError `invalid-argument` if a value is no definition, or its name is not its key
+ * Validates the option `machines`, and returns its definitions.
+ * @throws HoldfastError `invalid-argument` if a value is not a definition, or its name differs from
+ * its key
  */
 export function checkMachines(machines: Machines = {}): readonly MachineSource[] {
   if (typeof machines !== 'object' || machines === null || Array.isArray(machines)) {

@@ -15,7 +15,10 @@ const QUARANTINE = 'this node is quarantined: its data may differ from what the 
 
 /** How often a node checks for an interrupted reinstall. */
 const LOOK_AGAIN_MS = 1_000;
-/** A short timeout, so that a request lost with a failing leader is retried soon. */
+/**
+ * Call options for resuming a reinstall. The timeout is short, so that a request lost with a
+ * failing leader is retried soon.
+ */
 const RESUMED = { timeoutMs: 3_000 };
 
 export class Maintenance {
@@ -27,7 +30,7 @@ export class Maintenance {
   #emptied: ServerInstance | undefined = undefined;
   #stopped = false;
   #cancelTimer: () => void = () => undefined;
-  /** The node is quarantined only because of an interrupted reinstall. */
+  /** Whether the node is quarantined only because a reinstall was interrupted. */
   #isInterrupted = false;
 
   constructor(server: MaintainedServer) {
@@ -35,9 +38,9 @@ export class Maintenance {
   }
 
   /**
-   * Until `stop`, resumes any reinstall that a timeout or a process exit has interrupted. By then
-   * the cluster no longer relies on this node's store, and would never fill it again. The node
-   * would remain a learner, and no other node could be reinstalled.
+   * Checks periodically, until `stop`, for a reinstall that a timeout or a process exit
+   * interrupted, and resumes it. The cluster has already given up this node's store and would never
+   * refill it, so the node would remain a learner, and no other node could be reinstalled.
    */
   watch(): void {
     if (this.#stopped) return;
@@ -56,7 +59,7 @@ export class Maintenance {
     const { life, environment } = this.#server;
     if (this.#reinstalling || life === this.#emptied) return;
     if (!isToBeEmptied(life.node.status())) {
-      // The change that made it a learner was never committed, so it still votes.
+      // The interrupted membership change was never committed, so this node can serve again.
       if (this.#isInterrupted) this.#endQuarantine();
       return;
     }
@@ -106,7 +109,7 @@ export class Maintenance {
       try {
         await node.transfer(undefined, options);
       } catch {
-        // `sitOut` steps down at once, even without a successor.
+        // A failed transfer is harmless: `sitOut` below steps down even without a successor.
       }
     }
     node.sitOut(QUARANTINE);
@@ -119,7 +122,9 @@ export class Maintenance {
     node.sitOut(undefined);
   }
 
-  /** Checks that the node can rejoin: once empty, it has to re-establish all its connections. */
+  /**
+   * Throws unless the node could reconnect to the other voters, as it must once its store is empty.
+   */
   async #checkReturn(): Promise<void> {
     const { node, whyCannotRejoin } = this.#server.life;
     const { membership } = node.status();
@@ -129,9 +134,9 @@ export class Maintenance {
   }
 
   /**
-   * First the cluster stops relying on this node's store: all other voters must be reachable and
-   * hold all data. The node does not vote from then on. So a crash at any later point cannot lose
-   * an acknowledged write.
+   * Empties this node's store and restarts the node. First the cluster stops relying on the store,
+   * which requires all other voters to be reachable and to hold all data. The node does not vote
+   * from then on, so a crash at any later point cannot lose an acknowledged write.
    */
   async #reinstall(options: CallOptions): Promise<void> {
     const { node, service } = this.#server.life;

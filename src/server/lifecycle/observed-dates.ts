@@ -1,8 +1,14 @@
 import type { ClockStep } from '../../registry/index.ts';
 
-/** Delays and clock drift up to this many ms do not create a new step. */
+/**
+ * The offset from cluster time to date may grow by this many ms, through delays or clock drift,
+ * before a new `ClockStep` is recorded.
+ */
 const TOLERANCE_MS = 50;
-/** The maximum number of steps. The times of a dropped step are converted with the next one. */
+/**
+ * The most `ClockStep`s to keep. When the oldest is dropped, its cluster times are converted with
+ * the next step's offset.
+ */
 const MAX_STEPS = 64;
 
 /**
@@ -13,7 +19,7 @@ const MAX_STEPS = 64;
  */
 export class ObservedDates {
   readonly #date: () => number;
-  /** Each has a greater origin than the one before. */
+  /** The recorded steps, in order of increasing `origin` (date minus cluster time). */
   readonly #steps: ClockStep[] = [];
 
   /** `date` returns ms since 1970. */
@@ -21,16 +27,16 @@ export class ObservedDates {
     this.#date = date;
   }
 
-  /** An entry with this cluster time, in ms, is applied. */
+  /** Records that an entry with this cluster time, in ms, is being applied now. */
   reached(time: number): void {
     this.#learn(this.#steps, time);
     if (this.#steps.length > MAX_STEPS) this.#steps.shift();
   }
 
   /**
-   * The steps so far. `now` is the node's estimate of the current cluster time. It is not recorded:
-   * a leader's clock runs ahead of its last entry, and the next leader continues from that entry,
-   * so the same cluster times recur at later dates.
+   * Returns the recorded steps, extended to `now`, the node's estimate of the current cluster time.
+   * `now` is not recorded: a leader's clock runs ahead of its last entry, and the next leader
+   * continues from that entry, so the same cluster times recur at later dates.
    */
   steps(now: number): readonly ClockStep[] {
     const steps = [...this.#steps];

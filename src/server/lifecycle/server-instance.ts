@@ -39,7 +39,7 @@ export interface ServerHooks {
   readonly log?: NodeLogger;
   /** Tracks the connections on all ports of the node. By default each instance has its own. */
   readonly connections?: ConnectionTracker;
-  /** See `Diagnose`. */
+  /** Serves diagnostic requests; see `Diagnose`. */
   readonly diagnose?: Diagnose;
   /** See `NodeOptions`. */
   readonly onLeadership?: NodeOptions['onLeadership'];
@@ -62,7 +62,10 @@ export interface ServerInstance {
   readonly registry: RegistryStateMachine;
   /** Stops the node's background tasks. */
   readonly endChores: () => void;
-  /** See `TcpTransport`. */
+  /**
+   * Resolves to the reason why this node could not reconnect to these voters with an empty store,
+   * or to undefined. See `TcpTransport`.
+   */
   readonly whyCannotRejoin?: (voters: readonly NodeId[]) => Promise<string | undefined>;
 }
 
@@ -83,7 +86,10 @@ export interface InstanceOptions {
   readonly hooks: ServerHooks;
 }
 
-/** Creates and connects the parts. Nothing is opened before the node is started. */
+/**
+ * Creates and connects the node, its registry, its transport and its client service. Nothing is
+ * opened before the node is started.
+ */
 export function assembleInstance(instanceOptions: InstanceOptions): ServerInstance {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = instanceOptions;
   const { id, clusterName, address, settings, limits } = resolved;
@@ -201,7 +207,10 @@ function datesOf(registry: RegistryStateMachine, environment: Environment): Wall
   return clock;
 }
 
-/** Notifies clients first, so that they move to other nodes during the leadership transfer. */
+/**
+ * Stops an instance. Clients are notified first, so that they move to other nodes during the
+ * leadership transfer.
+ */
 export async function stopInstance({
   node,
   service,

@@ -57,7 +57,10 @@ export interface ServerTls {
    * token. Nodes still need one. `required` by default.
    */
   readonly clientCertificates?: ClientCertificates;
-  /** Lets this node join if its certificate alone does not: see `joinToken`. */
+  /**
+   * A token from `holdfast member token`, which lets this node join if its certificate alone does
+   * not.
+   */
   readonly joinToken?: string;
 }
 
@@ -148,7 +151,10 @@ export interface ResolvedOptions {
 
 const DEFAULT_CLUSTER_NAME = 'holdfast';
 const MAX_CLUSTER_NAME = 64;
-/** The tokens are part of every hello. */
+/**
+ * The most tokens in `skipEntries`. It is small because every connection handshake between nodes
+ * carries them.
+ */
 const MAX_SKIP_ENTRIES = 32;
 
 const callable = z.custom<() => unknown>(
@@ -319,7 +325,8 @@ function checkLimits(
     if (error instanceof RangeError) throw invalid(error.message);
     throw error;
   }
-  // Only explicit limits must fit, since the defaults have grown and may exceed older settings.
+  // Only limits that the user set must fit into `maxCommandBytes`. The default limits have grown
+  // between releases, and must not make an existing configuration invalid.
   const asked = limitsAt(FIRST_LEVEL, given ?? {});
   if (!fitInCommand(asked, settings.maxCommandBytes)) {
     const command = `settings.maxCommandBytes (${settings.maxCommandBytes})`;

@@ -3,7 +3,10 @@ import { z } from 'zod';
 import { mapSettings, type Setting } from '../../base/index.ts';
 import { optionsSchema } from '../../protocol/index.ts';
 
-/** Returns the schema of an option with any of these settings. It is built at its first use. */
+/**
+ * Returns the schema of an options object that may hold any of the table's settings. The schema is
+ * built lazily.
+ */
 export function settingSchema(table: Readonly<Record<string, Setting>>): z.ZodType {
   return z.lazy(() => optionsSchema(mapSettings(table, valueSchema)));
 }

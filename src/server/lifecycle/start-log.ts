@@ -18,7 +18,7 @@ export class StartLog {
     this.#timer = setTimeout(() => complain(id, kept), PATIENCE_MS);
   }
 
-  /** The start is over, whatever its outcome. */
+  /** Cancels the message. Call it when the start has succeeded or failed. */
   end(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

@@ -69,7 +69,7 @@ export async function startServer(
   const audit = path === undefined ? undefined : await AuditFile.open(path, environment);
   let server: Server;
   try {
-    // May throw, since it calls `state` of the user's machines.
+    // The constructor may throw, since it calls the `state` function of the user's state machines.
     server = new Server(options, resolved, { ...hooks, environment, audit });
   } catch (error) {
     await audit?.close();
@@ -135,7 +135,8 @@ class Server implements RunningServer {
       },
       environment,
       beginAnew: () => {
-        // Respond to the operator's request first.
+        // Defer the restart, so that the operator's request gets its response before the node
+        // stops.
         const responded = new Promise<void>((resolve) => environment.defer(resolve));
         this.#restartingEmpty = responded.then(() => this.#restartEmpty());
       },
@@ -192,7 +193,7 @@ class Server implements RunningServer {
     }
   }
 
-  /** The server has ended because of an error. */
+  /** Ends the server after a fatal error, and resolves `stopped` with that error. */
   #fail(why: HoldfastError): void {
     this.#maintenance.stop();
     this.#auditLog?.close();
@@ -201,7 +202,8 @@ class Server implements RunningServer {
   }
 
   /**
-   * Requires a closed store. The new instance never bootstraps, and joins only its former cluster.
+   * Destroys the store, which must be closed, and starts a new instance. That instance never
+   * bootstraps a cluster, and joins only its former one.
    */
   async #installAnew(): Promise<void> {
     await this.#options.store.destroy();
@@ -236,7 +238,7 @@ class Server implements RunningServer {
   }
 }
 
-/** An already aborted signal emits no event. */
+/** Throws `aborted` if the signal is already aborted, since it will then emit no further event. */
 export function checkNotAborted(signal: AbortSignal | undefined): void {
   if (signal?.aborted === true) throw startError(undefined, signal);
 }

@@ -7,8 +7,8 @@ import type { StateBudget } from '../../transport/index.ts';
 const PROGRAM_HEAP_BYTES = 16 * MIB;
 const PROGRAM_BYTES = 96 * MIB;
 /**
- * A follower that restores a snapshot holds two states for a while. The rest is for the garbage
- * collector, and for work in flight.
+ * The share of memory for the state. It is under half, since a follower holds two states while it
+ * restores a snapshot. The rest is for the garbage collector and for work in flight.
  */
 const STATE_SHARE = 0.45;
 /** The state's minimum share, however little memory there is. */
@@ -16,7 +16,10 @@ const MIN_SHARE = 0.1;
 /** The part of the heap for the streams, open requests and watches of all clients. */
 const CONNECTIONS_SHARE = 0.25;
 
-/** Uses the setting `maxStateBytes` if it is finite, and otherwise the available memory. */
+/**
+ * Returns the memory budget of the state: `maxStateBytes` if that is finite, otherwise a share of
+ * the process's memory.
+ */
 export function stateBudget(
   maxStateBytes: number | undefined,
   memory: ProcessMemory = processMemory(),

@@ -4,7 +4,7 @@ import type { LogNoteKeeper } from '../../node/index.ts';
 import type { ClockStep, LeaderDates } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
-/** Above this drift, the leader records its date again. */
+/** The leader writes its date to the log again once the recorded date is off by more than this. */
 const OUTDATED_MS = 100;
 
 /** Implemented by `RegistryStateMachine`. A restore replaces `dates`. */
@@ -28,18 +28,21 @@ export class WallClock implements LogNoteKeeper {
     this.#observed = new ObservedDates(date);
   }
 
-  /** An entry with this cluster time, in ms, is applied. */
+  /** Records that an entry with this cluster time, in ms, is being applied now. */
   reached(time: number): void {
     if (this.#registry.dates.spans.length === 0) this.#observed.reached(time);
   }
 
-  /** See `ClockStep`. `now` is the node's estimate of the current cluster time. */
+  /**
+   * Returns the steps that map cluster time to dates; see `ClockStep`. `now` is the node's estimate
+   * of the current cluster time.
+   */
   steps(now: number): readonly ClockStep[] {
     const { dates } = this.#registry;
     return dates.spans.length > 0 ? dates.steps(now) : this.#observed.steps(now);
   }
 
-  /** The cluster time that the last step maps to the current date. */
+  /** Returns the cluster time that corresponds to the current date, but at least `now`. */
   present(now: number): number {
     const last = this.steps(now).at(-1);
     return last === undefined ? now : Math.max(now, Math.floor(this.#date()) - last.origin);

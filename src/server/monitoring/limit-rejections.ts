@@ -7,7 +7,10 @@ import { decodeResult, defaultLimits, isRejection, resultsIn } from '../../regis
 import { DEFAULT_SERVICE_LIMITS } from '../limits.ts';
 import type { OpenRequest } from '../requests/open-request.ts';
 
-/** Alerts use these series, so they start at 0: Prometheus sees no increase in a first sample. */
+/**
+ * The limits that alerts watch. Their counters start at 0, because Prometheus does not count the
+ * first sample of a series as an increase.
+ */
 const ALERTED = ['maxSessions', 'quotaKeys', 'quotaBytes', 'sessionsOfUser'];
 /** The limits of the cluster, of a node, of quotas and of users. */
 const LIMITS: ReadonlySet<string> = new Set([
@@ -24,7 +27,10 @@ export class LimitRejections {
     ALERTED,
   );
 
-  /** Called for every response, most of which are not rejections. */
+  /**
+   * Counts the limit rejections in a response. Called for every response, so it decodes only
+   * rejections.
+   */
   onResponse(open: OpenRequest, response: Response): void {
     if (response.type === 'error') this.#rejected(fieldsOf(response));
     const isResult = open.type === 'call' && open.request.type === 'propose';

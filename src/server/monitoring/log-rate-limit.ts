@@ -14,7 +14,7 @@ export class LogRateLimit {
   #lines = 0;
   #cancelTimer: (() => void) | undefined = undefined;
 
-  /** `kind` in the plural, such as `slow requests`. */
+  /** @param kind names the lines in the plural, such as `slow requests` */
   constructor(environment: LogEnvironment, kind: string) {
     this.#environment = environment;
     this.#kind = kind;
@@ -27,7 +27,7 @@ export class LogRateLimit {
     return this.#lines <= MAX_LINES;
   }
 
-  /** Cancels the timer, and logs the pending count. */
+  /** Cancels the timer, and logs how many lines were suppressed in the current second. */
   close(): void {
     this.#cancelTimer?.();
     this.#secondIsOver();

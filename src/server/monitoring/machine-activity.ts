@@ -14,7 +14,10 @@ import { callGuarded } from '../../system/index.ts';
 /** The minimum interval between log lines for one kind of failure. */
 const LOG_AGAIN_MS = 1_000;
 const MAX_STACK_CHARS = 1_000;
-/** Stack frames of the state's own argument checks, which do not help to locate the user's bug. */
+/**
+ * Matches stack frames in Holdfast's own `src/machine/state`, which do not help to locate the
+ * user's bug.
+ */
 const OWN_FRAME = /[/\\]src[/\\]machine[/\\]state[/\\]/;
 
 interface Logged {
@@ -55,8 +58,8 @@ export class MachineActivity implements HostedObserver {
   }
 
   /**
-   * Logs the stack of a likely bug, which callers do not receive. Errors of other classes are
-   * deliberate rejections.
+   * Logs the stack of a `TypeError` or `ReferenceError`: it is likely a bug, and the calling client
+   * does not receive the stack. Other errors count as deliberate rejections.
    */
   threw(machine: string, error: unknown): void {
     if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
@@ -155,7 +158,7 @@ export class MachineActivity implements HostedObserver {
 function locationOf(error: Error): string {
   // A write to a frozen object is wrapped in an explanatory error. The original is its cause.
   const { stack } = error.cause instanceof Error ? error.cause : error;
-  // A machine may have assigned any data to the properties of its error.
+  // `stack` may not be a string: a state machine can assign anything to its error's properties.
   const frames = messageOf(stack)
     .split('\n')
     .filter((line) => /^\s+at /.test(line));

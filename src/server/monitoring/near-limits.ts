@@ -4,7 +4,7 @@ import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
 import type { UserLimiter } from '../requests/user-limits.ts';
 
-/** A limit counts as near from this fraction on. */
+/** The fraction of a limit from which usage is reported as near it. */
 const NEAR = 0.9;
 /** The maximum number of entries in the status, nearest first. */
 const MOST_SHOWN = 10;
@@ -20,7 +20,7 @@ interface NearLimit {
 
 type Registry = Pick<RegistryStateMachine, 'rights' | 'use'>;
 
-/** Sorted by usage, nearest to the limit first. */
+/** Returns the quotas and user limits that are nearly used up, the fullest first. */
 export function nearLimits(registry: Registry, shares: UserLimiter): readonly NearLimit[] {
   const { use } = registry;
   const found: NearLimit[] = [];
@@ -40,7 +40,8 @@ export function nearLimits(registry: Registry, shares: UserLimiter): readonly Ne
 }
 
 /**
- * A user with the power `sessions` sees all entries. Other users see their own limits and quotas.
+ * Returns the nearly reached limits that a login may see: all with the permission `sessions`,
+ * otherwise the user's own limits and quotas.
  */
 export function visibleLimits(
   registry: Registry,
@@ -73,7 +74,10 @@ function limitText({ kind, name, used, limit }: NearLimit): string {
   return `${what} ${of}: ${used} of ${limit}`;
 }
 
-/** Metrics require no authentication, so they contain no user names or prefixes. */
+/**
+ * Counts the nearly reached limits by kind. It omits user names and prefixes, since reading metrics
+ * requires no authentication.
+ */
 export function nearLimitsMetric(near: readonly NearLimit[]): Metric {
   return gauge(
     'holdfast_near_limits',

@@ -8,7 +8,7 @@ interface Measured {
   readonly limits: RegistryLimits;
 }
 
-/** The clients of this node. Registries in its own process are not counted as connected. */
+/** Statistics about this node's clients. `connected` excludes clients in the node's own process. */
 interface Served {
   readonly connected: number;
   readonly rejected: number;

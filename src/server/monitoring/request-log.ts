@@ -11,7 +11,7 @@ import { describeStages, describeRequest } from './slow-request.ts';
 
 type LogEnvironment = Pick<Environment, 'log' | 'setTimer'>;
 
-/** Logs every operator action, and slow and denied requests with a rate limit. */
+/** Logs every operator action. Also logs slow and denied requests, subject to a rate limit. */
 export class RequestLog {
   readonly #environment: LogEnvironment;
   readonly #clock: CallTiming;
@@ -32,8 +32,8 @@ export class RequestLog {
   }
 
   /**
-   * Called with a request's final response. The clock holds the current time, and `open.begunAt`
-   * the arrival time. Both are valid only for requests that the node works on, so not for `status`.
+   * Logs a finished request if it was an operator action, denied or slow. Its duration is `#clock`
+   * minus `open.begunAt`, which is meaningless for a request served at once, such as `status`.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void {
     if (open.type === 'call' && open.action !== undefined) {
@@ -45,7 +45,7 @@ export class RequestLog {
     }
   }
 
-  /** To be called after the last request has ended, so that no timer is left. */
+  /** Cancels the rate limiters' timers. Call it after the last request has ended. */
   close(): void {
     this.#slow.close();
     this.#denied.close();
@@ -65,8 +65,8 @@ export class RequestLog {
   }
 
   #wasSlow(open: OpenCall, response: Response, client: ConnectedClient): void {
-    // The node responds to `status` at once, without reading its clock first, and a diagnostic
-    // takes as long as its sender requests.
+    // Neither counts as slow: `status` is served at once without being timed, and a diagnostic runs
+    // for as long as its sender requests.
     if (open.request.type === 'status' || open.request.type === 'examine') return;
     if (!this.#slow.take()) return;
     const what = `${describeRequest(open.request)} by ${describeClient(client)}`;
@@ -77,7 +77,10 @@ export class RequestLog {
   }
 }
 
-/** The registry reports a rejection in the command's result, and the node in an error response. */
+/**
+ * Returns a request's failure, if any: an error response from the node, or a rejection by the
+ * registry inside the command's result.
+ */
 function failureIn(
   response: Response,
   request: Request,
@@ -85,7 +88,7 @@ function failureIn(
   if (response.type === 'error') return response;
   if (response.type !== 'ok' || request.type !== 'propose') return undefined;
   const sent = readCommand(request.command);
-  // Each command of a batch has its own result.
+  // A batch has no overall failure: each of its commands has its own result.
   if (sent?.command.type === 'joined') return undefined;
   const command = sent && { command: sent.command, node: sent.header.node };
   const result = decodeResult(response.payload, command);

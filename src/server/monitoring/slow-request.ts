@@ -6,7 +6,9 @@ import type { OpenCall } from '../requests/open-request.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import { shownBytes } from '../requests/log-text.ts';
 
-/** For example `put 'config/rate'`, or `12 commands from put 'config/rate' on`. */
+/**
+ * Describes a request, for example `put 'config/rate'`, or `12 commands from put 'config/rate' on`.
+ */
 export function describeRequest(request: Request): string {
   if (request.type === 'leaderQuery') return 'renewal of sessions';
   if (request.type !== 'propose' && request.type !== 'query') return request.type;
@@ -42,7 +44,10 @@ function namedBy(asked: object): ByteString | undefined {
   return undefined;
 }
 
-/** For example `2304 ms: queued 1, committed after 2300, applied after 2, answered after 1`. */
+/**
+ * Describes where a call spent its time, for example `2304 ms: queued 1, committed after 2300,
+ * applied after 2, answered after 1`.
+ */
 export function describeStages(open: OpenCall, clock: CallTiming): string {
   const { request, begunAt, stages = clock.stages() } = open;
   const { takenAt, decidedAt, doneAt } = stages;

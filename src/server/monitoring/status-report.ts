@@ -19,7 +19,7 @@ interface Surroundings {
   readonly unhandled?: { has(machine: string): boolean } | undefined;
 }
 
-/** The size of an inactive machine. */
+/** The size reported for a state machine that is not active. */
 const EMPTY: Omit<MachineSize, 'name'> = {
   bytes: 0,
   timers: 0,
@@ -91,7 +91,8 @@ export function membersOf(status: NodeStatus): MemberStatus[] {
 }
 
 /**
- * The addresses that clients should use. A learner may still be catching up, and would delay reads.
+ * Returns the addresses that clients should use. Learners are left out: they may still be catching
+ * up, and would delay reads.
  */
 export function voterAddresses(members: readonly MemberStatus[]): string[] {
   return members.filter(({ role }) => role === 'voter').map(({ address }) => address);

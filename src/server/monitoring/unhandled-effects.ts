@@ -2,7 +2,9 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine } from '../../registry/index.ts';
 
-/** An effect that is pending at two consecutive checks is stuck. */
+/**
+ * The interval between checks. An effect that is pending at two consecutive checks counts as stuck.
+ */
 const LOOK_MS = 1_000;
 
 interface UnhandledEffectsOptions {
@@ -12,7 +14,8 @@ interface UnhandledEffectsOptions {
 }
 
 /**
- * Warns only once per leadership, since programs may also fetch and acknowledge effects themselves.
+ * Logs a warning about stuck effects, but only once per leadership, since programs may also fetch
+ * and acknowledge effects themselves.
  */
 export class UnhandledEffects {
   readonly #options: UnhandledEffectsOptions;

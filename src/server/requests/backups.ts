@@ -13,13 +13,16 @@ import type { ServiceLimits } from '../limits.ts';
 
 /** The client that a backup is sent to. */
 export interface BackupTarget {
-  /** Whether more may be sent now; if not, `wake` is called once it may. */
+  /** Whether chunks may be sent now. If not, `Backups.wake` is called when that changes. */
   readonly writable: boolean;
   /** The error if the client is no longer authorized for the backup; otherwise undefined. */
   denial(): HoldfastError | undefined;
   started(origin: BackupOrigin): void;
   chunk(payload: Uint8Array): void;
-  /** The last call: undefined after the whole backup, otherwise the reason why it ended. */
+  /**
+   * Called last, with undefined if the whole backup was sent, otherwise with the error that ended
+   * it.
+   */
   finished(error: HoldfastError | undefined): void;
 }
 
@@ -58,7 +61,7 @@ export interface Backup {
   /** Bytes that may be sent before the client confirms that it has read some. */
   credit: number;
   readonly changedBytesAtStart: number;
-  /** Something was sent since the last check for a stall. */
+  /** Whether the backup has made progress since the last check for a stall. */
   moved: boolean;
   cancelTimer: () => void;
   state: 'idle' | 'scheduled' | 'ended';
@@ -100,7 +103,7 @@ export class Backups {
       target,
       rights: this.#registry.rights,
       chunks,
-      // A generator that has not started yet cannot release the snapshot when it is closed.
+      // Start the generator now: closing one that has not started would not release the snapshot.
       next: chunks.next(),
       credit: watchWindowBytes,
       changedBytesAtStart,
@@ -115,7 +118,7 @@ export class Backups {
     return backup;
   }
 
-  /** The client has read this many bytes. */
+  /** Grants flow control credit for bytes that the client has read. */
   credit(backup: Backup, bytes: number): void {
     backup.credit = Math.min(backup.credit + bytes, this.#limits.watchWindowBytes);
     this.wake(backup);
@@ -129,7 +132,10 @@ export class Backups {
     this.#environment.defer(() => this.#sendOne(backup));
   }
 
-  /** The registry has changed. */
+  /**
+   * After entries were applied, ends the backups that are no longer authorized or exceed
+   * `maxBackupGrowthBytes`.
+   */
   applied(): void {
     const { maxBackupGrowthBytes } = this.#limits;
     for (const backup of this.#underWay) {
@@ -148,7 +154,10 @@ export class Backups {
     }
   }
 
-  /** Ends the backups of clients that lost access without a permission change, as by expiry. */
+  /**
+   * Ends the backups of clients that lost access without a permission change, for example because
+   * their login expired.
+   */
   reauthorize(): void {
     for (const backup of this.#underWay) {
       const denial = backup.target.denial();
@@ -166,7 +175,7 @@ export class Backups {
     return denial === undefined;
   }
 
-  /** The client has cancelled the backup and gets no response. Idempotent. */
+  /** Releases a backup without notifying its client, as after a cancellation. Idempotent. */
   drop(backup: Backup): void {
     if (backup.state === 'ended') return;
     backup.state = 'ended';

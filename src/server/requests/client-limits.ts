@@ -5,15 +5,19 @@ import { isWatch, type OpenRequest } from './open-request.ts';
 import { overloaded } from './request-rules.ts';
 import { nothingHeld, type UserShare, type UserLimiter } from './user-limits.ts';
 
-/** From this many open requests on, further ones are copied out of their receive buffer. */
+/**
+ * Once a client has this many open requests, further queries are copied out of the socket's receive
+ * buffer, so that the buffer can be freed.
+ */
 const COPY_FROM_REQUESTS = 1024;
 /**
- * Longer requests are not copied: they fill a good part of the buffer, since a socket is read 64
- * KiB at a time.
+ * Queries of this size or more are never copied: they fill a good part of the 64 KiB receive
+ * buffer, so little memory would be saved.
  */
 const COPY_BELOW_BYTES = 8 * 1024;
 /**
- * The heap size of an open request and of a watch: without their keys, with a gateway's overhead.
+ * The estimated heap size of one open request and of one watch, excluding keys and including a
+ * gateway's overhead.
  */
 const REQUEST_HEAP_BYTES = 768;
 const WATCH_HEAP_BYTES = 1536;
@@ -37,9 +41,12 @@ export class ClientLimiter {
   readonly #users: UserLimiter;
   readonly #login: { readonly id: number };
   readonly #connection: TrackedConnection | undefined;
-  /** Counts all requests that the node still works on, including cancelled ones. */
+  /** This client's usage. It includes cancelled requests that the node still works on. */
   readonly #held = nothingHeld();
-  /** The usage of the user with the login `#joinedAs`, which includes `#held`. */
+  /**
+   * The combined usage of all clients of this client's user, including `#held`. `#joinedAs` is the
+   * login by which that user was looked up.
+   */
   #user: UserShare;
   #joinedAs: number;
 
@@ -58,7 +65,10 @@ export class ClientLimiter {
     this.#user = users.join(this.#joinedAs, this.#held);
   }
 
-  /** The client is gone. `end` is still called for its requests in flight. */
+  /**
+   * Releases the watches of a disconnected client. `end` is still called for its requests in
+   * flight.
+   */
   close(): void {
     this.#watch(-this.#held.watches, -this.#held.watchBytes);
     this.#users.leaves(this.#user);
@@ -72,7 +82,7 @@ export class ClientLimiter {
     this.#joinedAs = id;
   }
 
-  /** A watch counts from its request until its final response. */
+  /** Counts a watch or lock wait, from its request until its final response. */
   addWatch({ bytes }: OpenRequest): void {
     this.#follow();
     this.#watch(1, bytes);
@@ -91,7 +101,7 @@ export class ClientLimiter {
     this.#connection.tally.heapBytes += count * WATCH_HEAP_BYTES + bytes;
   }
 
-  /** The node begins to work on a request. */
+  /** Counts a request that the node begins to work on. */
   begin(open: OpenRequest): void {
     this.#request(1, open);
   }
@@ -108,11 +118,12 @@ export class ClientLimiter {
     if (this.#connection === undefined) return;
     const { tally } = this.#connection;
     tally.heapBytes += count * REQUEST_HEAP_BYTES + (isWatch(open) ? bytes : 0);
-    // A query is held while its client does not read. `maxPendingBytes` bounds commands.
+    // Queries count as backlog, since they pile up while their client does not read. Commands do
+    // not count: `maxPendingBytes` bounds them.
     if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
   }
 
-  /** Returns an error if the request exceeds a limit. A watch must already be counted. */
+  /** Returns an error if the request exceeds a limit. For a watch, call `addWatch` first. */
   check(open: OpenRequest): HoldfastError | undefined {
     const { maxRequestsInFlight, maxRequestBytesInFlight } = this.#limits;
     const { requests, requestBytes } = this.#held;
@@ -129,7 +140,8 @@ export class ClientLimiter {
       );
     }
     if (requestBytes + open.bytes <= maxRequestBytesInFlight) return undefined;
-    // A single request is accepted whatever its size, which has a limit of its own.
+    // Accept a client's only request whatever its size: `maxCommandBytes` or `maxQueryBytes` limits
+    // it.
     if (requestBytes === 0) return undefined;
     return overloaded(
       `${maxRequestBytesInFlight} bytes of requests in flight`,
@@ -144,9 +156,8 @@ export class ClientLimiter {
   }
 
   /**
-   * Returns the bytes of a query in a form to keep until the response. They are a view of the
-   * receive buffer, and keep all of it in memory. That is fine for a few requests or for long ones.
-   * Otherwise they are copied.
+   * Returns the query bytes to keep until the response. `bytes` is a view that keeps the whole
+   * receive buffer in memory, so short queries are copied when the client has many requests open.
    */
   kept(bytes: Uint8Array): Uint8Array {
     if (this.#held.requests < COPY_FROM_REQUESTS || bytes.length >= COPY_BELOW_BYTES) return bytes;

@@ -19,14 +19,17 @@ export class ClientUsers {
     this.#registry = registry;
   }
 
-  /** Called for every put, so it allocates only after a login or a permission change. */
+  /**
+   * Returns the client, annotated with the user of `login`. This runs for every put, so the result
+   * is cached until the login or the permissions change.
+   */
   named(client: ConnectedClient, login: number): ConnectedClient {
     const { rights } = this.#registry;
     if (login === NODE || rights.at === 0) return client;
     const known = this.#known.get(client);
     if (known?.login === login && known.rights === rights) return known.client;
     const user = login === GUEST ? GUEST : rights.userOf(login);
-    // The login has just ended.
+    // The login was just removed: keep the last known user name, if there is one.
     if (user === undefined) return known?.login === login ? known.client : client;
     const name = rights.records.users.get(user)?.name;
     const named = {

@@ -12,7 +12,10 @@ import type { HandlerContext } from './handler-context.ts';
 import { readCommand } from './read-command.ts';
 import { errorOfRejection, tooLarge } from './request-rules.ts';
 
-/** `use` is the result of `useOfCommand`. */
+/**
+ * Returns an error for a command that is too large, is not for clients, or sets unusable limits.
+ * `use` is the result of `useOfCommand`.
+ */
 export function checkCommand(
   bytes: Uint8Array,
   use: ReturnType<typeof useOfCommand>,
@@ -59,8 +62,9 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
 }
 
 /**
- * Checks a command against the cluster's level and limits before it enters the log. The lists of a
- * short command are cheap to decode, so their check is left to `apply`.
+ * Checks a command against the cluster's level and limits before it enters the log. The number of
+ * list items is checked here only for long commands: short ones are cheap to decode, so `apply`
+ * checks them.
  */
 export function checkForLog(
   { registry, keepsAccessOpen }: Pick<HandlerContext, 'registry' | 'keepsAccessOpen'>,

@@ -11,7 +11,10 @@ export interface ConnectedClient {
   readonly address: string | undefined;
   /** For changes made through the live page: the browser's IP address. */
   readonly pageAt?: string;
-  /** Undefined for clients of earlier releases, which do not send it, and for gateway clients. */
+  /**
+   * The client's program name, host and pid. Undefined for clients of earlier releases, which do
+   * not send them, and for gateway clients.
+   */
   readonly program: ClientProgram | undefined;
   /** The software of a gateway client, for example `etcd client grpc-go/1.60.1`. */
   readonly software?: string;
@@ -22,9 +25,12 @@ export interface ConnectedClient {
   readonly certificateNames: readonly string[];
   /** The user that it has logged in as; see `ClientUsers`. */
   readonly user?: string | undefined;
-  /** A role of the user requires its reads to be audited. */
+  /** Whether one of the user's roles requires reads to be audited. */
   readonly auditsReads?: boolean;
-  /** A client before release 0.4.0, which cannot read the fields of the registry's errors. */
+  /**
+   * Whether the client is older than release 0.4.0, and so cannot decode the structured fields of
+   * the registry's errors.
+   */
   readonly lacksErrorFields?: boolean;
 }
 
@@ -41,7 +47,7 @@ export function clientAt({ socket, hello }: ClientConnection): ConnectedClient {
   return hello.readsErrorFields === true ? client : { ...client, lacksErrorFields: true };
 }
 
-/** @param program undefined if the client does not send it */
+/** Describes the client on a socket. `program` is undefined if the client does not send it. */
 export function clientOn(socket: Socket, program?: ClientProgram): ConnectedClient {
   const { remoteAddress: host = 'unknown', remotePort: port = 0 } = socket;
   const address = formatAddress({ host, port });

@@ -53,17 +53,20 @@ export interface HandlerContext {
    */
   unheard(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**
-   * Runs a query as this login, and then reads the node's clock for the slow request log. Pass
-   * returned steps to `longQueries`.
+   * Runs a query as this login, and then updates the node's clock for the slow request log. Returns
+   * the result, or the steps of a long query, which the caller passes to `longQueries`.
    */
   query(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array>;
-  /** Called for each new watch. */
+  /** Reports a new watch to the audit log. */
   watches(range: KeyRange, client: ConnectedClient): void;
   /** Returns the client, annotated with its authenticated user. */
   named(client: ConnectedClient, login: number): ConnectedClient;
-  /** Filtered by the login's permissions. */
+  /** Returns the node's status, filtered by the login's permissions. */
   statusReport(login: number): StatusReport;
-  /** The node belongs to a replica without certificates, whose own registry client is a guest. */
+  /**
+   * Whether commands that enable authentication are rejected. True for a replica without
+   * certificates, whose own registry client is a guest.
+   */
   readonly keepsAccessOpen?: boolean;
   readonly maintain: Maintain;
   /** Undefined if the node offers no diagnostics. */

@@ -15,14 +15,14 @@ export interface GrantWait {
   readonly place: LockPlaceRef;
   /** Called when the queue entry is granted or removed. Not called after `drop`. */
   readonly decided: () => void;
-  /** The node has stopped serving: the client should wait at another one. */
+  /** Called when the node stops serving, so that the client can wait at another node. */
   readonly stopped: (why: string) => void;
 }
 
 export class Grants {
   readonly #registry: RegistryStateMachine;
   readonly #waits = new Map<FencingToken, Set<GrantWait>>();
-  /** Waits that may be decided, and have no response yet. */
+  /** Waits whose queue entry may have been granted or removed, and that have no response yet. */
   readonly #due = new Set<GrantWait>();
 
   constructor(registry: RegistryStateMachine) {
@@ -54,7 +54,7 @@ export class Grants {
     else waits.add(wait);
   }
 
-  /** The client has stopped waiting. */
+  /** Removes a wait without responding to it. */
   drop(wait: GrantWait): void {
     this.#due.delete(wait);
     const { token } = wait.place;
@@ -63,10 +63,10 @@ export class Grants {
     if (waits?.size === 0) this.#waits.delete(token);
   }
 
-  /** Responds to the decided waits, up to one batch. */
+  /** Responds to up to `RESPONSE_BATCH_SIZE` waits whose queue entry was granted or removed. */
   respondToDecided(): void {
     let left = RESPONSE_BATCH_SIZE;
-    // A response to one client may drop the wait of another.
+    // Iterate over the set itself, not a copy: responding to one client may drop another's wait.
     for (const wait of this.#due) {
       this.#due.delete(wait);
       if (!this.#isDecided(wait)) continue;
@@ -88,8 +88,8 @@ export class Grants {
   }
 
   #isDecided({ place }: GrantWait): boolean {
-    // The token is the revision that created the queue entry. This node may not have applied it
-    // yet.
+    // The token is the revision that created the queue entry. If this node has not applied that
+    // revision yet, the missing entry must not be taken for a removed one.
     if (place.token > this.#registry.revision) return false;
     return this.#registry.standingOf(place) !== 'waits';
   }

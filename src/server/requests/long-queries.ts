@@ -5,11 +5,11 @@ import type { RegistryStateMachine, Steps } from '../../registry/index.ts';
 const TURN_MS = 5;
 
 export interface LongQuery {
-  /** No step has been taken yet. */
+  /** The query's generator, not yet started. */
   readonly steps: Steps<Uint8Array>;
   /** False once the client has cancelled the query, or is gone. */
   isWanted(): boolean;
-  /** Called once; with undefined if the query is no longer wanted. */
+  /** Called once with the result, or with undefined if the query is no longer wanted. */
   done(result: Uint8Array | undefined): void;
 }
 
@@ -21,7 +21,7 @@ export interface LongQuery {
 export class LongQueries {
   readonly #registry: Pick<RegistryStateMachine, 'isWhole'>;
   readonly #environment: Pick<Environment, 'now' | 'defer' | 'endsTurn'>;
-  /** The first query is the running one. */
+  /** The queue of queries. Only the first one is running. */
   readonly #queries: LongQuery[] = [];
   #isScheduled = false;
 
@@ -54,7 +54,7 @@ export class LongQueries {
     this.#schedule();
   };
 
-  /** Returns false if no step can be taken now. */
+  /** Runs one step of the first query. Returns false if no step can run now. */
   #step(): boolean {
     const query = this.#queries[0];
     if (query === undefined) return false;

@@ -15,13 +15,13 @@ import { denialOf } from './permission.ts';
 import { callOptions, concernsPlaces, errorOfRejection } from './request-rules.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
 
-/** An error that is not thrown. */
+/** A rejection as plain data: error code, message and fields. */
 type Rejection = Parameters<typeof errorOfRejection>[0];
 type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 /** The request handler, which ends each request with one final response. */
 export interface RequestEnds extends WatchTarget {
-  /** See `RequestHandler`. */
+  /** The id of the client's login; see `RequestHandler.login`. */
   readonly login: number;
   isOpen(id: number, open: OpenRequest): boolean;
   finish(response: Response): void;
@@ -57,14 +57,14 @@ export class LongRequests {
     else this.#startLater(request.id, open, rejection, start);
   }
 
-  /** Returns an error if this node's permissions do not allow the login this request. */
+  /** Returns an error unless this node's applied permissions allow `login` to make the request. */
   #denial(request: Request, login: number): HoldfastError | undefined {
     return denialOf(this.#context.registry, this.#context.logins.effective(login), request);
   }
 
   /**
-   * Calls `start` once this node has applied everything that is committed now: a limit may have
-   * been raised meanwhile, or a long command may be unfinished.
+   * Waits for a read barrier, checks `rejection` again, and calls `start` if it passes. A limit may
+   * have been raised in entries not yet applied here, or a long command may be half applied.
    */
   #startLater(
     id: number,
@@ -144,7 +144,7 @@ export class LongRequests {
         const { backups } = this.#context;
         const target = this.#backupTarget(request.id, () => this.#denial(request, login));
         open.backup = backups.open(this.#context.backupOrigin(), target);
-        // Sending may have shown that the client is gone.
+        // Opening the backup sends a response, which may have closed the connection.
         if (!this.#ends.isOpen(request.id, open)) this.drop(open);
       },
       callOptions(request.timeoutMs),
@@ -174,7 +174,7 @@ export class LongRequests {
     return true;
   }
 
-  /** Sends the client nothing more for this request. */
+  /** Releases a request's watcher, backup or lock wait, without sending a response. */
   drop(open: OpenRequest): void {
     const { hub, backups, grants } = this.#context;
     if (open.type === 'watch' && open.watcher !== undefined) hub.drop(open.watcher);
@@ -182,7 +182,7 @@ export class LongRequests {
     if (open.type === 'grant' && open.wait !== undefined) grants.drop(open.wait);
   }
 
-  /** Called when the client is writable again. */
+  /** Resumes a watch or backup once its client is writable again. */
   wake(open: OpenRequest): void {
     const { hub, backups } = this.#context;
     if (open.type === 'watch' && open.watcher !== undefined) hub.wake(open.watcher);

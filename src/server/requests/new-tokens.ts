@@ -3,8 +3,8 @@ import { LOGIN_TERMS_LEVEL, type RegistryStateMachine } from '../../registry/ind
 import { readCommand } from './read-command.ts';
 
 /**
- * Rejects a command in which a token creates another token that expires later. From level 4 on,
- * `apply` shortens the new token's lifetime instead.
+ * Rejects a command by which a client that logged in with a token creates a longer-lived token.
+ * From cluster level 4 on, `apply` shortens the new token's lifetime instead.
  */
 export function checkNewToken(
   { level, loginEnds, rights }: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>,

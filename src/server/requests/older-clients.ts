@@ -4,8 +4,8 @@ import { encodedWithoutFields, resultsWithoutFields } from '../../registry/index
 import type { OpenRequest } from './open-request.ts';
 
 /**
- * Removes the fields from the registry's errors in a payload. Older clients skip the fields at the
- * end of an error response, so those stay.
+ * Strips the structured error fields from the registry results in a payload, which older clients
+ * cannot decode. An error response keeps its fields, since older clients skip them there.
  */
 export function withoutErrorFields(open: OpenRequest | undefined, response: Response): Response {
   if (response.type !== 'ok') return response;

@@ -16,7 +16,7 @@ export interface OpenCall {
   request: Request;
   /** When the node accepted the request, in ticks of `CallTiming`. */
   begunAt: number;
-  /** Set when the response is held back until the client can read it. */
+  /** The call's timing, saved for the slow request log when its response is held back. */
   stages: CallStages | undefined;
   /** The description of an operator action; undefined for ordinary requests. */
   action: string | undefined;
@@ -35,8 +35,8 @@ export type OpenRequest =
   | { readonly type: 'backup'; readonly bytes: number; backup: Backup | undefined };
 
 /**
- * `bytes` counts the command, the query, the bounds or the name in the request. `now` is in ticks
- * of `CallTiming`.
+ * Creates the record of a pending request. Its `bytes` is the size of the command, query, watch
+ * range or lock name. `now` is in ticks of `CallTiming`.
  */
 export function openRequest(request: Request, now: number): OpenRequest {
   switch (request.type) {
@@ -82,7 +82,7 @@ function openCall(request: Request, outcome: Outcome, bytes: number, begunAt: nu
   };
 }
 
-/** Waits for locks count as watches. */
+/** Whether the request counts against the watch limits, as watches and lock waits do. */
 export function isWatch(open: OpenRequest): boolean {
   return open.type === 'watch' || open.type === 'grant';
 }

@@ -21,7 +21,7 @@ const MAINTAIN: Readonly<Record<MaintainAction, string>> = {
 
 type CommandOf<Type extends RegistryCommand['type']> = Extract<RegistryCommand, { type: Type }>;
 
-/** What a session was opened with. */
+/** The label and metadata with which a session was opened. */
 type SessionOrigin = Pick<SessionInfo, 'label' | 'metadata'>;
 
 /** The registry before the request is applied. */
@@ -52,7 +52,10 @@ export function nodeAction(request: Request): string | undefined {
   return request.to === '' ? 'hand leadership over' : `hand leadership to ${request.to}`;
 }
 
-/** Only diagnostics with side effects are logged. */
+/**
+ * Describes a diagnostic that has side effects. Returns undefined for the rest, which are not
+ * logged.
+ */
 function diagnostic(asked: Diagnostic): string | undefined {
   if (asked.type === 'profile') return `profile this node for ${asked.durationMs / 1000} s`;
   if (asked.type !== 'logLevel' || asked.level === undefined) return undefined;
@@ -90,14 +93,17 @@ function breaking({ name, token, reason }: CommandOf<'breakLock'>): string {
   return `break lock ${shownBytes(name)} (token ${token}${why})`;
 }
 
-/** Returns undefined if the client closes its own session, which is routine. */
+/**
+ * Describes closing another client's session. Returns undefined if the client closes its own, which
+ * is routine.
+ */
 function closing(id: SessionId, client: ConnectedClient, before: Before): string | undefined {
   if (client.program === undefined) return undefined;
   const session = before.openedWith(id);
   if (session === undefined) return undefined;
   const owner = decodeSessionMetadata(session.metadata).client;
   if (owner === undefined) {
-    // The sessions of an embedded program may have no description.
+    // An embedding program's sessions may lack client metadata, so assume that it closes its own.
     if (client.address === undefined) return undefined;
     return `close session ${id} (${shownBytes(session.label)})`;
   }

@@ -6,7 +6,7 @@ import { authorize, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../
 import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
-/** How long an operator's request waits for a quorum on a partitioned node. */
+/** How long a `maintain` request waits for a read barrier before local state authorizes it. */
 const CUT_OFF_MS = 500;
 
 /**
@@ -19,7 +19,7 @@ export function isAuthorizedLocally(request: Request): boolean {
   return request.type !== 'propose' && request.type !== 'leaderQuery' && request.type !== 'status';
 }
 
-/** Returns an error if this node's permissions do not allow the login this request. */
+/** Returns an error unless this node's applied permissions allow `login` to make the request. */
 export function denialOf(
   registry: RegistryStateMachine,
   login: number,
@@ -47,7 +47,7 @@ export function demandLatest(
   login: number,
   request: Extract<Request, { type: 'member' | 'transfer' | 'maintain' }>,
 ): Promise<void> | undefined {
-  // A freshly started node may not have applied the level in its log yet.
+  // A freshly started node's log may hold a higher cluster level than it has applied so far.
   const level = Math.max(registry.level, node.level ?? 0);
   if (login === NODE || level < RIGHTS_LEVEL) return undefined;
   const isOwn = request.type === 'maintain';

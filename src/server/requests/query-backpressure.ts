@@ -38,7 +38,7 @@ export class HeldQueries {
     return this.#sink.writable && this.#sink.connection?.pace.takesResults !== false;
   }
 
-  /** Has to be called for the result of every query. */
+  /** Charges a result's size to the pacing budgets. Call it for every query. */
   count(resultBytes: number): void {
     this.#resultBytes += resultBytes;
     this.#sink.connection?.pace.spendResult(resultBytes);
@@ -76,7 +76,7 @@ export class HeldQueries {
     this.#awaitTurn();
   }
 
-  /** Responds to as many queries as possible. */
+  /** Responds to held queries while the client is writable and the pacing budget lasts. */
   release(): void {
     this.#releaseLong();
     if (this.#waitsForTurn) return;
@@ -97,7 +97,10 @@ export class HeldQueries {
     for (const query of this.#long.splice(0)) query.done(undefined);
   }
 
-  /** A full sink calls `release` itself once it has drained. */
+  /**
+   * Schedules `release` for a later event loop iteration. A full sink needs no scheduling: it
+   * triggers `release` once it has drained.
+   */
   #awaitTurn(): void {
     const { connection, writable } = this.#sink;
     if (this.#waitsForTurn || !writable || connection === undefined) return;

@@ -11,8 +11,9 @@ import {
 const UNCHECKED = { ...defaultLimits, maxTxnOps: MAX_COMMAND_ITEMS };
 
 /**
- * Returns undefined for a malformed command, which `apply` rejects. Also for a command with very
- * long lists, unless it `wasApplied`: a log line must not cost the work that the rejection saved.
+ * Decodes a command for inspection, such as logging. Returns undefined if it is malformed. Unless
+ * `wasApplied`, also returns undefined if it has too many list items: such a command is rejected to
+ * avoid the cost of decoding it, and logging must not incur that cost.
  */
 export function readCommand(bytes: Uint8Array, wasApplied = false): DecodedCommand | undefined {
   const read = unlessMalformed(() => decodeWithin(bytes, wasApplied ? undefined : UNCHECKED));

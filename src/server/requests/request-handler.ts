@@ -126,10 +126,12 @@ export class RequestHandler implements RequestEnds {
     });
   }
 
-  /** What a request waits for at a node that has just started; see `RightsRecovery`. */
+  /**
+   * The `RightsRecovery` property that a request must wait for on a freshly started node, if any.
+   */
   #awaitedFor(request: Request): 'canAuthorize' | 'isComplete' | undefined {
     if (this.login === NODE || request.type === 'status') return undefined;
-    // The state may lack the login, or have one that has ended.
+    // A stale state may lack the client's login, or still have a login that was removed.
     if (request.type === 'login' || this.#login.rejection() !== undefined) return 'isComplete';
     return isAuthorizedLocally(request) ? 'canAuthorize' : undefined;
   }
@@ -138,7 +140,7 @@ export class RequestHandler implements RequestEnds {
     const rejection = this.#rejection(request, open);
     if (rejection !== undefined) return this.fail(request.id, rejection);
     this.#start(request, open);
-    // The node has just read its clock to set the deadline of the request.
+    // `#start` has just refreshed the node's clock to set the deadline, so this time is accurate.
     if (open.type === 'call') open.begunAt = this.#context.node.clock.ticks;
   }
 
@@ -148,7 +150,7 @@ export class RequestHandler implements RequestEnds {
     this.#sink.send(response);
   }
 
-  /** The sink is writable again: queries, watches and backups continue. */
+  /** Resumes queries, watches and backups once the client is writable again. */
   wake(): void {
     this.#held.release();
     for (const [id, open] of this.#open.entries()) {
@@ -156,7 +158,7 @@ export class RequestHandler implements RequestEnds {
     }
   }
 
-  /** A new level has moved lock queues to other keys, so their watches must be reopened. */
+  /** Ends watches of lock queues, whose keys a new cluster level has moved. Clients reopen them. */
   placesMoved(): void {
     for (const [, open] of this.#open.entries()) {
       if (open.type === 'watch' && open.isOfPlaces) this.#long.endWatch(open);
@@ -171,7 +173,7 @@ export class RequestHandler implements RequestEnds {
   /** Fails all open requests, because the node has stopped. */
   stop(): void {
     for (const [id, open] of this.#open.entries()) {
-      // Sending the last response may have shown that the client is gone.
+      // Sending the previous response may have closed the connection and removed this request.
       if (!this.#open.has(id) || this.#long.endWatch(open)) continue;
       this.#long.drop(open);
       const outcome = open.type === 'call' ? open.outcome : 'not-applied';
@@ -181,7 +183,7 @@ export class RequestHandler implements RequestEnds {
     this.close();
   }
 
-  /** The client is gone: no more responses are sent. */
+  /** Drops all open requests without responding, because the client is gone. */
   close(): void {
     const isFirst = this.#state !== 'closed';
     this.#state = 'closed';
@@ -204,12 +206,12 @@ export class RequestHandler implements RequestEnds {
     if (why !== undefined && rejectedInQuarantine(request)) {
       return new HoldfastError('quarantined', `${why}; use another node`);
     }
-    // A client in the process of this node has no other node.
+    // Only remote clients are sent away: an in-process client has no other node to use.
     const isRemote = this.#sink.client.address !== undefined;
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       return new HoldfastError('timeout', 'this node still applies its log; use another node');
     }
-    // The log of a node that is still catching up may name a member that was removed since.
+    // A node that is still catching up may trust the certificate of a member removed since.
     const isMember = isRemote && this.login === NODE && request.type !== 'status';
     if (isMember && this.#context.logins.recovery.isBlank) {
       return new HoldfastError('no-leader', 'this node has yet to catch up; use another node');
@@ -236,7 +238,7 @@ export class RequestHandler implements RequestEnds {
       return tooLarge('query', request.query, limits.maxQueryBytes);
     }
     if (request.type !== 'examine') return checkRequest(request);
-    // This has to work without a quorum, too.
+    // Authorize from local state, since diagnostics must work without a quorum.
     return denialOf(this.#context.registry, this.login, request) ?? checkRequest(request);
   }
 
@@ -297,7 +299,9 @@ export class RequestHandler implements RequestEnds {
     });
   }
 
-  /** Below `RIGHTS_LEVEL`, other members could not decode a login in a command. */
+  /**
+   * Whether commands may carry a login id. Below `RIGHTS_LEVEL`, some members cannot decode one.
+   */
   get #mayNameLogin(): boolean {
     return this.#context.logins.mayNameLogins;
   }
@@ -335,8 +339,8 @@ export class RequestHandler implements RequestEnds {
   }
 
   /**
-   * Continues once this node has caught up with the cluster. Until then it may not know the level,
-   * the limits, or the client's login.
+   * Calls `goOn` once this node has caught up with the cluster. Until then it may not know the
+   * cluster level, the limits, or the client's login.
    */
   #onceCurrent(
     { id, timeoutMs }: RequestOf<'propose' | 'leaderQuery'>,
@@ -355,7 +359,7 @@ export class RequestHandler implements RequestEnds {
   #query(request: RequestOf<'query'>, open: OpenRequest): void {
     const { id, consistency } = request;
     const query = this.#share.kept(request.query);
-    // The original bytes would keep the whole receive buffer in memory.
+    // Keep only the copy: the original bytes would hold the whole receive buffer in memory.
     if (query !== request.query && open.type === 'call') open.request = { ...request, query };
     this.#share.begin(open);
     this.#awaitBarrier({ id, open, query }, consistency, queryOptions(request));
@@ -403,7 +407,7 @@ export class RequestHandler implements RequestEnds {
     return node.transfer(request.to === '' ? undefined : (request.to as NodeId), options);
   }
 
-  /** Awaits an operator action, whose result may be a text. */
+  /** Responds with the result of an operator action, which may be a text, once `done` settles. */
   #await(request: Request, open: OpenRequest, done: Promise<string | undefined | void>): void {
     const { id } = request;
     this.#nameAction(request, open);

@@ -25,8 +25,8 @@ export interface WatchedState extends OpenSessions {
 }
 
 /**
- * Commands and queries are not authorized here, but when the registry executes them. The leader
- * authorizes session renewals.
+ * Returns the permissions that a request requires. Commands and queries need none here: the
+ * registry authorizes them when it executes them, and the leader authorizes session renewals.
  */
 export function permissionsForRequest(request: Request, now: WatchedState): Requirements {
   switch (request.type) {
@@ -36,7 +36,7 @@ export function permissionsForRequest(request: Request, now: WatchedState): Requ
     case 'status':
     case 'login':
       return NOTHING;
-    // These concern requests of the same connection.
+    // These only control earlier requests on the same connection, which were already authorized.
     case 'cancel':
     case 'watchCredit':
     case 'watchProgress':
@@ -61,8 +61,9 @@ export function permissionsForRequest(request: Request, now: WatchedState): Requ
 }
 
 /**
- * A watch for broken locks shows lock queue entries under the keys that `queueKey` makes. A range
- * that starts among these keys requires the permission to see that lock.
+ * Returns the permissions that a watch requires. A watch for broken locks reports lock queue
+ * entries under keys made by `queueKey`, so a range that starts at such a key also requires the
+ * permission to see that lock.
  */
 function permissionsForWatch(
   request: Extract<Request, { type: 'watch' }>,
@@ -76,7 +77,8 @@ function permissionsForWatch(
 }
 
 /**
- * In history from before queue entries had reserved keys, a client's key may reuse an entry's key.
+ * Returns the permissions to watch a lock queue entry that is stored under `key`. Entries once had
+ * ordinary keys, which a client may have reused for data, so such a key must be readable too.
  */
 function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
   const place = placeInKey(name);

@@ -12,7 +12,8 @@ import type { Request } from '../../protocol/index.ts';
 import { isQuickQuery, isTreeQuery } from '../../registry/index.ts';
 
 /**
- * Whether the watch depends on the keys of lock queues. Only their changes have the cause `broken`.
+ * Whether the watch depends on the keys under which lock queue entries are stored: it watches one
+ * entry, or requests the cause `broken`, which only these entries have.
  */
 export function concernsPlaces({ isPlace, filter }: Extract<Request, { type: 'watch' }>): boolean {
   return isPlace === true || filter.causes.includes('broken');
@@ -44,7 +45,7 @@ export function canMove(request: Request): boolean {
   return !isTreeQuery(request.query);
 }
 
-/** 0 selects the node's own timeout. */
+/** Converts a request's timeout to call options. 0 selects the node's default timeout. */
 export function callOptions(timeoutMs: number): CallOptions {
   return timeoutMs === 0 ? {} : { timeoutMs };
 }
@@ -55,11 +56,14 @@ export function queryOptions({
   query,
 }: Extract<Request, { type: 'query' }>): ReadOptions {
   const isQuick = isQuickQuery(query);
-  // Every get runs this, and a spread would take longer than looking up the key.
+  // Two literals instead of a spread: this runs for every get, and a spread would take longer than
+  // the key lookup.
   return timeoutMs === 0 ? { isQuick } : { timeoutMs, isQuick };
 }
 
-/** `name` and `value` are those of the service limit. */
+/**
+ * Builds the error for a client that has reached the service limit `name`, which is set to `value`.
+ */
 export function overloaded(most: string, name: string, value: number): HoldfastError {
   const rule = `this client has ${most}, the limit (${name})`;
   return new HoldfastError('overloaded', `${rule}: wait until some have ended`, {
@@ -74,7 +78,7 @@ export function tooLarge(
 ): HoldfastError | undefined {
   if (bytes.length <= limit) return undefined;
   const name = what === 'command' ? 'maxCommandBytes' : 'maxQueryBytes';
-  // Name both, or the user would hit the value limit right after raising this one.
+  // Mention `maxValueBytes` too, or the user would hit it right after raising `maxCommandBytes`.
   const alsoMet = what === 'command' ? ', and maxValueBytes for one value' : '';
   const message = `${what} of ${bytes.length} bytes: the limit is ${limit} (${name})${alsoMet}`;
   return new HoldfastError('too-large', message, { fields: limitFields(name, limit) });

@@ -12,7 +12,10 @@ import {
 } from '../../registry/index.ts';
 import { shownBytes } from './log-text.ts';
 
-/** `rights` is the state before the change, which still has the names of removed records. */
+/**
+ * Describes a permission change. `rights` is the state before the change, which still has the names
+ * of removed users and roles.
+ */
 export function rightsAction(command: RightsCommand, rights: Rights): string {
   const { users, logins } = rights.records;
   const userOf = (id: number): string => named('user', id, users.get(id));
@@ -51,7 +54,10 @@ function wayText(way: LoginMethod): string {
   return way.type === 'certificate' ? `certificate ${shownBytes(way.name)}` : way.type;
 }
 
-/** A new role has no id yet. An existing role is replaced, which may also revoke permissions. */
+/**
+ * Describes adding a role (id 0) or replacing one. A replacement may revoke permissions, hence
+ * "only" in the text.
+ */
 function roleAction(role: Role): string {
   const name = named('role', 0, role);
   const all = allowed(role);
@@ -68,7 +74,7 @@ function userAction(user: User, rights: Rights): string {
     : `add ${name} with ${rolesOf(user.roles, rights)}`;
 }
 
-/** `guests` are the roles of unauthenticated clients. */
+/** Describes a change of `guests`, the roles of unauthenticated clients. */
 function accessAction(guests: readonly number[], rights: Rights): string {
   if (guests.includes(ROOT.id)) return 'open access';
   if (guests.length === 0) return 'close access';

@@ -1,8 +1,8 @@
 /**
- * Assigns a client's sessions to its user if they were opened before the client had one: at a
- * cluster level without users, or before its certificate was mapped to a user. Otherwise the guest
- * would keep owning them. The client would lose them when access is closed, and other guests could
- * end them.
+ * Transfers a client's sessions from the guest to the client's user. A session belongs to the guest
+ * if it was opened at a cluster level without users, or before the client's certificate was mapped
+ * to a user. Without the transfer, other guests could end the session, and the client would lose it
+ * when authentication is enabled.
  *
  * A client claims the sessions that it has opened on this connection, and those that it renews
  * while it may use all sessions anyway.
@@ -32,7 +32,7 @@ export class SessionClaims {
   readonly #hasCertificate: boolean;
   /** Sessions of the client that may belong to guests. Most clients never have one. */
   #unclaimed: Map<SessionId, Reason> | undefined = undefined;
-  /** Ended sessions are removed once there are this many. */
+  /** When `#unclaimed` grows beyond this size, sessions that need no claim any more are pruned. */
   #pruneAtSize = 0;
   #isClaiming = false;
 
@@ -46,7 +46,7 @@ export class SessionClaims {
     this.#hasCertificate = certificateNames.length > 0;
   }
 
-  /** Called with the result of each command of the client, which may have opened a session. */
+  /** Inspects the result of each command, and records a newly opened session that needs a claim. */
   proposed(result: Uint8Array): void {
     const session = openedIn(result);
     if (session === undefined || !this.#mayHaveUser) return;
@@ -54,7 +54,7 @@ export class SessionClaims {
     if (!isNamed) this.#add([session], 'opened');
   }
 
-  /** Called with each query of the client to the leader, which may renew sessions. */
+  /** Inspects each query to the leader, and claims the guest-owned sessions that it renews. */
   asks(query: Uint8Array): void {
     const { rights, sessions } = this.#context.registry;
     const mayUseAll = rights.isOpen || this.#client.login === NODE;
@@ -103,7 +103,10 @@ export class SessionClaims {
     if ((this.#unclaimed?.size ?? 0) > this.#pruneAtSize) this.#prune();
   }
 
-  /** A session's id is the index of the entry that opens it, which may not be applied yet. */
+  /**
+   * Drops the sessions that have ended or belong to a user. Keeps ids above the applied index: a
+   * session's id is the index of the entry that opens it, which may not be applied here yet.
+   */
   #prune(): ReadonlyMap<SessionId, Reason> {
     const { node, registry } = this.#context;
     const left = [...(this.#unclaimed ?? [])].filter(

@@ -14,7 +14,7 @@ import type { ServiceLimits } from '../limits.ts';
 import { shownBytes } from './log-text.ts';
 import { WriteRate } from './write-rate-limit.ts';
 
-/** What one client, or all clients of a user, have open. */
+/** The open requests and watches of one client, or of all clients of a user: counts and sizes. */
 export interface Held {
   requests: number;
   requestBytes: number;
@@ -46,7 +46,10 @@ export class UserLimiter {
   readonly #capacity: NodeCapacity;
   readonly #now: () => number;
   readonly #shares = new Map<number, UserShare>();
-  /** By user id. Entries are kept, so that reconnecting does not reset the rate limit. */
+  /**
+   * Write rate limiters by user id. They outlive connections, so that reconnecting does not reset
+   * one.
+   */
   readonly #rates = new Map<number, WriteRate>();
   /** The number of authenticated users that have a share. */
   #users = 0;
@@ -84,7 +87,10 @@ export class UserLimiter {
     this.leaves(share);
   }
 
-  /** The client is gone, but some of its requests may still be in flight. */
+  /**
+   * Removes a disconnected client from the share. Its requests in flight stay counted until they
+   * end.
+   */
   leaves(share: UserShare): void {
     share.clients--;
     this.#dropUnused(share);
@@ -113,9 +119,9 @@ export class UserLimiter {
   }
 
   /**
-   * Returns an error if a request of this size exceeds the user's share. A user may hold as much as
-   * is still free: half of the node's capacity, or a third each if two users are busy. Guests count
-   * as one user, and have the whole capacity while no user is logged in.
+   * Returns an error if a request of this size exceeds the user's share. A user may hold at most as
+   * much of the node's capacity as remains free: half of it, or a third each if two users are busy.
+   * Guests count as one user, and have the whole capacity while no user is logged in.
    */
   check({ id, requests, requestBytes }: UserShare, bytes: number): HoldfastError | undefined {
     if (this.#users === 0 || id === NODE || requests === 0) return undefined;

@@ -6,10 +6,10 @@ const SECOND_MS = 1000;
  */
 export class WriteRate {
   #perSecond: number;
-  /** The writes that are allowed at once; negative after a large request. */
+  /** The number of writes allowed right now; negative after a large request. */
   #tokens: number;
   #at: number;
-  /** Until this time, the tokens are promised to the retries of rejected writes. */
+  /** The next free retry time. Earlier times were already given to rejected writes. */
   #promisedAt = 0;
 
   constructor(perSecond: number, now: number) {

@@ -25,7 +25,9 @@ export class DroppedMachines {
     return isNew;
   }
 
-  /** The reason why a range will have no more events; undefined if it may have some. */
+  /**
+   * If the range holds only events of a dropped machine, returns the reason for ending its watch.
+   */
   endOf({ start, end }: KeyRange): string | undefined {
     const { dropped } = this.#source.machines;
     const machine = dropped.size === 0 ? undefined : machineOfEvents(start);

@@ -25,7 +25,7 @@ const PREVIOUS = 4;
 const FIRST_CAUSE = 8;
 const ANY_CAUSE = 0x1fff_fff8;
 const ALL_EVENTS = PUTS | DELETES | ANY_CAUSE;
-/** Includes broken locks: see `withBrokenLocks`. */
+/** The flag of a watch that `withBrokenLocks` has extended. */
 const BROKEN_LOCKS = 0x2000_0000;
 
 /** The events that a watch receives. */
@@ -49,15 +49,18 @@ export function wantsPrevious(filter: EventFilter): boolean {
 
 /**
  * Extends a watch to broken locks. From cluster level 2 on, lock queue entries are stored under
- * reserved keys, which sort before all others. So the range starts there, and unrequested events
- * are filtered out. A client that requests the cause `broken` receives a queue entry under the key
- * that it had at level 1.
+ * reserved keys, which sort before all other keys. So the range is widened to start at the reserved
+ * keys, and `shownWithLocks` filters out the unrequested events. The client receives a queue entry
+ * under the key that the entry had at level 1.
  */
 export function withBrokenLocks({ start, end, filter }: WatchSelection): WatchSelection {
   return { start: PLACE_PREFIX + start, end, filter: (filter | BROKEN_LOCKS) as EventFilter };
 }
 
-/** Converts the event for such a watch; returns undefined for an event that it did not request. */
+/**
+ * Converts an event for a watch that `withBrokenLocks` has extended. Returns undefined for an event
+ * that the client did not request.
+ */
 function shownWithLocks({ start, end }: KeyRange, event: KeyEvent): KeyEvent | undefined {
   const { record, previous, cause } = event;
   const place = isReserved(record.key) && cause === 'broken' ? placeInKey(record.key) : undefined;
@@ -69,7 +72,10 @@ function shownWithLocks({ start, end }: KeyRange, event: KeyEvent): KeyEvent | u
   return { ...event, record: renamed(record, key), previous: previous && renamed(previous, key) };
 }
 
-/** Copies the value: the event may be encoded after the store has reused that memory. */
+/**
+ * Returns the record under another key. The value is copied, since the event may be encoded after
+ * the store has reused that memory.
+ */
 function renamed(record: KeyRecord, key: string): KeyRecord {
   const { createRevision, modRevision, version, session, expiresAt, node, time } = record;
   const value = new Uint8Array(record.value);

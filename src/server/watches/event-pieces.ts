@@ -18,9 +18,11 @@ export interface EventPiece {
   readonly withPrevious: boolean;
   /** The approximate length when encoded. */
   readonly bytes: number;
-  /** Encoded for the first watch that receives it; undefined if it is too large. */
+  /**
+   * The encoded events, shared by all watches. Undefined before encoding, or if they are too large.
+   */
   payload: Uint8Array | undefined;
-  /** The steps of the encoding, and whether all are done. */
+  /** The generator of an encoding in progress. `isEncoded` is set when it has finished. */
   encoding: Iterator<undefined, Uint8Array | undefined, undefined> | undefined;
   isEncoded: boolean;
 }
@@ -29,7 +31,8 @@ export interface EventPiece {
 const EVENT_OVERHEAD_BYTES = 64;
 
 /**
- * Ends a piece after the revision with which it reaches `pieceBytes`. A revision is never split.
+ * Splits revisions into pieces. A piece ends with the revision that brings it to `pieceBytes`, so a
+ * revision is never split.
  */
 export function splitPieces(
   revisions: readonly RevisionEvents[],

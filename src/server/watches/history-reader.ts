@@ -23,7 +23,7 @@ export type WatchSource = Pick<
 export type HistorySlice =
   | {
       readonly type: 'events';
-      /** Undefined when nothing in the range changed. */
+      /** The events that were read; undefined if nothing in the range changed. */
       readonly piece: EventPiece | undefined;
       /** The first revision that was not read. */
       readonly next: number;
@@ -39,7 +39,9 @@ interface Gathering {
   readonly resumeAt: number;
 }
 
-/** The number of revisions with changes in one read from history, before they are split. */
+/**
+ * The most revisions with changes that one read from history returns. They are then split by size.
+ */
 const REVISIONS_PER_SLICE = 512;
 /** The cache holds at most this many slices, and at most `maxKeptBytes`. */
 const MAX_KEPT_SLICES = 256;
@@ -65,7 +67,7 @@ export class HistoryReader {
     this.#maxKeptBytes = maxKeptBytes;
   }
 
-  /** Reads from revision `from` on, which may be compacted. */
+  /** Returns the slice that starts at revision `from`, or `compacted` if that revision is gone. */
   read(selection: WatchSelection, from: number): HistorySlice {
     const kept = this.#kept.get(cacheKeyOf(selection, from));
     return kept === undefined || kept.type === 'gathering'
@@ -129,7 +131,8 @@ export class HistoryReader {
       return { type: 'events', piece, next: isLast ? part.next : piece.through + 1 };
     });
     const [first = { type: 'events', piece: undefined, next: part.next } as const] = slices;
-    // In reverse order, so that the slices needed next are kept if there are too many.
+    // Cache in reverse order: the oldest entries are evicted first, and the early slices are needed
+    // next.
     for (let i = slices.length - 1; i > 0; i--) {
       const piece = pieces[i - 1];
       if (piece !== undefined) this.#keep(cacheKeyOf(selection, piece.through + 1), slices[i]!);
@@ -144,7 +147,8 @@ export class HistoryReader {
     this.#keptBytes += bytesOf(slice);
     for (const [oldest, kept] of this.#kept) {
       if (this.#kept.size <= MAX_KEPT_SLICES && this.#keptBytes <= this.#maxKeptBytes) return;
-      // A large slice takes many iterations to read and encode, and would restart if evicted.
+      // Never evict a slice that is partly read or encoded: that takes many event loop iterations,
+      // and would have to start over.
       if (oldest !== cacheKey && !isUnderWay(kept)) this.#drop(oldest);
     }
   }
@@ -157,7 +161,10 @@ export class HistoryReader {
   }
 }
 
-/** Adds a part of a large revision. After the last one, the slice has the whole revision. */
+/**
+ * Appends one part of a large revision to the events read so far. After the last part, returns a
+ * finished slice with the whole revision.
+ */
 function gathered(
   before: Gathering | undefined,
   part: RevisionEvents | undefined,

@@ -25,7 +25,7 @@ export class RangeIndex<T extends KeyRange> {
     return this.#alike.get(range.start)?.find(({ end }) => end === range.end);
   }
 
-  /** The range must not have an entry yet. */
+  /** Adds an entry. The index must not have one for the same range yet. */
   addRange(entry: T): void {
     const { start } = entry;
     const shape = shapeOf(entry);

@@ -24,7 +24,7 @@ interface GatheredRevision extends LargeRevision {
 export interface WatchHubOptions {
   /** Runs a callback later, after other work. */
   readonly defer: (callback: () => void) => void;
-  /** Bytes sent to a watch before its client must confirm some. */
+  /** The flow control window: the most unacknowledged bytes per watch. */
   readonly windowBytes: number;
   /** Approximate bytes of one message, and of one step through history. */
   readonly sliceBytes: number;
@@ -37,11 +37,11 @@ export interface WatchHubOptions {
 /** Slices of history read in one event loop iteration. */
 const SLICES_PER_TURN = 4;
 /**
- * The cost of a step through history in bytes: the minimum, and the part for each change read.
+ * Cost of one history read, in bytes of the catch-up budget: the minimum, and per scanned change.
  */
 const MIN_STEP_BYTES = 4096;
 const SCAN_COST_BYTES = 16;
-/** The cost of encoding a part of a large revision. */
+/** Cost charged for a step that only prepares part of a large revision and sends nothing. */
 const ENCODING_COST_BYTES = 128 * 1024;
 /** Slices of history cached for watchers that are behind. */
 const KEPT_SLICES = 32;
@@ -57,15 +57,15 @@ export class WatchHub {
   readonly #watchers = new Set<Watcher>();
   /** A round-robin queue of the watchers that are behind and can take an event now. */
   readonly #queue = new Set<Watcher>();
-  /** Revisions up to here were sent to live watchers. */
+  /** The last revision that was dispatched to live watchers. */
   #revision: number;
   /** The revision of the last mark that was sent to watches without events. */
   #marked: number;
-  /** The compaction revision at the time of that mark. */
+  /** The compaction revision when the mark `#marked` was sent. */
   #compactedAtMark: number;
   /** Watchers that asked for a mark and have not received it. */
   readonly #owedMarks = new Set<Watcher>();
-  /** The revision that is dispatched in parts, and what was read of it. */
+  /** The large revision that is being dispatched in parts, with the events read so far. */
   #large: GatheredRevision | undefined;
   #catchUpScheduled = false;
   /** The permissions against which all watches were last authorized. */
@@ -137,7 +137,7 @@ export class WatchHub {
     return this.#watchers.size;
   }
 
-  /** The client asks for a mark once it was sent everything up to `revision`. */
+  /** Sends a mark (progress notification) once all events up to `revision` have been sent. */
   markAt(watcher: Watcher, revision: number): void {
     if (watcher.state === 'ended') return;
     watcher.markWanted = Math.max(watcher.markWanted, revision, 1);
@@ -145,25 +145,25 @@ export class WatchHub {
     this.#sendOwedMark(watcher);
   }
 
-  /** The client has read this many bytes. */
+  /** Grants flow control credit for bytes that the client has read. */
   credit(watcher: Watcher, bytes: number): void {
     watcher.credit = Math.min(watcher.credit + bytes, this.#options.windowBytes);
     this.wake(watcher);
   }
 
-  /** The watcher's target may be writable again. */
+  /** Resumes a watcher whose client may be writable again. */
   wake(watcher: Watcher): void {
     if (watcher.state === 'blocked') this.#proceed(watcher);
     else if (watcher.markWanted > 0) this.#sendOwedMark(watcher);
   }
 
-  /** The client ends the watch, and receives `watchEnded` unless it had ended already. */
+  /** Cancels a watch at its client's request. Sends `watchEnded` unless it has already ended. */
   close(watcher: Watcher): void {
     if (watcher.state === 'ended') return;
     this.#end(watcher, 'stopped', 'the watch was cancelled');
   }
 
-  /** The client is gone: nothing more is sent. */
+  /** Removes a watcher without notifying its client. */
   drop(watcher: Watcher): void {
     this.#detach(watcher);
     watcher.state = 'ended';
@@ -171,7 +171,7 @@ export class WatchHub {
     this.#owedMarks.delete(watcher);
   }
 
-  /** The node stops serving. Every watch ends, with the revision from which to resume it. */
+  /** Ends every watch because the node stops serving, and reports the revision to resume from. */
   stop(why = 'the node stops'): void {
     for (const watcher of this.#watchers) {
       this.#end(watcher, 'stopped', `${why}; resume the watch at another node`);
@@ -203,7 +203,7 @@ export class WatchHub {
       if (whole) this.#dispatchBatch(applied, first, last);
       else this.#jumped(first, last);
     }
-    // Set last: a watch that its client ends during the dispatch has not received all of it.
+    // Advance last, or a watch cancelled during the dispatch would resume past unsent events.
     this.#passedTo(last);
   }
 
@@ -227,7 +227,7 @@ export class WatchHub {
     this.#passedTo(revision);
   }
 
-  /** Returns false if nothing was left to send. */
+  /** Sends the next groups their events of a large revision. Returns false if none were left. */
   #sendGathered(gathered: GatheredChanges): boolean {
     let sent = 0;
     while (sent < EVENTS_AT_ONCE) {
@@ -242,14 +242,14 @@ export class WatchHub {
   }
 
   /**
-   * Makes the watches of a group read the changes from history. Only watches that were live before
-   * the first part was read need them, and only for these are the changes complete.
+   * Moves a group's watchers to history, to get a large revision in steps. Only watchers that were
+   * live before its first part was read need it, and `events` is complete only for those.
    */
   #sendInSteps({ group, selection, revision, events }: GroupEvents): void {
     const owed = [...group.watchers].filter(({ next }) => next <= revision);
     for (const watcher of owed) this.#fallBehind(watcher, revision);
     if (!owed.some(({ state }) => state === 'queued')) return;
-    // The reader caches a slice while it is being encoded. The revision may soon be compacted.
+    // Start encoding now: that pins the slice in the cache, even if the revision is compacted.
     const piece = this.#history.keepChanges(selection, { revision, events });
     encodePiece(piece, this.#options.maxPayloadBytes);
   }
@@ -266,14 +266,14 @@ export class WatchHub {
     for (const watcher of this.#watchers) if (watcher.state === 'live') this.#mayWait(watcher);
   }
 
-  /** Returns false when the watch has ended, because it has all events of a dropped machine. */
+  /** Ends a caught-up watch if its state machine was dropped. Returns whether it stays open. */
   #mayWait(watcher: Watcher): boolean {
     const why = this.#dropped.endOf(watcher);
     if (why !== undefined) this.#end(watcher, 'no-such-machine', why);
     return why === undefined;
   }
 
-  /** A snapshot has replaced the state. The skipped changes can only be read from history. */
+  /** Moves live watchers to history after a snapshot restore has skipped `first` to `last`. */
   #jumped(first: number, last: number): void {
     for (const group of this.#live.groups()) {
       for (const watcher of group.watchers) {
@@ -320,10 +320,7 @@ export class WatchHub {
     }
   }
 
-  /**
-   * Sends a piece that is encoded. Returns false when the watch has ended, by this call or during
-   * it.
-   */
+  /** Sends an encoded piece. Returns false if the watch ended during the call. */
   #sendPiece(watcher: Watcher, piece: EventPiece): boolean {
     const { payload } = piece;
     if (payload === undefined) {
@@ -337,22 +334,22 @@ export class WatchHub {
     return watcher.state !== 'ended';
   }
 
-  /** Returns false when the watch has ended during the call. */
+  /** Sends a progress notification. Returns false if the watch ended during the call. */
   #sendMark(watcher: Watcher, revision: number): boolean {
     this.#send(watcher, markOf(revision));
     return watcher.state !== 'ended';
   }
 
   /**
-   * Ends watches whose clients may no longer read the range, even idle ones. This alone is not
-   * enough: watches that are behind keep reading while a long command is unfinished.
+   * Ends watches whose clients may no longer read the range, even idle ones. `#send` checks too,
+   * since watches that are behind keep reading history while a long command is unfinished.
    */
   #reauthorizeAll(): void {
     this.#rights = this.#source.rights;
     for (const watcher of this.#watchers) this.#mayGoOn(watcher);
   }
 
-  /** Returns false when the watch has ended, because its client may no longer read the range. */
+  /** Reauthorizes a watch if permissions have changed. Returns false if that ended the watch. */
   #mayGoOn(watcher: Watcher): boolean {
     const { rights } = this.#source;
     if (watcher.rights === rights) return true;
@@ -360,7 +357,7 @@ export class WatchHub {
     return this.#authorize(watcher);
   }
 
-  /** Ends the watches of clients that lost access without a permission change, as by expiry. */
+  /** Ends watches that lost access without a permission change, as when a login expires. */
   reauthorize(): void {
     for (const watcher of this.#watchers) this.#authorize(watcher);
   }
@@ -408,7 +405,7 @@ export class WatchHub {
     this.#proceed(watcher);
   }
 
-  /** Decides how a watcher continues that is neither live nor queued. */
+  /** Makes a blocked watcher live if it has caught up, or queues it if its client can read. */
   #proceed(watcher: Watcher): void {
     if (watcher.next > this.#source.revision) this.#goLive(watcher);
     else if (mayBeSent(watcher)) this.#enqueue(watcher);
@@ -421,7 +418,7 @@ export class WatchHub {
     if (watcher.markWanted > 0) this.#sendOwedMark(watcher);
   }
 
-  /** Only a live watcher has received everything. */
+  /** Sends a requested mark, but only to a live watcher: one that is behind may lack events. */
   #sendOwedMark(watcher: Watcher): void {
     const reached = Math.max(this.#revision, watcher.next - 1);
     if (watcher.state !== 'live' || reached < watcher.markWanted || !mayBeSent(watcher)) return;
@@ -458,7 +455,7 @@ export class WatchHub {
 
   /** Sends the next slice of history. Returns its cost, excluding the scan. */
   #step(watcher: Watcher): number {
-    // An in-process client grants credit during `send`, which must not queue the watcher.
+    // An in-process client grants credit inside `send`. This state keeps that from requeueing it.
     watcher.state = 'stepping';
     const slice = this.#history.read(watcher, watcher.next);
     if (slice.type === 'compacted') {

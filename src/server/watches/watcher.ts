@@ -26,16 +26,21 @@ export interface Watcher extends WatchSelection {
   state: 'live' | 'queued' | 'stepping' | 'blocked' | 'ended';
   /** The first revision still to be sent. While the watcher is live, this may be stale. */
   next: number;
-  /** Bytes that may be sent to it; the last message may exceed them. */
+  /** Flow control credit: the bytes that may still be sent. The last message may overdraw it. */
   credit: number;
-  /** The client asked for a mark once everything up to this revision was sent; 0: it did not. */
+  /**
+   * The revision at which the client has requested a progress notification (mark); 0 if it has not.
+   */
   markWanted: number;
 }
 
 /** Why a watch ends. */
 export type WatchEnd = Extract<Response, { readonly type: 'watchEnded' }>['code'];
 
-/** A mark is a revision without events. It shows that the client has missed nothing up to there. */
+/**
+ * Encodes a progress notification (mark): a revision without events, which shows that the client
+ * has missed nothing up to that revision.
+ */
 export function markOf(revision: number): Uint8Array {
   return encodeEvents([{ revision: revision as Revision, events: [] }]);
 }
