@@ -1,14 +1,15 @@
 /**
- * Shedding frees memory down to this fraction of the budget, since it has to scan every connection.
+ * `shed` frees memory down to this fraction of the budget. The margin makes it run rarely, since it
+ * scans every connection.
  */
 const SHED_TO = 0.9;
-/** A connection that holds less is not regarded as stalled, however long it has kept its bytes. */
+/** A connection that holds fewer bytes never counts as stalled, however long it has held them. */
 const SMALL_BYTES = 64 * 1024;
 
 /** One connection's use of a budget. */
 export interface Account {
   bytes: number;
-  /** Orders the accounts by their last progress. */
+  /** A sequence number of the connection's last progress. The lowest has stalled longest. */
   progressAt: number;
   /** Closes the connection, which sets `bytes` to 0. */
   readonly cut: (reason: string) => void;
@@ -44,8 +45,8 @@ export class ConnectionBudget {
   }
 
   /**
-   * Closes connections until the rest fits, first those that have freed nothing for longest. A
-   * connection with less than half of the average is spared: closing it would gain little.
+   * Closes connections until the budget is met, starting with those that have stalled longest. A
+   * connection that holds less than half the average is spared, since closing it frees little.
    */
   shed(accounts: readonly Account[]): void {
     if (!this.isExceeded) return;

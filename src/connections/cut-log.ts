@@ -4,7 +4,7 @@ import { clearTimeout, setTimeout } from '../system/index.ts';
 export type Log = (level: 'info' | 'warn', line: string) => void;
 
 const INTERVAL_MS = 10_000;
-/** Further kinds share one summary. */
+/** The most kinds of entries that are summarized separately. Further kinds share one summary. */
 const MAX_KINDS = 64;
 const OTHER_KINDS = '';
 const MAX_LINE_CHARS = 1_000;
@@ -53,7 +53,7 @@ export class CutLog {
     this.#log(entry.level, oneLine(entry.line, MAX_LINE_CHARS));
   }
 
-  /** Logs the summaries that are due. No timer is left afterwards. */
+  /** Logs a summary for each kind with omitted lines, and cancels the timer. */
   flush(): void {
     clearTimeout(this.#timer);
     this.#timer = undefined;

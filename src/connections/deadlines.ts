@@ -10,13 +10,17 @@ const CLOSING_MS = 2_000;
 /** Replaces `clientStallMs` while more than `maxOutputBytes` are unread. */
 const OVERFULL_STALL_MS = 5_000;
 /**
- * A slower transfer uses up its deadline, so that trickling bytes cannot keep a connection open.
+ * The minimum transfer rate. A slower transfer eventually times out, so that trickling bytes cannot
+ * keep a connection open.
  */
 const MIN_BYTES_PER_MS = 1;
 
 /** What a deadline depends on, beside the phase and the limits. */
 export interface DeadlineFactors {
-  /** The port is for browsers, which may ask their user for a certificate during the handshake. */
+  /**
+   * Whether the port serves browsers. Their TLS handshake gets more time, since they may ask their
+   * user to pick a certificate.
+   */
   readonly isHttpPort: boolean;
   readonly idleMs: number | undefined;
   readonly unreadBytes: number;
@@ -74,7 +78,7 @@ export function timeoutReason(
   }
 }
 
-/** Measures how long a connection has kept the node waiting for one thing. */
+/** Measures how long a connection has kept the node waiting in the same phase and step. */
 export class WaitClock {
   #last: Activity | undefined = undefined;
   waitedMs = 0;

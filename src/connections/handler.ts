@@ -1,9 +1,12 @@
-/** What the tracker needs to know from the code that speaks a protocol on a connection. */
+/** The interface between the connection tracker and the protocol handler of a connection. */
 
 /** `unknown` until the first bytes have arrived. `http` is the live page, probes and metrics. */
 export type Protocol = 'unknown' | 'native' | 'grpc' | 'json' | 'http' | 'peer';
 
-/** What the node waits for. Every phase but `busy` has a deadline: see `deadlines.ts`. */
+/**
+ * What the node is waiting for on a connection. Every phase but `busy` has a deadline: see
+ * `deadlines.ts`.
+ */
 export type Phase =
   /** The end of the TLS handshake. */
   | 'handshake'
@@ -15,16 +18,19 @@ export type Phase =
   | 'body'
   /** Nothing: the node is working on a request or serving a watch. */
   | 'busy'
-  /** The client, to read a response. */
+  /** Waiting for the client to read a response. */
   | 'response'
   /** The next request. */
   | 'idle'
-  /** The other side, to close a connection that the node has rejected or ended. */
+  /** Waiting for the other side to close a connection that the node has rejected or ended. */
   | 'closing';
 
 export interface Activity {
   readonly phase: Phase;
-  /** Identifies the wait within its phase, such as a request's number. A change restarts it. */
+  /**
+   * Distinguishes waits within a phase, for example by request number. A change restarts the
+   * deadline.
+   */
   readonly step: number;
   /** A count of bytes whose growth extends the deadline. */
   readonly progressBytes?: number;
@@ -36,23 +42,32 @@ export interface Activity {
  */
 export type CutCause = Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
 
-/** The tracker polls a handler, so requests that complete at once cost it nothing. */
+/**
+ * Reports a connection's phase and memory use. The tracker polls these instead of being notified,
+ * so requests that complete at once add no tracking cost.
+ */
 export interface ProtocolHandler {
   readonly protocol: Protocol;
-  /** Memory that incomplete requests take. */
+  /** The bytes buffered for incomplete requests. */
   readonly inputBytes: number;
-  /** Responses that have not been passed to the socket yet. */
+  /** The bytes of responses that have not been passed to the socket yet. */
   readonly outputBytes: number;
   /** An estimate of the heap that streams and open requests take. */
   readonly heapBytes: number;
   /** A shorter deadline than `clientIdleMs` for the phase `idle`. */
   readonly idleMs?: number;
-  /** The tracker itself notices unsent bytes in the socket, and a socket that was ended. */
+  /**
+   * Returns the current phase. It need not reflect unsent bytes in the socket, or an ended socket:
+   * the tracker detects both itself.
+   */
   activity(): Activity;
   /** Names the client in the log; by default its address is used. */
   describe?(): string;
   /** Pings an idle client, well before its deadline. */
   probe?(): void;
-  /** Sends the reason if the protocol can, and frees all memory. The socket is closed next. */
+  /**
+   * Called before the socket is closed by force. Must free the handler's memory, and should send
+   * the client the reason if the protocol allows.
+   */
   onCut(cause: CutCause, reason: string): void;
 }

@@ -13,7 +13,10 @@ export interface BodyPart {
   readonly isLast: boolean;
 }
 
-/** Both methods reject when too much is buffered, or when the body is truncated. Use only one. */
+/**
+ * A request body, read either whole or as a stream, never both. Both methods reject when too much
+ * is buffered, or when the body is truncated.
+ */
 export interface HttpBody {
   /** Resolves to the whole body. */
   bytes(): Promise<Buffer>;
@@ -24,18 +27,25 @@ export interface HttpBody {
   next(usedBytes: number): Promise<BodyPart>;
 }
 
-/** Nothing here throws, and nothing has an effect once the response has ended. */
+/**
+ * The response to an HTTP request. No method throws, and none has an effect after the response
+ * ends.
+ */
 export interface HttpResponse {
   readonly hasBegun: boolean;
   readonly hasEnded: boolean;
-  /** @param isStream the client may read as slowly as it likes, if its protocol has flow control */
+  /**
+   * Sends the status and the headers.
+   * @param isStream whether the client may read arbitrarily slowly, if its protocol has flow
+   * control
+   */
   begin(status: number, headers: Readonly<Record<string, string>>, isStream?: boolean): void;
   /** `sent` is called once the bytes have been sent. */
   write(bytes: Uint8Array, sent?: () => void): void;
   end(bytes?: Uint8Array, sent?: () => void): void;
   /** Signals to the client that the response is incomplete. */
   abort(reason: string): void;
-  /** The connection ends after this response. Call it before `begin`. */
+  /** Closes the connection after this response. Call it before `begin`. */
   closeConnection(): void;
   /** Calls `listener` once the response has been sent, or the client has cancelled it. */
   onClose(listener: () => void): void;

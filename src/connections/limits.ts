@@ -1,6 +1,8 @@
 import { descriptorLimit } from './descriptors.ts';
 
-/** What the connections of one node may use. `ServiceLimits` describes those that users set. */
+/**
+ * Resource limits for all connections of one node. `ServiceLimits` documents the configurable ones.
+ */
 export interface ConnectionLimits {
   readonly maxClients: number;
   readonly maxClientsPerAddress: number;
@@ -15,12 +17,17 @@ export interface ConnectionLimits {
    * closed.
    */
   readonly maxPendingConnections: number;
-  /** For a TLS handshake on the node's port, and again for the hello. */
+  /**
+   * The timeout of a TLS handshake on the node's port, and separately of the hello that follows.
+   */
   readonly handshakeTimeoutMs: number;
 }
 
 const MAX_PENDING_CONNECTIONS = 2048;
-/** The other descriptors are for admitted clients, peers and the store. */
+/**
+ * The share of the process's file descriptors that pending connections may use. The rest is for
+ * admitted clients, peers and the store.
+ */
 const PENDING_SHARE_OF_DESCRIPTORS = 1 / 4;
 
 export function withDefaults(limits: Partial<ConnectionLimits>): ConnectionLimits {

@@ -1,10 +1,10 @@
 /**
- * Spreads the requests of clients over turns of the event loop.
+ * Spreads the requests of clients over turns (iterations) of the event loop.
  *
  * A client may send ten thousand requests at once. Handling one takes 5 to 10 us, so all of them
  * would block the node for up to 100 ms. After about a thousand, clients that have sent more wait
- * for later turns. Meanwhile the node serves its peers and other clients. Time spent on parsing and
- * the bytes of large results count against a turn, too.
+ * for later turns. Meanwhile the node serves its peers and other clients. Parsing time and the
+ * bytes of large results count against a turn's budget too.
  */
 import { machineClock, setImmediate } from '../system/index.ts';
 
@@ -19,9 +19,15 @@ export const GROUP_SIZE = 32;
 
 /** The budget for query results in one event loop turn, for all clients. */
 const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
-/** Smaller results are not counted: the number of waiting reads bounds their sum. */
+/**
+ * Smaller results are not charged to the budget: the limit on waiting reads already bounds their
+ * total size.
+ */
 const LARGE_RESULT_BYTES = 4096;
-/** The time budget for queries in one turn. Quick ones are not counted, for the same reason. */
+/**
+ * The time budget for queries in one event loop turn. Queries faster than `SLOW_QUERY_MS` are not
+ * charged: the limit on waiting reads already bounds their total time.
+ */
 const QUERY_MS_PER_TURN = 10;
 const SLOW_QUERY_MS = 0.02;
 
@@ -42,14 +48,14 @@ export class PacedRequests {
     this.#defer = defer;
   }
 
-  /** Counts a group that is being handled. Returns whether this turn has capacity for more. */
+  /** Charges `size` requests to this event loop turn. Returns whether its budget allows more. */
   hasCapacityAfterGroup(size: number = GROUP_SIZE): boolean {
     this.#schedule();
     this.#handled += size;
     return this.hasCapacity;
   }
 
-  /** Counts work that took this long. */
+  /** Charges work that took `elapsedMs` to this event loop turn. */
   spendMs(elapsedMs: number): void {
     this.#schedule();
     this.#handled += elapsedMs * REQUESTS_PER_MS;
@@ -107,7 +113,8 @@ export class PacedRequests {
     this.turn += 1;
     let done = 0;
     try {
-      // A connection that waits again goes to the end, and may run again in this turn.
+      // A callback that calls `wait` again joins the end of the queue, and may run again in this
+      // turn.
       while (done < this.#waiting.length && this.hasCapacity) this.#waiting[done++]!();
     } finally {
       this.#waiting = this.#waiting.slice(done);

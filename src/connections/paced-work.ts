@@ -1,8 +1,11 @@
 import type { PacedRequests } from './paced-requests.ts';
 
-/** Parsing a shorter message takes a fraction of a millisecond, whatever it contains. */
+/**
+ * Messages below this size count as small: parsing one takes a fraction of a millisecond, whatever
+ * it contains.
+ */
 export const SMALL_MESSAGE_BYTES = 1024;
-/** Added to each measurement, for the promises around the work. */
+/** Added to each job's measured time, to cover the promise handling that the measurement misses. */
 const OVERHEAD_MS = 0.06;
 
 interface Job {
@@ -50,7 +53,8 @@ export class PacedWork {
   }
 
   /**
-   * One small message per turn never waits, so that expensive requests do not delay lease renewals.
+   * Whether a message may be handled without queueing. Even when the budget is spent, one small
+   * message per turn may, so that expensive requests do not delay lease renewals.
    */
   #mayRunNow(bytes: number): boolean {
     if (this.#pace.hasCapacity) return true;

@@ -13,30 +13,34 @@ import {
 import type { TrackedConnection } from './tracked-connection.ts';
 import type { ConnectionTracker } from './tracker.ts';
 
-/** PEM texts of the node. */
+/** The node's TLS key, certificate and CA, in PEM format. */
 export interface PortTls {
   readonly key: string;
   readonly cert: string;
   readonly ca?: string;
-  /** Calls `listener` when these texts have been replaced. */
+  /**
+   * Calls `listener` whenever the key or a certificate is renewed. Returns a function that
+   * unsubscribes.
+   */
   onRenewal?(listener: () => void): () => void;
 }
 
 export interface PortOptions {
   readonly where: HostAndPort;
   readonly tracker: ConnectionTracker;
-  /** The port is for HTTP alone. */
+  /** Whether the port serves only HTTP. */
   readonly isHttp: boolean;
   readonly tls: PortTls | undefined;
   /**
-   * Requests a client certificate. `accepted` has to check it: TLS would reject without a reason.
+   * Whether to request a client certificate. `accepted` must verify it, since a rejection by TLS
+   * itself would give the client no reason.
    */
   readonly requestCert: boolean;
-  /** For ALPN, in the order of preference. */
+  /** The ALPN protocols to offer, in order of preference. */
   readonly protocols?: readonly string[] | undefined;
-  /** Receives each connection, with TLS after its handshake. */
+  /** Receives each new connection; on a TLS port, after the handshake. */
   readonly accepted: (connection: TrackedConnection) => void;
-  /** The system could not accept a connection. */
+  /** Called when the operating system fails to accept a connection. */
   readonly failed?: (error: Error) => void;
 }
 
@@ -51,7 +55,10 @@ export class Port {
   readonly #options: PortOptions;
   readonly #server: Server;
   readonly #open = new Set<TrackedConnection>();
-  /** By endpoints, the only thing that links a TLS socket to the TCP socket below it. */
+  /**
+   * Connections in their TLS handshake, keyed by their endpoint addresses: nothing else links a TLS
+   * socket to its underlying TCP socket.
+   */
   readonly #inHandshake = new Map<string, TrackedConnection>();
 
   constructor(options: PortOptions) {
@@ -152,7 +159,10 @@ export class Port {
     return server;
   }
 
-  /** Undefined if the other side is gone already. */
+  /**
+   * Removes a TLS socket's connection from `#inHandshake` and returns it; undefined if the other
+   * side has already disconnected.
+   */
   #endHandshake(socket: Socket): TrackedConnection | undefined {
     if (socket.remoteAddress === undefined) return undefined;
     const key = endpointsOf(socket);

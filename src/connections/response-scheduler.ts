@@ -1,7 +1,10 @@
 import { MIB } from '../base/index.ts';
 import type { ConnectionBudget } from './connection-budget.ts';
 
-/** The backlog that a large response reserves: enough for the largest value in base64. */
+/**
+ * The bytes of the backlog budget that one large response reserves: enough for the largest value in
+ * base64.
+ */
 const PIECE_BYTES = 2 * MIB;
 /** The share of each budget that all large responses may reserve. */
 const SHARE = 1 / 2;
@@ -30,14 +33,14 @@ interface Queue extends Reserved {
 }
 
 /**
- * Starts large responses while the budgets have capacity for them, so that they wait instead of
- * getting connections closed. One response may always start, and connections are served
- * round-robin.
+ * Admits large responses only while the memory budgets have capacity, so that they wait instead of
+ * exceeding a budget, which would close connections. One response may always run, and connections
+ * are served round-robin.
  */
 export class ResponseScheduler {
   readonly #backlog: ConnectionBudget;
   readonly #heap: ConnectionBudget;
-  /** By connection, in round-robin order. */
+  /** Each connection's queue of responses, in round-robin order. */
   readonly #queues = new Map<object, Queue>();
   readonly #all: Reserved = { count: 0, heapBytes: 0 };
 
@@ -56,7 +59,7 @@ export class ResponseScheduler {
     return this.#queues.get(connection)?.heapBytes ?? 0;
   }
 
-  /** `begin` may be called before this returns. */
+  /** Queues a response. Its `begin` may be called before this returns. */
   add(connection: object, response: LargeResponse): void {
     const empty = { count: 0, heapBytes: 0, waiting: new Set(), begun: new Set() } as Queue;
     const queue = this.#queues.get(connection) ?? empty;
@@ -65,7 +68,7 @@ export class ResponseScheduler {
     this.#beginNext();
   }
 
-  /** The response was sent, or is not needed any more. */
+  /** Removes a response that was sent or is no longer needed, and frees its reservation. */
   remove(connection: object, response: LargeResponse): void {
     const queue = this.#queues.get(connection);
     if (queue === undefined) return;

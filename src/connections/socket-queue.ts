@@ -10,8 +10,8 @@ interface Internals {
 }
 
 /**
- * The bytes that the operating system has taken. The count also grows within one large write.
- *
+ * Returns how many bytes the operating system has accepted for sending. The count also grows during
+ * one large write.
  * @param tcp the TCP socket below `socket`, or `socket` itself without TLS
  */
 export function sentBytes(socket: Socket, tcp: Socket): number {

@@ -21,14 +21,17 @@ const PROBE_AT = 0.6;
 const HANGING_PHASES: ReadonlySet<Phase> = new Set(['headers', 'body', 'response', 'closing']);
 const HANGING_AFTER_MS = 1_000;
 
-/** The tracker, as its connections need it. */
+/** The part of `ConnectionTracker` that a connection uses. */
 export interface ConnectionOwner {
   readonly limits: ConnectionLimits;
   readonly backlog: ConnectionBudget;
   readonly heap: ConnectionBudget;
   readonly pace: PacedRequests;
   readonly responses: ResponseScheduler;
-  /** Returns why the client is rejected; undefined if it counts as a client now. */
+  /**
+   * Admits the connection as a client and returns undefined, or returns the reason for rejecting
+   * it.
+   */
   admit(connection: TrackedConnection): string | undefined;
   admitPeer(connection: TrackedConnection): void;
   /** Closes connections if a budget is exceeded. */
@@ -38,10 +41,13 @@ export interface ConnectionOwner {
   closed(connection: TrackedConnection): void;
 }
 
-/** Memory held outside the handler, such as by watches. Its owners add and subtract. */
+/**
+ * Memory that a connection uses outside its protocol handler, such as for watches. The code that
+ * holds the memory updates these counts.
+ */
 interface Tally {
   backlogBytes: number;
-  /** Events that wait to be encoded. They are part of the backlog. */
+  /** The bytes of watch events that wait to be encoded. They count against the backlog budget. */
   eventBytes: number;
   heapBytes: number;
 }
@@ -64,7 +70,7 @@ export class TrackedConnection {
   readonly backlog: Account;
   readonly heap: Account;
   readonly tally: Tally = { backlogBytes: 0, eventBytes: 0, heapBytes: 0 };
-  /** Called when the backlog was counted and has changed. */
+  /** Called when `measure` finds that the connection's backlog has changed. */
   onBacklog: (() => void) | undefined = undefined;
   readonly #owner: ConnectionOwner;
   readonly #tcp: Socket;
@@ -131,20 +137,24 @@ export class TrackedConnection {
     return HANGING_PHASES.has(activity.phase) && this.#clock.continues(activity);
   }
 
-  /** The TLS handshake is over. */
+  /** Switches to the TLS socket once the handshake is complete. */
   secured(socket: Socket): void {
     this.#socket = socket;
     this.#opening = 'hello';
     this.#follow(socket);
   }
 
-  /** A peer's hello has arrived. The transport decides about it within a deadline of its own. */
+  /**
+   * Suspends the deadline once a peer's hello has arrived. The transport accepts or rejects the
+   * peer within its own deadline.
+   */
   introduced(): void {
     this.#opening = 'busy';
   }
 
   /**
-   * The transport has accepted a peer. The transport checks its liveness, and no limit closes it.
+   * Marks the connection as an accepted peer. No deadline or limit closes it from now on: the
+   * transport checks its liveness.
    */
   admitPeer(): void {
     this.#isPeer = true;
@@ -164,9 +174,9 @@ export class TrackedConnection {
   }
 
   /**
-   * The other side is being sent a rejection, and has to close soon.
-   *
-   * @param line for the log; undefined if the caller logs the rejection
+   * Marks the connection as rejected, which gives the other side a short time to close it. The
+   * caller sends the rejection.
+   * @param line the line to log; undefined if the caller logs the rejection
    */
   reject(line?: string): void {
     this.#isRejected = true;
@@ -182,13 +192,16 @@ export class TrackedConnection {
     this.#socket.destroy();
   }
 
-  /** Recounts the memory. Call it after memory has grown. It may close any connection. */
+  /**
+   * Recounts this connection's memory and enforces the budgets, which may close any connection.
+   * Call it after memory use has grown.
+   */
   account(): void {
     this.measure();
     this.#owner.enforceBudgets();
   }
 
-  /** Changes the tally, and recounts the memory. Growth may close any connection. */
+  /** Adds `bytes` to the tally, and recounts the memory. An increase may close any connection. */
   count(what: keyof Tally, bytes: number): void {
     this.tally[what] += bytes;
     if (bytes > 0) this.account();
@@ -204,8 +217,9 @@ export class TrackedConnection {
   }
 
   /**
-   * Why the client may not open another watch; undefined if it may. One connection gets at most
-   * half of the heap budget. Unlike `account`, this closes no connection before it returns.
+   * Returns why the client may not open another watch, or undefined if it may. One connection gets
+   * at most half of the heap budget. Unlike `account`, this never closes a connection
+   * synchronously.
    */
   checkHeap(): string | undefined {
     this.measure();
@@ -228,7 +242,7 @@ export class TrackedConnection {
     const { tally } = this;
     const handler = this.#handler;
     const { unreadBytes } = this;
-    // Without a handler, what has arrived is part of a hello, or is dropped after a rejection.
+    // Without a handler, at most a hello is buffered: input after a rejection is discarded.
     const keptBytes = handler?.inputBytes ?? Math.min(socket.bytesRead, MAX_HELLO_BYTES);
     const inputBytes = keptBytes + socket.readableLength;
     const queuedBytes = this.work.waitingBytes + tally.backlogBytes + tally.eventBytes;
@@ -276,7 +290,8 @@ export class TrackedConnection {
   #follow(socket: Socket): void {
     bySocket.set(socket, this);
     socket.once('close', () => this.#release());
-    // Most errors have already closed the socket, but too many TLS renegotiations do not.
+    // Most errors close the socket by themselves, but the error for too many TLS renegotiations
+    // does not.
     socket.on('error', (error) => {
       if (!socket.destroyed) this.cut('protocol', error.message.trim());
     });

@@ -24,7 +24,10 @@ import { TrackedConnection, type ConnectionOwner } from './tracked-connection.ts
 const MAX_CHECK_INTERVAL_MS = 250;
 const MIN_CHECK_INTERVAL_MS = 5;
 const CHECKS_PER_DEADLINE = 8;
-/** Admitted clients have names, so more of them get a line of their own. */
+/**
+ * Disconnects of one kind that are logged individually for admitted clients, whose lines name the
+ * client. Other connections get one line before the summary.
+ */
 const LINES_FOR_CLIENTS = 5;
 
 export class ConnectionTracker implements ConnectionOwner {
@@ -48,7 +51,7 @@ export class ConnectionTracker implements ConnectionOwner {
   #isEnforcing = false;
   #rejected = 0;
 
-  /** @param limits limits for clients that are left out are infinite */
+  /** @param limits omitted client limits default to `Infinity` */
   constructor(log: Log, limits: Partial<ConnectionLimits> = {}) {
     this.limits = withDefaults(limits);
     const { maxBacklogBytes, maxHeapBytes, clientStallMs, clientIdleMs } = this.limits;
@@ -116,7 +119,7 @@ export class ConnectionTracker implements ConnectionOwner {
     return `this node has ${most}, the limit (maxClientsPerAddress): close some, or share one`;
   }
 
-  /** Closes one hung client, if that makes capacity for a new client from `host`. */
+  /** Closes one hung client, if that frees a slot for a new client from `host`. */
   #displaceHanging(host: string): void {
     const isHostFull = this.#clients.of(host).size >= this.limits.maxClientsPerAddress;
     for (const client of this.#hanging) {
@@ -161,7 +164,7 @@ export class ConnectionTracker implements ConnectionOwner {
       description === undefined
         ? `closed a connection from ${host}${over}: ${reason}`
         : `${description} disconnected: ${reason}`;
-    // Browsers and pools open connections that they never use.
+    // Log these at `info` only: browsers and connection pools open connections that they never use.
     const isHarmless = cause === 'idle' || (socket.bytesRead === 0 && cause !== 'capacity');
     this.#log.write({
       level: isHarmless ? 'info' : 'warn',
@@ -216,7 +219,8 @@ export class ConnectionTracker implements ConnectionOwner {
     const plannedAt = machineClock.now();
     this.#timer = setTimeout(() => {
       this.#timer = undefined;
-      // A stall of this process does not count against its clients' deadlines.
+      // Cap the elapsed time, so that a stall of this process does not count against clients'
+      // deadlines.
       this.#check(Math.min(machineClock.now() - plannedAt, 2 * this.#intervalMs));
       this.#scheduleCheck();
     }, this.#intervalMs).unref();
@@ -232,7 +236,9 @@ export class ConnectionTracker implements ConnectionOwner {
   }
 }
 
-/** Lines that differ only in their numbers are of one kind. */
+/**
+ * Returns the key by which log lines are rate-limited. Lines that differ only in numbers share it.
+ */
 function kindOf(source: string, text: string): string {
   return `${source} ${text.slice(0, 200).replace(/\d+/g, '')}`;
 }

@@ -33,11 +33,11 @@ const Kind = { metadata: 1, chunk: 2, end: 3 } as const;
 
 /** The origin of a backup, and when it was taken. */
 export interface BackupMetadata extends BackupOrigin {
-  /** When the backup was taken, by that machine's clock, in ms since 1970. */
+  /** When the backup was taken, in ms since 1970, by the clock of the machine that saved it. */
   readonly savedAt: number;
 }
 
-/** Clients of etcd expect the length of a snapshot to be a multiple of this, and then its hash. */
+/** etcd clients expect a snapshot to be a multiple of this many bytes, followed by its hash. */
 const SECTOR_BYTES = 512;
 const HASH_BYTES = 32;
 
@@ -61,7 +61,10 @@ export async function* encodeBackup(
   yield frame(Kind.end, hash.digest());
 }
 
-/** Appends to a backup what clients of etcd check: zeros, and the SHA-256 of all before it. */
+/**
+ * Appends the trailer that etcd clients verify: zero padding up to a multiple of `SECTOR_BYTES`,
+ * then the SHA-256 of all preceding bytes.
+ */
 export async function* sealBackup(backup: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
   const hash = createHash('sha256');
   let length = 0;

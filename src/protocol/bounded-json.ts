@@ -1,4 +1,4 @@
-/** Parses JSON from clients, whose cost `JSON.parse` alone does not bound. */
+/** Parses JSON from clients with limits on depth and size, which `JSON.parse` lacks. */
 import { endOfJsonString, MalformedBytesError, messageOf } from '../base/index.ts';
 
 export interface JsonBounds {
@@ -23,13 +23,15 @@ const NINE = 0x39;
 const LONG_NUMBER = /^-?[1-9]\d{15,}$/;
 const MIN_LONG_NUMBER_BYTES = 16;
 const MAX_NUMBER_BYTES = 100;
-/** No request has an object with this many members. A large one is slow to build and to walk. */
+/**
+ * The most members of one object. No valid request has as many, and large objects are slow to build
+ * and traverse.
+ */
 const MAX_MEMBERS = 256;
 const IN_NUMBER: ReadonlySet<number> = new Set(Buffer.from('0123456789+-.eE'));
 
 /**
- * Checks the bounds in one pass that builds nothing, and parses only then.
- *
+ * Parses JSON, after checking the bounds in one pass that builds no values.
  * @throws MalformedBytesError
  */
 export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown {
@@ -43,7 +45,7 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
   }
 }
 
-/** Returns the offsets at which long numbers need quotes. */
+/** Throws if the JSON exceeds the bounds. Returns the offsets at which long numbers need quotes. */
 function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
   const quotes: number[] = [];
   /** The member count so far of each open array or object. */
@@ -69,7 +71,7 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
       const end = endOfNumber(bytes, at);
       if (keepsLongNumbers === true && isLongNumber(bytes, at, end)) quotes.push(at, end);
       at = end - 1;
-      // Only invalid JSON has more numbers than values.
+      // Count numbers too, which bounds invalid JSON that has many numbers without commas.
       values = Math.max(values, ++scalars);
     }
     if (values > maxValues) throw beyond(`with over ${maxValues} values`);

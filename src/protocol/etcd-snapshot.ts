@@ -1,4 +1,4 @@
-/** Recognises snapshots of etcd, which only a restore reads. */
+/** Recognises etcd's snapshot files. Holdfast reads them only to restore a cluster. */
 
 /** An etcd database has this number after the header of its first page. */
 const MAGIC = Buffer.from('edda0ced', 'hex');

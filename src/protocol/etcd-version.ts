@@ -1,9 +1,9 @@
 import { HoldfastError } from '../base/index.ts';
 
 /**
- * The etcd version whose API clients may expect. They read it from `/version` or `Status` before
- * they choose which features to use. Kubernetes relies on requested progress notifications from
- * 3.5.13 on, and `kubeadm` requires 3.5.24.
+ * The etcd version that a node reports by default. Clients read it from `/version` or `Status` to
+ * choose which features to use. Kubernetes relies on requested progress notifications from 3.5.13
+ * on, and `kubeadm` requires 3.5.24.
  */
 export const ETCD_VERSION = '3.5.24';
 

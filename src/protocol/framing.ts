@@ -22,7 +22,7 @@ export function frameRequest(
   return frames.end(REQUEST_FRAME, requestPayload(request));
 }
 
-/** Adds a response in the same way. `version` is that of the client protocol on this connection. */
+/** Like `frameRequest`, for a response. `version` is the connection's client protocol version. */
 export function frameResponse(
   frames: FrameTarget,
   response: Response,

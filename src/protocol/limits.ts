@@ -12,10 +12,11 @@ export const MAX_DIAGNOSTIC_MS = 60_000;
 export const WATCH_WINDOW_BYTES: number = MIB;
 
 /**
- * The longest frame between a client and a node. It fits more than a transaction reads by default.
+ * The longest frame between a client and a node. It exceeds the default limit on what one
+ * transaction may read.
  */
 export const MAX_FRAME_BYTES: number = 32 * MIB;
-/** The longest frame for release 0.1.0, and for messages with events. */
+/** The longest frame that release 0.1.0 accepts. Watch events keep this limit in all releases. */
 export const FIRST_MAX_FRAME_BYTES: number = 16 * MIB;
 
 /** The longest frame that either side accepts in this version of the client protocol. */
@@ -34,7 +35,7 @@ export const MAX_ADDRESS_BYTES = 320;
 /** The longest name of a user in a login. The registry allows no longer ones. */
 export const MAX_LOGIN_NAME_CHARS = 255;
 /**
- * The longest `start` and `end` of a watch, and the longest lock name. It fits any key plus one
- * byte.
+ * The longest `start` and `end` of a watch, and the longest lock name: the longest possible key
+ * plus one byte.
  */
 export const MAX_WATCH_BOUND_BYTES = 65_536;

@@ -5,7 +5,7 @@ import type { PasswordHash } from '../wire/index.ts';
 /** The kind of secret that a client proves it knows. A certificate needs no login step. */
 export type SecretType = 'password' | 'token';
 
-/** See `src/wire/password-proof.ts`. */
+/** A client's message in the challenge-response login; see `src/wire/password-proof.ts`. */
 export type LoginStep =
   /** The response is a challenge. `name` is the user's name, or the id of the token. */
   | {
@@ -42,7 +42,7 @@ export function writeLoginStep(writer: ByteWriter, step: LoginStep): void {
   else writer.u8(BEGIN).u8(WAYS.indexOf(step.way)).text(step.name).bytes(step.nonce);
 }
 
-/** Returns undefined for what a later release has added. */
+/** Reads a login step. Returns undefined for a step or secret type added by a later release. */
 export function readLoginStep(reader: ByteReader): LoginStep | undefined {
   const type = reader.u8();
   if (type === PROVE) return { type: 'prove', proof: reader.bytes() };

@@ -38,9 +38,9 @@ export function mayHoldMore(version: number): boolean {
 }
 
 /**
- * Ends the fields of a message. The registry's bytes follow, up to the end of the message. From
- * version 6 on, the two are separated by a length and that many bytes of fields from a later
- * release. This release adds none, so it writes 0; `readPayload` skips those of later releases.
+ * Writes the separator between a message's fields and its payload, which runs to the end of the
+ * message. From version 6 on, the separator is a length followed by that many bytes, reserved for
+ * fields of later releases. This release writes length 0, and `readPayload` skips any such fields.
  */
 export function writeBeforePayload(writer: ByteWriter, version: number): void {
   if (mayHoldMore(version)) writer.varint(0);

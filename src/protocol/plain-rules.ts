@@ -1,4 +1,4 @@
-/** Error messages for rules of schemas that have no message of their own. */
+/** Plain error messages for zod validation rules that have no message of their own. */
 import type { z } from 'zod';
 import { unreachable } from '../base/index.ts';
 

@@ -1,6 +1,6 @@
 /**
- * Encodes requests: version, tag, id, fields. The registry's bytes come last and without a length,
- * so that the reader can use a view of the received message.
+ * Encodes requests: version, tag, id, fields. The payload (an encoded command or query) comes last
+ * and without a length, so that the reader can use a view of the received message.
  */
 import {
   ByteReader,
@@ -76,8 +76,8 @@ const DIAGNOSTICS: readonly Diagnostic['type'][] = [
 ];
 
 /**
- * Writes everything but the registry's bytes (`requestPayload`), which follow directly: a sender of
- * frames need not copy them.
+ * Writes a request without its payload. The caller appends `requestPayload`, which spares the frame
+ * writer a copy.
  */
 export function writeRequestFields(writer: ByteWriter, request: Request, version: number): void {
   writeFields(writer, request, version);
@@ -182,7 +182,7 @@ export function isKnownIn(version: number, request: Request): boolean {
   );
 }
 
-/** The registry's bytes in a request, which are its last field. Most requests have none. */
+/** Returns the encoded command or query of a request; empty for other request types. */
 export function requestPayload(request: Request): Uint8Array {
   if (request.type === 'propose') return request.command;
   if (request.type === 'query' || request.type === 'leaderQuery') return request.query;
@@ -232,7 +232,7 @@ export function decodeRequest(bytes: Uint8Array): Request {
   const { version, tag } = readHeader(reader);
   const id = reader.varint();
   if (id === 0) throw new MalformedBytesError('request id 0 is reserved');
-  // Check the size first: these requests' texts are copied into the heap before validation.
+  // Check the size before decoding, which copies the request's strings into the heap unvalidated.
   const isPlain = tag !== PROPOSE && tag !== QUERY && tag !== LEADER_QUERY;
   if (isPlain && bytes.length > MAX_PLAIN_REQUEST_BYTES) {
     throw new OversizedRequestError(bytes.length, id);
@@ -262,7 +262,8 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       const start = reader.byteString();
       const end = reader.boolean() ? reader.byteString() : undefined;
       const filter = readFilter(reader);
-      // Release 0.1.0 watches a lock queue entry by its key.
+      // Release 0.1.0 sends no such flag. It watches a lock queue entry as a single key, so infer
+      // the flag from the key's form.
       const isPlace = mayHoldMore(version)
         ? reader.boolean()
         : end === `${start}\0` && hasQueueShape(start);
@@ -322,7 +323,7 @@ function writeDiagnostic(writer: ByteWriter, diagnostic: Diagnostic): void {
   }
 }
 
-/** Returns undefined for what a later release has added. */
+/** Reads a diagnostic request. Returns undefined for a type added by a later release. */
 function readDiagnostic(reader: ByteReader): Diagnostic | undefined {
   const type = DIAGNOSTICS[reader.u8()];
   if (type === undefined) return undefined;
@@ -352,14 +353,14 @@ function readFilter(reader: ByteReader): WatchFilter {
 }
 
 /**
- * Writes whole ms. Callers compute timeouts by subtracting clocks, so fractions and negative
- * numbers are allowed.
+ * Writes a timeout in whole ms, clamped to the valid range. Callers compute timeouts by subtracting
+ * clock readings, so they may be fractional or negative.
  */
 function writeTimeout(writer: ByteWriter, timeoutMs: number): void {
   writer.varint(Math.ceil(Math.min(Math.max(timeoutMs, 0), MAX_REQUEST_TIMEOUT_MS)));
 }
 
-/** The maximum is applied here too, because third-party clients may not apply it. */
+/** Reads a timeout, and caps it again, since third-party clients may exceed the maximum. */
 function readTimeout(reader: ByteReader): number {
   return Math.min(reader.varint(), MAX_REQUEST_TIMEOUT_MS);
 }

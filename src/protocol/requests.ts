@@ -10,7 +10,7 @@ import type { LoginStep } from './login-codec.ts';
 /** Which events of its range a watch gets, and whether they include the previous versions. */
 export interface WatchFilter {
   readonly types: 'all' | 'put' | 'delete';
-  /** Empty: events of every cause. */
+  /** The causes of the events to send; empty for all causes. */
   readonly causes: readonly KeyEvent['cause'][];
   /** Whether an event includes the key as it was before. */
   readonly previous: boolean;
@@ -38,7 +38,7 @@ export type Request =
       readonly type: 'propose';
       readonly id: number;
       readonly timeoutMs: number;
-      /** The node may replace it by equal bytes; see `ProposeOptions`. */
+      /** Mutable, since the node may replace it with an equal copy; see `ProposeOptions`. */
       command: Uint8Array;
     }
   /** Runs an encoded registry query. */
@@ -80,9 +80,9 @@ export type Request =
       readonly from: number;
       readonly filter: WatchFilter;
       /**
-       * `start` names an entry in a lock's queue (see `queueKey`), whose events are wanted under
-       * whatever key the entry is stored. Such a watch ends with `stopped` when queue entries move
-       * to other keys, and can be resumed.
+       * If true, `start` names a lock queue entry (see `queueKey`), and the watch follows that
+       * entry under whichever key it is stored. When a new cluster level moves queue entries to
+       * other keys, the watch ends with `stopped` and can be resumed.
        */
       readonly isPlace?: boolean;
     }
@@ -256,7 +256,10 @@ export interface MachineReport {
 /** A state machine that was dropped. */
 export interface DroppedMachineReport {
   readonly name: string;
-  /** The node cannot be started without the machine's code until the state is saved. */
+  /**
+   * Whether the node still needs the machine's code to start. It does until its state is next
+   * saved.
+   */
   readonly isNeeded: boolean;
 }
 
@@ -282,8 +285,8 @@ export interface StatusReport {
   /** Absent while the node takes no part in a cluster, and from nodes of release 0.1.0. */
   readonly level?: LevelReport;
   /**
-   * A warning when any certificate signed by the CA may join as a node; once access is closed, also
-   * when a node needs no certificate.
+   * A warning that joining as a node is too easy: any certificate signed by the CA suffices, or no
+   * certificate is needed although authentication is enabled.
    */
   readonly open?: string;
   /**
@@ -382,7 +385,8 @@ export interface LeaderNotice {
 }
 
 /**
- * Whether a node responds to this request. Those without a response only control an earlier one.
+ * Whether a node responds to this request. Requests without a response only control an earlier
+ * request.
  */
 export function hasResponse({ type }: Request): boolean {
   return type !== 'cancel' && type !== 'watchCredit' && type !== 'watchProgress';

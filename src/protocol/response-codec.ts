@@ -47,7 +47,7 @@ const WATCH_ENDS: readonly WatchEnd[] = ['compacted', 'overrun', 'stopped', 'no-
 const MEMBER_ROLES: readonly MemberStatus['role'][] = ['voter', 'learner'];
 
 /**
- * Writes everything but the registry's bytes (`responsePayload`), which follow directly: events are
+ * Writes a response without its payload. The caller appends `responsePayload`, so that events are
  * encoded once for many watches, without a copy for each.
  */
 export function writeResponseFields(writer: ByteWriter, response: Response, version: number): void {
@@ -219,7 +219,10 @@ function writeStatus(writer: ByteWriter, status: StatusReport): void {
   }
 }
 
-/** Writes what release 0.1.0 does not report: the level of the cluster, then of each member. */
+/**
+ * Writes the cluster level, then each member's release and highest level. Release 0.1.0 has none of
+ * these fields.
+ */
 function writeLevels(writer: ByteWriter, { level, members }: StatusReport): void {
   writer.boolean(level !== undefined);
   if (level === undefined) return;
@@ -230,7 +233,8 @@ function writeLevels(writer: ByteWriter, { level, members }: StatusReport): void
 }
 
 /**
- * Writes `ready` and the fields that were added after it, which can only follow if it is present.
+ * Writes `ready` and all status fields added after it. Fields are identified by position, so
+ * without `ready` none is written.
  */
 function writeStatusExtensions(writer: ByteWriter, status: StatusReport): void {
   const { ready, missing, removed, machines = [], electionTimeoutMs = 0 } = status;
@@ -282,7 +286,9 @@ function withHealth(reader: ByteReader, machine: MachineReport): MachineReport {
   return { ...machine, deadLetters, oldestEffectMs, divergedAt: reader.varint() };
 }
 
-/** Nodes of earlier releases leave out the last lists. */
+/**
+ * Reads a list, or returns an empty one if the message ends here, as it does from earlier releases.
+ */
 function readList<T>(reader: ByteReader, read: (reader: ByteReader) => T): T[] {
   const count = reader.remaining === 0 ? 0 : reader.varint();
   return Array.from({ length: count }, () => read(reader));
