@@ -32,7 +32,7 @@ export abstract class ClientNode implements HoldfastNode {
   abstract readonly stopped: Promise<HoldfastError | undefined>;
   abstract readonly certificateExpiresAt: number | undefined;
   abstract logLevel: LogLevel;
-  /** Set before the node is returned to the program. */
+  /** The client that reaches the cluster. It is set before `Holdfast.start` returns this node. */
   protected client!: NodeClient;
   readonly #parts: ClientNodeParts;
   #finishing: Promise<void> | undefined;
@@ -117,7 +117,8 @@ export abstract class ClientNode implements HoldfastNode {
     const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
     const untilMs = systemClientEnvironment.now() + forMs;
     await this.finish();
-    // The orchestrator's grace period began with this call, so subtract the time spent.
+    // Subtract the time that `finish` took: the orchestrator's grace period has been running since
+    // `stop` was called.
     this.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
     await this.stopped;
   }

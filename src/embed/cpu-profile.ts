@@ -3,7 +3,10 @@ import { setTimeout } from '../system/index.ts';
 
 /** The number of profiles running in this process, which may have several nodes. */
 let running = 0;
-/** Each profile costs CPU time, but all nodes of an in-process test cluster may request one. */
+/**
+ * The most concurrent profiles. Each costs CPU time, but the limit must let all nodes of an
+ * in-process test cluster run one.
+ */
 const MAX_RUNNING = 8;
 
 /**
@@ -25,7 +28,7 @@ export async function cpuProfile(durationMs: number): Promise<string> {
 }
 
 async function profileFor(durationMs: number): Promise<string> {
-  // Some builds of Node.js lack it.
+  // Imported lazily, since some builds of Node.js lack the inspector.
   const { Session } = await import('node:inspector/promises');
   const session = new Session();
   session.connect();

@@ -254,7 +254,10 @@ export function callOptions(
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
 }
 
-/** Wraps the TLS options so that they can be renewed. Anything but an object is rejected later. */
+/**
+ * Wraps the TLS options so that certificates can be renewed. Returns undefined for a non-object,
+ * which option validation rejects later.
+ */
 export function renewableTls(tls: ServerTls | undefined): RenewableTls | undefined {
   return typeof tls === 'object' && tls !== null ? renewable(tls) : undefined;
 }

@@ -37,7 +37,8 @@ function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
   const { role, removed, leader, catchingUp } = status;
   if (role === 'joining' || role === 'stopped' || removed === true) return 'outside';
   if (leader !== undefined) return catchingUp === undefined ? 'current' : 'behind';
-  // After a restart `catchingUp` lasts until a leader is found, which may never happen.
+  // Without a leader, ignore `catchingUp`: after a restart it stays set until a leader is found,
+  // which may never happen.
   return status.appliedIndex < status.commitIndex ? 'behind' : 'leaderless';
 }
 
@@ -45,7 +46,8 @@ function conditionOf(status: NodeStatus): ReturnType<EtcdNode['condition']> {
  * Adapts the node for the etcd server. Always uses the current service: a reinstall replaces it.
  */
 export function etcdView(server: RunningServer, usesTls: boolean, version?: string): EtcdNode {
-  // A proxy may send gRPC and JSON over one connection.
+  // One backpressure state per socket, shared by gRPC and JSON: a proxy may send both over one
+  // connection.
   const backlogs = new WeakMap<object, GatewayBackpressure>();
   return {
     usesTls,

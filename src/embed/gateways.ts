@@ -9,7 +9,10 @@ interface GatewayLoaders {
   etcdSnapshot: () => Promise<typeof EtcdSnapshot>;
 }
 
-/** The entry for bundlers and `require`, `src/with-gateways.ts`, replaces these functions. */
+/**
+ * Loads each gateway with `import()`. `src/with-gateways.ts`, the entry point for bundlers and
+ * `require`, replaces these loaders.
+ */
 export const gateways: GatewayLoaders = {
   http: () => import('../gateways/http/index.ts'),
   etcd: () => import('../gateways/etcd/index.ts'),

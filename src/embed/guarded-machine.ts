@@ -5,7 +5,10 @@ import { callGuarded, unawaited } from '../system/index.ts';
 type Guard = (name: string, call: () => unknown) => unknown;
 type Method = (...parameters: unknown[]) => unknown;
 
-/** The node catches what these methods throw, but does not await a promise that they return. */
+/**
+ * Methods that must be synchronous. The node catches what they throw but awaits no promise, so a
+ * rejected one needs a guard.
+ */
 const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'applyBatch',
   'applyUnanswered',
@@ -14,7 +17,10 @@ const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'readAhead',
   'snapshot',
 ];
-/** These methods change no replicated state, and one that throws would stop every new leader. */
+/**
+ * Leader-only methods whose exceptions are caught. That is safe, since they change no replicated
+ * state. Uncaught, an exception would stop each new leader in turn.
+ */
 const OF_LEADERS: readonly (keyof LeaderSide)[] = [
   'opening',
   'reject',
@@ -33,7 +39,7 @@ export function guardedMachine(machine: StateMachine): StateMachine {
   });
 }
 
-/** All methods run with `target` as `this`, and those in `names` also run inside `guard`. */
+/** Returns a proxy that binds all methods to `target`, and runs those in `names` inside `guard`. */
 function guarded<T extends object>(target: T, names: readonly PropertyKey[], guard: Guard): T {
   const get = (_: object, key: string | symbol): unknown => {
     const value: unknown = Reflect.get(target, key);
@@ -43,6 +49,6 @@ function guarded<T extends object>(target: T, names: readonly PropertyKey[], gua
     const name = `\`${String(key)}\` of the state machine`;
     return (...parameters: unknown[]) => guard(name, () => method(...parameters));
   };
-  // The target is empty: a proxy of a frozen object could not return wrapped functions.
+  // Proxy an empty object: if `target` is frozen, a proxy of it may not return wrapped functions.
   return new Proxy({}, { get }) as T;
 }

@@ -55,7 +55,9 @@ export interface ReplicaOptions
 const NOT_FOR_REPLICAS = ['id', 'peers', 'routes', 'environment', 'stateMachine'] as const;
 type NotForReplicas = (typeof NOT_FOR_REPLICAS)[number];
 
-/** The options of a node on its own thread. `registry` goes to `Holdfast.start`. */
+/**
+ * The options of a node on its own thread. Pass the option `registry` to `Holdfast.start` instead.
+ */
 export type ServeThreadOptions =
   Omit<NodeOptions<undefined>, 'registry' | 'stateMachine'> | Omit<ReplicaOptions, 'registry'>;
 
@@ -209,7 +211,9 @@ function serveThread(given: ServeThreadOptions): void {
   });
 }
 
-/** Whether the options have `thread`. If so, their names are checked. */
+/**
+ * Whether the options have `thread`. If so, throws for any option that cannot be combined with it.
+ */
 function hasThread(options: object): options is ThreadOptions {
   const given: Readonly<Record<string, unknown>> = Object(options);
   if (given['thread'] === undefined) return false;
@@ -219,7 +223,9 @@ function hasThread(options: object): options is ThreadOptions {
   throw new HoldfastError('invalid-argument', `${other} with thread: ${rule}`);
 }
 
-/** Whether the options have `discover`. If so, their names are checked. */
+/**
+ * Whether the options have `discover` or `create`. If so, throws for any option that replicas lack.
+ */
 function isReplica(what: string, options: AnyOptions | ReplicaOptions): options is ReplicaOptions {
   const given: Readonly<Record<string, unknown>> = Object(options);
   if (given['discover'] === undefined && given['create'] === undefined) return false;
@@ -271,7 +277,10 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
   return registry === undefined ? common : { ...common, registry };
 }
 
-/** The peers of a single-node cluster. Empty if id or address is invalid, to report that once. */
+/**
+ * Returns the `peers` of a single-node cluster. It is empty if the id or address is invalid, so
+ * that the mistake is not reported again as an error in `peers`.
+ */
 function nodeAlone(id: string, address: string): Readonly<Record<string, string>> {
   const isRight = nodeIdSchema.safeParse(id).success && addressSchema.safeParse(address).success;
   return isRight ? { [id]: address } : {};

@@ -26,7 +26,10 @@ export interface ListenerOptions {
 
 /** Serves HTTP from before the node's start, which may wait for other nodes, until its end. */
 export interface HttpListener {
-  /** Also tracks the node's own port: all ports share their limits. */
+  /**
+   * The connection tracker for all ports, including the node's own, so that they share their
+   * limits.
+   */
   readonly connections: ConnectionTracker;
   /** Receives HTTP connections on the node's own port; undefined if it serves none. */
   readonly onHttp: HttpHandler | undefined;
@@ -38,7 +41,8 @@ export interface HttpListener {
 }
 
 /**
- * @param mounted another API, which is served on the node's own port even if HTTP is not
+ * Creates the HTTP servers, and opens a separate port if the options name one.
+ * @param mounted another API (etcd's), which is served on the node's own port even if `http` is off
  * @throws HoldfastError `invalid-argument`, `address-in-use`
  */
 export async function openHttpListener(

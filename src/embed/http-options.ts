@@ -38,7 +38,8 @@ export type HttpBinding =
     };
 
 /**
- * @param node where the node itself listens
+ * Validates the option `http`, and returns where to serve HTTP.
+ * @param node the address on which the node itself listens
  * @throws HoldfastError `invalid-argument`
  */
 export function httpBinding(

@@ -3,8 +3,9 @@ import type { RunningServer } from '../server/index.ts';
 const TIMEOUT_MS = 500;
 
 /**
- * On a leader that stops, appends the digests of its machines' last commands, so that the next
- * start detects if different code replays them. Without a quorum the leader stops without them.
+ * On a stopping leader, appends the digests (result checksums) of its state machines' last commands
+ * to the log. The next start can then detect code that replays them with different results. Without
+ * a quorum, the leader stops without recording them.
  */
 export function recordDigests({ node, registry }: RunningServer): Promise<unknown> | undefined {
   const command = registry.isWhole ? registry.leaderSide.machines.digests() : undefined;

@@ -2,7 +2,10 @@ import type { ActingUser, EmbeddedParts } from '../client/embedded.ts';
 import type { Registry } from '../client/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 
-/** A user's client of the leader. Only the leader knows the remaining TTLs of sessions. */
+/**
+ * A client that reaches the leader on behalf of a live page user. It is needed because only the
+ * leader knows the remaining TTLs of sessions.
+ */
 export class LeaderView {
   readonly #parts: EmbeddedParts;
   readonly #status: () => NodeStatus;

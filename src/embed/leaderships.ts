@@ -41,8 +41,9 @@ export class Leaderships {
   }
 
   /**
-   * Records the term that the node now leads; undefined if it does not lead. `hasEnded` is for a
-   * node on another thread, whose reports a blocked event loop may delay.
+   * Records the term that the node now leads; undefined if it does not lead. For a node on another
+   * thread, `hasEnded` checks synchronously whether that leadership is over, since a blocked event
+   * loop delays the node's messages.
    */
   changed(term: number | undefined, hasEnded?: () => boolean): void {
     const before = this.#present;
@@ -53,7 +54,7 @@ export class Leaderships {
     }
     if (term === undefined || this.#isOver || hasEnded?.() === true) return;
     const ended = new AbortController();
-    // Programs pass the signal to any number of requests.
+    // No listener limit: a program may pass the signal to any number of requests.
     setMaxListeners(0, ended.signal);
     if (hasEnded) checkOnRead(ended.signal, () => hasEnded() && this.changed(undefined));
     this.#present = { leadership: { term, signal: ended.signal }, ended };

@@ -46,11 +46,15 @@ export interface NodeThread {
 /** A state machine that nodes call by its name, as `defineStateMachine` returns it. */
 export interface LocalDefinition<Calls> {
   readonly name: string | undefined;
-  /** Returns typed calls, which can do more than those of `callsOver`. */
+  /**
+   * Returns the machine's typed calls, including those that need the local node, such as `effects`.
+   */
   readonly callsOn: (machine: RawMachine, local: LocalMachine) => Calls;
 }
 
-/** How long a stopping node waits for work that it has begun as the leader. */
+/**
+ * How long a stopping node waits for work that it began as leader, such as running effect handlers.
+ */
 const FINISHING_MS = 2_000;
 
 interface HostRegistry {
@@ -92,8 +96,8 @@ export class LocalMachines {
   }
 
   /**
-   * Finishes the leader's work, while the node can still record the results. Returns undefined if
-   * there is none.
+   * Waits up to `FINISHING_MS` for the work registered with `beforeStop`, while the node can still
+   * record its results. Returns undefined if there is no such work.
    */
   stop(): Promise<void> | undefined {
     return this.#finishing.size > 0 ? this.#finish() : undefined;

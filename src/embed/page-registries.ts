@@ -9,7 +9,7 @@ import type { PageRegistry, PageUser } from '../gateways/http/index.ts';
 import type { RunningServer } from '../server/index.ts';
 import { LeaderView } from './leader-view.ts';
 
-/** Beyond this number, the least recently used client is closed. */
+/** The most clients to keep open. Beyond it, the least recently used one is closed. */
 const MAX_OPEN = 100;
 const NAME = 'the live page';
 

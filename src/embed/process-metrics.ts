@@ -3,7 +3,10 @@ import { getHeapStatistics } from 'node:v8';
 import { lacksDescriptors } from '../base/index.ts';
 import { counter, gauge, type Metric, type Sample } from '../metrics/index.ts';
 
-/** `certificateEnd`: in ms since 1970; undefined without TLS. */
+/**
+ * @param certificateEnd when the node's certificate expires, in ms since 1970; undefined without
+ * TLS
+ */
 export function processMetrics(certificateEnd: number | undefined): readonly Metric[] {
   const { user, system } = process.cpuUsage();
   return [
@@ -37,7 +40,10 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
   ];
 }
 
-/** Returns no sample while the process is out of file descriptors, since the query needs one. */
+/**
+ * Returns the resident set size, or no sample if the process is out of file descriptors, since
+ * reading the size needs one.
+ */
 function memoryInUse(): readonly Sample[] {
   try {
     return [{ value: process.memoryUsage.rss() }];

@@ -4,7 +4,7 @@ import { monitorEventLoopDelay, PerformanceObserver } from 'node:perf_hooks';
 import { getHeapSpaceStatistics, getHeapStatistics } from 'node:v8';
 import { setTimeout } from '../system/index.ts';
 
-/** Shorter delays are not measured. */
+/** The sampling interval for event loop delays. Shorter delays are not measured. */
 const RESOLUTION_MS = 10;
 
 /** Observes the process for `durationMs`, and returns the report. */

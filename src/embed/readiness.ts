@@ -3,8 +3,8 @@ import type { Check } from '../gateways/http/index.ts';
 import type { NodeStatus } from '../node/index.ts';
 
 /**
- * Returns the conditions under which the node is `ready` in its status. `quarantined` is the reason
- * why this node serves no reads, if any.
+ * Returns the readiness checks of a node, each with its fault if it fails. `quarantined` is the
+ * reason for the node's quarantine, if any.
  */
 export function checksOf(status: NodeStatus, quarantined: string | undefined): readonly Check[] {
   const { role, leader, unhealthy, catchingUp } = status;

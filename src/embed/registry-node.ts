@@ -50,7 +50,9 @@ export interface StopOptions {
 
 /** A node of the locking registry in this process. */
 export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
-  /** The registry, used through this node. Work for the leader is forwarded. */
+  /**
+   * The registry, accessed through this node. Requests that need the leader are forwarded to it.
+   */
   readonly registry: Registry;
   /**
    * Returns the calls of one of the state machines in `machines`, used through this node. They are
@@ -80,7 +82,10 @@ export type RegistryNodeSetup = ServerOptions &
     readonly etcd?: boolean;
   };
 
-/** The parts that a process opens before its node starts. In a replica they outlive the nodes. */
+/**
+ * What a process sets up before its node starts. A replica keeps these while its nodes start and
+ * stop.
+ */
 export interface Listeners {
   readonly tls: RenewableTls | undefined;
   readonly log: NodeLogger;
@@ -92,7 +97,7 @@ export interface Listeners {
 interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
   readonly onLeadership: (term: number | undefined) => void;
   readonly metrics: () => readonly Metric[];
-  /** Aborted when a stop must not wait for a snapshot. */
+  /** Aborted when a stopping node must not wait for its final snapshot. */
   readonly hurry: AbortSignal;
 }
 
@@ -255,7 +260,8 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   /** Ends the registry's session first, while the cluster can still be reached. */
   protected async shutDown(): Promise<void> {
     const finishing = this.#machines.stop();
-    // An unconditional `await` would let calls right after `stop` still be accepted.
+    // Await only if needed: any `await` delays closing the registry, which would then accept calls
+    // made right after `stop`.
     if (finishing !== undefined) await finishing;
     await this.registry.close();
     await recordDigests(this.#server);

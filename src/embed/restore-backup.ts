@@ -9,7 +9,8 @@ import type { ServerOptions } from '../server/index.ts';
 import { loadSource, type EtcdImport, type RestoreSource } from './restore-source.ts';
 
 /**
- * Far more changes than a cluster makes after its last backup: a day's worth at 10,000 a second.
+ * The default of `bumpRevision`. It must exceed the changes made after the last backup, and covers
+ * a day at 10,000 changes a second.
  */
 const DEFAULT_BUMP = 1_000_000_000;
 
@@ -123,8 +124,9 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> 
 }
 
 /**
- * `restoreBackup` for a replica. Its cluster always starts counting at the microseconds since 1970:
- * an empty cluster, which starts there too, may have run since the backup was taken.
+ * `restoreBackup` for a replica. The new cluster's revisions always start at the current time in
+ * microseconds since 1970. Empty clusters of replicas start that way too, and one may have run
+ * since the backup was taken.
  */
 export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
   return restore(options, () => undefined);
@@ -138,7 +140,7 @@ async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise
   const { id, peers, bumpRevision, clusterName } = parsed.data;
   const source = await loadSource(file, passwords);
   const { image, ancestors, etcd } = source;
-  // Session ids are log indexes, and must not be reused either.
+  // Raise the log index too: session ids are log indexes, and like revisions must not be reused.
   const index = source.index + Math.max(bumpRevision, DEFAULT_BUMP);
   if (!Number.isSafeInteger(index)) {
     throw invalid(`bumpRevision: the log index ${source.index} raised by it is above 2^53 - 1`);
@@ -179,7 +181,9 @@ function raised(
   }
 }
 
-/** The digest that all initial members must share. */
+/**
+ * Hashes the initial state, so that the initial members can check that they restored the same one.
+ */
 function digestOf(
   index: number,
   ancestors: readonly string[],

@@ -21,7 +21,7 @@ export interface EtcdImport {
   readonly users: number;
   /** Whether clients have to log in, as they had to in etcd. */
   readonly accessClosed: boolean;
-  /** The users who had a password in etcd and got none by `passwords`. */
+  /** The users who had a password in etcd, but have no entry in the option `passwords`. */
   readonly lostPasswords: readonly string[];
 }
 
@@ -30,7 +30,7 @@ export interface RestoreSource {
   /** The log index at which the image was taken. */
   readonly index: number;
   readonly sessions: number;
-  /** In ms since 1970; 0 if it is unknown. */
+  /** When the backup was taken, in ms since 1970; 0 if unknown. */
   readonly savedAt: number;
   readonly clusterName: string;
   readonly ancestors: readonly string[];

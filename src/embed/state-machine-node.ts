@@ -200,7 +200,10 @@ class MachineNode extends NodeControls implements StateMachineNode {
     });
   }
 
-  /** Calls the state machine at once. */
+  /**
+   * Runs a query on the state machine without a further barrier, and reports its duration to
+   * `#pace`.
+   */
   async #serve(request: Uint8Array): Promise<Uint8Array> {
     const machine = this.stateMachine;
     const begunAt = this.#environment.now();
@@ -218,7 +221,8 @@ class MachineNode extends NodeControls implements StateMachineNode {
 
   protected async shutDown(): Promise<void> {
     const saving = this.#node.saveForRestart();
-    // An unconditional `await` would let commands right after `stop` still be accepted.
+    // Await only if needed: any `await` delays the stop, and the node would accept commands
+    // proposed right after `stop`.
     if (saving !== undefined) await saving;
     await this.#node.stop();
     this.#over(undefined);

@@ -39,7 +39,7 @@ export interface DiscoveryOptions {
 export type ReplicaSetup = DiscoveryOptions & Omit<RegistryNodeSetup, 'id' | 'peers' | 'listen'>;
 
 export interface ResolvedDiscovery {
-  /** The other options, checked before the replica has an id and an address. */
+  /** The node's settings and limits, validated before the replica has an id and an address. */
   readonly node: Pick<ResolvedOptions, 'settings' | 'serviceLimits'>;
   readonly discovery: Discovery;
   readonly createUntil: number;

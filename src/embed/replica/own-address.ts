@@ -20,8 +20,9 @@ export interface OwnAddress {
 }
 
 /**
- * Calls `open` with the address. Without one in the options, it waits until discovery lists an
- * address at which this process can listen, and tries the next if another process is faster.
+ * Calls `open` with this replica's address. If the options name none, waits until discovery lists
+ * an address at which this process can listen, and tries the next if another process binds it
+ * first.
  */
 export async function openAtOwnAddress<T>(
   { listen, advertise, signal }: Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>,

@@ -1,7 +1,10 @@
 import { REPLICA_ROLES, type ReplicaStatus } from '../../base/index.ts';
 import { gauge, type Metric } from '../../metrics/index.ts';
 
-/** `isLeader`: only the leader knows all replicas. */
+/**
+ * Returns a replica's metrics. Only the leader reports counts by role, since only it knows all
+ * replicas.
+ */
 export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric[] {
   const serving = status.replicas.filter(({ state }) => state === 'up' || state === 'leaving');
   const count = (role: string): number => serving.filter((one) => one.role === role).length;

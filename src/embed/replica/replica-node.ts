@@ -1,4 +1,7 @@
-/** `Holdfast.start` with `discover`: the same calls in every role. */
+/**
+ * Implements `Holdfast.start` with `discover`. The returned node has the same API whether the
+ * replica is a voter, a standby or a spare.
+ */
 import { hostname } from 'node:os';
 import { HoldfastError } from '../../base/index.ts';
 import {
@@ -74,7 +77,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   }
 }
 
-/** The host name identifies the replica for operators. The random suffix makes the id unique. */
+/** Creates a replica id from the host name, which operators recognize, and a random suffix. */
 function newId(environment: Environment): string {
   const [name = ''] = /[A-Za-z0-9][\w-]*/.exec(hostname()) ?? ['replica'];
   return `${name.slice(0, MAX_HOST_CHARS)}-${environment.newId().slice(0, RANDOM_CHARS)}`;
@@ -125,7 +128,10 @@ class ReplicaNode extends ClientNode {
     await this.#checkAccess(client);
   }
 
-  /** Closed access needs certificates, or any process could join and `registry` would be denied. */
+  /**
+   * Throws if the cluster requires authentication but this replica has no CA. Any process could
+   * then join the cluster, and this replica's own `registry` would be denied access.
+   */
   async #checkAccess(client: HoldfastClient): Promise<void> {
     if (this.#listeners.tls?.ca !== undefined) return;
     const statuses = await client.status();

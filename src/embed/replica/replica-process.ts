@@ -39,7 +39,10 @@ export class ReplicaProcess {
   readonly replica: Replica;
   readonly leaderships: Leaderships;
   readonly resolved: ResolvedOptions;
-  /** A spare runs no node, so it finds the definitions of the state machines here. */
+  /**
+   * A registry without data that holds the state machines' definitions, for a spare, which runs no
+   * node.
+   */
   readonly emptyRegistry: RunningServer['registry'];
   readonly #options: ReplicaProcessOptions;
   readonly #port: ReplicaPort;
@@ -94,7 +97,7 @@ export class ReplicaProcess {
     this.replica.start();
   }
 
-  /** To be called once the replica has ended. */
+  /** Closes the ports and releases the store's lock. Call it once the replica has ended. */
   async close(): Promise<void> {
     this.#isClosed = true;
     this.leaderships.end();
@@ -171,7 +174,7 @@ export class ReplicaProcess {
     const replica = (): ReplicaStatus => this.replica.status();
     if (served !== undefined) return listener.started(memberView(served.view, replica));
     const spare = { metrics: () => this.metrics(), status: () => this.#spareReport() };
-    // Access can be closed only if the replicas have a certificate authority.
+    // Authentication can be enabled only if the replicas have a certificate authority.
     listener.started(spareView(spare, replica, tls?.ca !== undefined));
   }
 

@@ -2,7 +2,10 @@
 import { NEWEST_LEVEL, type ReplicaStatus } from '../../base/index.ts';
 import type { Check, HttpNode } from '../../gateways/http/index.ts';
 
-/** Readiness is that of the replica, not of its node: it persists when the leader is lost. */
+/**
+ * Reports the replica's readiness rather than its node's, so a replica stays ready without a
+ * leader.
+ */
 function readinessOf({ waitsFor }: ReplicaStatus): Check[] {
   return [{ name: 'replica', fault: waitsFor || undefined }];
 }

@@ -10,7 +10,9 @@ import type { SentError } from './port-calls.ts';
 
 export const HELLO = 'holdfast:thread';
 
-/** The only message on the Worker's own port. */
+/**
+ * The first message from the program to the Worker. All later ones use the ports that it carries.
+ */
 export interface Hello {
   readonly type: typeof HELLO;
   /** Carries `NodeCalls` and `ProgramCalls`. */
@@ -58,7 +60,10 @@ export interface NodeCalls {
   run(): Promise<SentError | undefined>;
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
   openChannel(port: MessagePort): void;
-  /** Runs the effects of a machine, with the handler behind `port`: see `handlingOver`. */
+  /**
+   * Runs a state machine's effects by calling the program's handler over `port`; see
+   * `handlingOver`.
+   */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   stop(handOverMs: number): Promise<void>;
 }
@@ -76,10 +81,13 @@ export interface NodeReads {
 
 /** Served by the program's thread. */
 export interface ProgramCalls {
-  /** The Worker has called `serveThread`. */
+  /** Reports that the Worker has called `serveThread`. */
   serving(): void;
   log(level: LogLevel, line: string): void;
-  /** `term` is undefined when the leadership with this number has ended. */
+  /**
+   * Reports that the leadership with sequence number `number` has begun in `term`, or has ended if
+   * `term` is undefined.
+   */
   leadership(term: number | undefined, number: number): void;
   ping(): void;
 }

@@ -3,9 +3,15 @@ import { machineClock, systemTimers } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 
 const LOOK_MS = 500;
-/** A shorter stall only delays effects, which costs less than a change of leader. */
+/**
+ * Leadership is transferred once a ping has been pending this long. A shorter stall only delays
+ * effects, which costs less than a change of leader.
+ */
 const SILENT_MS = 5_000;
-/** The pause between transfers. Identical replicas often stall together, and must not flap. */
+/**
+ * The minimum interval between transfers. Identical replicas often stall together, and leadership
+ * must not flap between them.
+ */
 const AGAIN_MS = 10_000;
 
 export class HandlerWatch {
@@ -20,7 +26,9 @@ export class HandlerWatch {
     this.#ping = ping;
   }
 
-  /** Watches for as long as the program handles the effects of one machine. */
+  /**
+   * Pings the program's thread until `handling`, the effect handling of one machine, has settled.
+   */
   async during(handling: Promise<void>): Promise<void> {
     const look = (): void => {
       cancel = systemTimers.setTimer(LOOK_MS, look);

@@ -47,7 +47,10 @@ export class PortCalls<Theirs extends Functions<Theirs>> {
   #lastId = 0;
   #isClosed = false;
 
-  /** `responses` counts the responses for the `BlockingCalls` of the other side. */
+  /**
+   * `responses` is a shared counter of sent responses, on which the other side's `BlockingCalls`
+   * waits.
+   */
   constructor(port: MessagePort, own: object, responses?: Int32Array) {
     this.#port = port;
     this.#own = own;
@@ -95,7 +98,7 @@ export class PortCalls<Theirs extends Functions<Theirs>> {
     this.#port.close();
   }
 
-  /** Ports among the arguments are transferred to the other thread. */
+  /** Sends a request, and transfers any `MessagePort` among its arguments to the other thread. */
   #post(request: Request): void {
     const isPort = (arg: unknown): arg is MessagePort => arg instanceof this.#port.constructor;
     this.#port.postMessage(request, request.args.filter(isPort));
@@ -135,7 +138,10 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
     return Atomics.load(this.#responses, 0) < this.#lastId;
   }
 
-  /** Returns undefined if there is no response within `waitMs`. */
+  /**
+   * Calls a function and blocks until its response. Returns undefined if none arrives within
+   * `waitMs`.
+   */
   call<Name extends keyof Theirs & string>(
     waitMs: number,
     name: Name,
@@ -150,7 +156,7 @@ export class BlockingCalls<Theirs extends Functions<Theirs>> {
       if (Atomics.wait(this.#responses, 0, count, leftMs) === 'timed-out') return undefined;
     }
     let response: Response;
-    // The responses to calls that have timed out come first.
+    // Discard the late responses to earlier calls that timed out.
     do response = receiveMessageOnPort(this.#port)!.message as Response;
     while (response.id !== id);
     if (response.error !== undefined) throw receivedError(response.error);

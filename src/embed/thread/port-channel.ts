@@ -1,13 +1,16 @@
 /**
- * Carries a client's channel to the node over a `MessagePort`. Requests and responses are bytes.
- * A string is the reason for which the node closes the channel.
+ * Carries a client's channel to the node over a `MessagePort`. Requests and responses travel as
+ * byte arrays. A string message gives the reason why the node is closing the channel.
  */
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../base/index.ts';
 import { decodeRequest, decodeResponse, encodeRequest } from '../../protocol/index.ts';
 import { encodeResponse, type OpenChannel } from '../../protocol/index.ts';
 
-/** The client's side. `send` moves the port of a new channel to the node's thread. */
+/**
+ * Opens channels on the client's side. `send` transfers each new channel's port to the node's
+ * thread.
+ */
 export function channelsOverPorts(send: (port: MessagePort) => void): OpenChannel {
   return (events) => {
     const { port1: port, port2 } = new MessageChannel();
@@ -32,7 +35,10 @@ export function channelsOverPorts(send: (port: MessagePort) => void): OpenChanne
   };
 }
 
-/** The node's side. */
+/**
+ * Serves a channel on the node's thread: passes requests from the port to the node, and responses
+ * back.
+ */
 export function serveChannel(port: MessagePort, open: OpenChannel): void {
   const closed = (reason: string): void => {
     port.postMessage(reason);

@@ -14,7 +14,9 @@ import { serveChannel } from './port-channel.ts';
 
 type Options = Pick<RegistryNodeSetup, 'log' | 'signal' | 'tls' | 'clusterName' | 'machines'>;
 
-/** A replica has `handOverMs`, and a node with fixed peers has `server`. */
+/**
+ * The started node. `handOverMs` is set for a replica, and `server` for a node with fixed peers.
+ */
 export interface ServedNode {
   readonly node: HoldfastNode;
   readonly server?: RunningServer;
@@ -40,7 +42,8 @@ export function serveNode(options: Options, start: Start): void {
   isServing = true;
   const take = (message: Hello | undefined): void => {
     if (message?.type !== HELLO) return;
-    // The Worker ends by itself once the program has closed the ports of the hello.
+    // Remove the listener, so that the Worker can exit once the program closes the ports in
+    // `Hello`.
     port.off('message', take);
     new NodeHost(message, options, start).announce();
   };
@@ -53,7 +56,7 @@ class NodeHost implements NodeCalls {
   readonly #start: Start;
   readonly #program: PortCalls<ProgramCalls>;
   readonly #aborted = new AbortController();
-  /** The program calls nothing but `abortStart` before `start` has set these. */
+  /** Both are set by `start`. Until it resolves, the program calls only `abortStart`. */
   #served!: ServedNode;
   #handlers!: HandlerWatch;
 

@@ -30,7 +30,9 @@ export interface ThreadOptions {
   readonly signal?: AbortSignal;
 }
 
-/** The state of the machines is on the other thread. */
+/**
+ * A stub, since the state machines live on the node's thread and cannot be accessed from this one.
+ */
 const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
 
 export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
@@ -49,7 +51,7 @@ export async function startThreadNode(options: ThreadOptions): Promise<HoldfastN
 class ThreadNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly #link: WorkerLink;
-  /** The client reads these for each connection, so a renewal changes them in place. */
+  /** The TLS options. The client reads this object for each connection, so a renewal mutates it. */
   readonly #tls: StartedNode['tls'];
 
   constructor(link: WorkerLink, started: StartedNode, settings: RegistrySettings) {
@@ -69,7 +71,8 @@ class ThreadNode extends ClientNode {
     this.#tls = tls;
     let parts: EmbeddedParts | undefined;
     if (handOverMs === undefined) {
-      // As without a Worker, the registry then has all permissions, whatever the certificates are.
+      // A node with fixed peers gets an in-process client, which has all permissions regardless of
+      // certificates, just as without a Worker.
       parts = embeddedRegistry({
         openChannel: channelsOverPorts((port) => link.calls.notify('openChannel', port)),
         nodeKeys: () => link.read('nodeKeys'),

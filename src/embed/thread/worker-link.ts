@@ -9,7 +9,10 @@ import { HELLO, type Hello, type NodeCalls, type NodeReads } from './contract.ts
 import type { ProgramCalls, StartedNode } from './contract.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
 
-/** The timeout of a read. A busy node, as with a slow `apply`, must not block the program too. */
+/**
+ * How long a synchronous read may block the program. It is short, so that a busy node, as with a
+ * slow `apply`, does not stall the program too.
+ */
 const READ_MS = 250;
 const CHANGE_MS = 10_000;
 const SERVING_MS = 10_000;
@@ -93,7 +96,10 @@ export class WorkerLink {
     }
   }
 
-  /** Feeds `leaderships` until the node has ended. Resolves to the error that stopped it. */
+  /**
+   * Reports the node's leaderships to `leaderships` until the node ends. Resolves to the error that
+   * stopped it, if any.
+   */
   async run(leaderships: Leaderships): Promise<HoldfastError | undefined> {
     this.#leaderships = leaderships;
     try {
@@ -117,7 +123,10 @@ export class WorkerLink {
     return this.#last[name];
   }
 
-  /** @throws HoldfastError what the node throws, `stopped` or `timeout` */
+  /**
+   * Changes a setting on the node's thread, and blocks until that is done.
+   * @throws HoldfastError the node's own error, `stopped` or `timeout`
+   */
   change<Name extends Change>(name: Name, ...args: Parameters<NodeReads[Name]>): void {
     if (this.isClosed) throw threadEnded();
     if (this.#reads.call(CHANGE_MS, name, ...args) !== undefined) return;
