@@ -1,12 +1,12 @@
 import type { NodeId } from './types.ts';
 
-/** Tracks the order in which followers respond to heartbeats. */
+/** Tracks which followers respond to heartbeats fastest. A read round is sent to these first. */
 export class ResponseOrder {
   /** The last heartbeat round that was sent to all followers at once. */
   #round = 0;
   /** The followers that have responded to `#round`, fastest first. */
   #responded: NodeId[] = [];
-  /** The same list for the last earlier round that got any response. */
+  /** The `#responded` list of the last earlier round that got any response. */
   #before: readonly NodeId[] = [];
 
   /** Records that this round is sent to all followers at once. */
@@ -16,7 +16,10 @@ export class ResponseOrder {
     this.#responded = [];
   }
 
-  /** A response to a later round counts too, since the response to `#round` may be lost. */
+  /**
+   * Records a heartbeat response. One for a later round counts too, since the follower's response
+   * to `#round` may be lost.
+   */
   onResponse(id: NodeId, round: number): void {
     if (round >= this.#round && !this.#responded.includes(id)) this.#responded.push(id);
   }

@@ -13,10 +13,16 @@ export class ApplyDelay {
   applied: LogIndex | undefined = undefined;
   /** Invariant: every entry that was committed at this tick is applied. */
   #currentTick: number;
-  /** The next sample: the commit index at a later tick, which is not applied yet. */
+  /**
+   * The pending sample: a tick after `#currentTick`, and the commit index at that tick. It replaces
+   * `#currentTick` once that index is applied.
+   */
   #next: { readonly tick: number; readonly index: LogIndex } | undefined = undefined;
 
-  /** Without a tick, the state machine counts as lagging until it reports otherwise. */
+  /**
+   * `currentTick` is a tick at which the state machine was up to date. By default there is none,
+   * and it counts as lagging until it reports otherwise.
+   */
   constructor(currentTick: number = -Infinity) {
     this.#currentTick = currentTick;
   }

@@ -55,7 +55,7 @@ export function handleApplyFetch(
   request: FetchRequest,
   entries: readonly Entry[] | undefined,
 ): void {
-  // A snapshot may have been installed since the request.
+  // Ignore a stale fetch: installing a snapshot cancels the pending one.
   if (core.applyFetch === undefined || request.from !== core.applyFetch.from) return;
   core.applyFetch = undefined;
   invariant(entries !== undefined && entries.length > 0, 'entries to apply are gone', request);

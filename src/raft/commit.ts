@@ -39,7 +39,10 @@ export function advanceCommit(core: Core, role: LeaderRole): void {
   advanceMembership(core, role);
 }
 
-/** Reduces `uncommittedBytes`, which counts only entries of the leader's own term. */
+/**
+ * Subtracts the newly committed entries from `uncommittedBytes`, which counts only entries of the
+ * leader's own term.
+ */
 function releaseUncommitted(core: Core, role: LeaderRole, through: LogIndex): void {
   const from = Math.max(core.commitIndex, role.termStart) + 1;
   for (let i = from; i <= through; i++) {
@@ -47,7 +50,7 @@ function releaseUncommitted(core: Core, role: LeaderRole, through: LogIndex): vo
   }
 }
 
-/** Called when a follower's match index has advanced. */
+/** Commits entries and promotes learners, after a follower's match index has advanced. */
 export function matchAdvanced(core: Core, role: LeaderRole): void {
   advanceCommit(core, role);
   promoteLearners(core, role);

@@ -14,8 +14,8 @@ export interface TickSettings {
 }
 
 /**
- * The promises that peers have announced: how long each withholds its vote after it last heard from
- * a leader.
+ * The promise that each peer has announced: the number of ticks for which it withholds its vote
+ * after it last heard from a leader. Lease reads rely on these promises.
  */
 export interface AnnouncedPromises {
   /** Returns undefined for a node that has announced no promise. */
@@ -25,9 +25,11 @@ export interface AnnouncedPromises {
 
 export interface RaftOptions extends TickSettings {
   readonly id: NodeId;
-  /** The id of this node's store, compared with the one in the membership. */
+  /**
+   * The id of this node's log store. The node votes only if the membership lists it with this id.
+   */
   readonly storeId: string;
-  /** Uniform in [0, 1). */
+  /** Returns a random number, uniform in [0, 1). */
   readonly random: () => number;
   readonly maxAppendBytes: number;
   readonly maxInflightMessages: number;
@@ -39,7 +41,10 @@ export interface RaftOptions extends TickSettings {
    * Bytes of durable, applied entries that a leader keeps in memory for followers that lack them.
    */
   readonly maxCachedBytes: number;
-  /** Derives the timeouts from `Membership.electionTimeoutMs`. They override this object's own. */
+  /**
+   * Converts the cluster-wide `Membership.electionTimeoutMs` to tick settings, which then override
+   * the `TickSettings` of these options.
+   */
   readonly pacesOf?: (electionTimeoutMs: number) => TickSettings;
   /**
    * Whether the store has been used before. A restarted node withholds its vote for an election
@@ -55,7 +60,10 @@ export interface RaftOptions extends TickSettings {
    * write.
    */
   readonly isRestarted?: boolean;
-  /** Used only while the membership sets no election timeout: see `told-promises.ts`. */
+  /**
+   * The peers' promises to withhold their votes. Used only while the membership sets no election
+   * timeout: see `told-promises.ts`.
+   */
   readonly announcedPromises?: AnnouncedPromises;
   /** Returns the data of the no-op entry that starts this node's term as leader. Default: empty. */
   readonly openingNote?: (time: number) => Uint8Array;

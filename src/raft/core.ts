@@ -43,7 +43,10 @@ interface Announced {
   readonly leader: NodeId | undefined;
 }
 
-/** The jitter, in ticks, before a campaign of nodes that lost the connection to their leader. */
+/**
+ * The range of the random delay, in ticks, that a node adds before it campaigns after losing the
+ * connection to its leader.
+ */
 const MISSED_LEADER_TICKS = 3;
 
 export class Core {
@@ -62,13 +65,16 @@ export class Core {
   role: RoleState = followerRole(undefined);
   commitIndex: LogIndex;
   /**
-   * The last index returned in `committed` or covered by a `restore`.
+   * The last index returned in `Output.committed` or covered by an `Output.restore`.
    * Invariant: never decreases, and is at most `commitIndex` and `log.persistedIndex`.
    */
   appliedIndex: LogIndex;
-  /** The last index that the state machine has really applied; undefined until reported. */
+  /**
+   * The last index that the state machine has finished applying, which may trail `appliedIndex`.
+   * Undefined until `Raft.applied` reports it.
+   */
   machineIndex: LogIndex | undefined = undefined;
-  /** See `Raft.setObserved`. */
+  /** Whether a watch or a call on this node waits for commits: see `Raft.setObserved`. */
   isObserved = true;
   applyDelay: ApplyDelay = new ApplyDelay();
   /** The highest commit index received from a leader. It may be beyond the end of this log. */
@@ -94,7 +100,7 @@ export class Core {
   campaignAllowed = true;
   /** Whether this node's log may be the only one that can win an election: see `noteIfNeeded`. */
   isNeeded = false;
-  /** See `Raft.timeReached`. */
+  /** The cluster time at which this node's term starts if it is elected: see `Raft.timeReached`. */
   reachedTime = 0;
   handover: Handover | undefined = undefined;
   /** The pending fetch of committed entries that are no longer in memory. */
@@ -121,7 +127,8 @@ export class Core {
     this.commitIndex = recovered.snapshot?.index ?? NO_INDEX;
     this.appliedIndex = this.commitIndex;
     this.#followMembership();
-    // Before its restart, this node may have backed a leader's lease: see `isRestarted`.
+    // A restarted node acts as if it had just heard from a leader, whose lease may still rely on
+    // this node not voting: see `RaftOptions.isRestarted`.
     this.sinceLeader = options.isRestarted === true ? 0 : this.options.electionTicks;
     this.resetElectionTimer();
   }
@@ -174,10 +181,10 @@ export class Core {
   }
 
   /**
-   * Shortens the election timeout after the connection to the leader is lost. When a process exits,
-   * all peers notice at once. So this node campaigns as soon as they may vote: an election timeout
-   * after they last heard from the leader. A few ticks of jitter keep two nodes from campaigning at
-   * the same time.
+   * Shortens the election timeout after the connection to the leader is lost. When the leader's
+   * process exits, all peers notice at once. So this node campaigns as soon as they may vote: an
+   * election timeout after they last heard from the leader. A few ticks of jitter keep two nodes
+   * from campaigning at the same time.
    */
   missLeader(): void {
     const { electionTicks, random } = this.options;
@@ -248,7 +255,10 @@ export class Core {
     this.announceMembership();
   }
 
-  /** Must be called whenever the active membership changes. */
+  /**
+   * Adopts the timeouts of the active membership, and emits `membershipChanged`. Must be called
+   * whenever the active membership changes.
+   */
   announceMembership(): void {
     this.#followMembership();
     const { membership, memberships } = this;
@@ -256,8 +266,9 @@ export class Core {
   }
 
   /**
-   * Adopts the membership's election timeout. A running election timer gets a new timeout too: with
-   * a longer one, this node has promised its leader to withhold its vote for longer.
+   * Adopts the membership's election timeout, and redraws the timeout of the running election
+   * timer. If the timeout has grown, the leader's lease now relies on this node waiting that much
+   * longer.
    */
   #followMembership(): void {
     const before = this.options.electionTicks;
@@ -270,7 +281,7 @@ export class Core {
     this.#drawElectionTimeout();
     if (this.role.type !== 'leader') return;
     this.role.rounds.memoryTicks = electionTicks;
-    // A leader has promised no other node to withhold its vote.
+    // A leader follows no other node, so a longer timeout must not make it withhold its vote.
     this.sinceLeader = Math.max(this.sinceLeader, electionTicks);
   }
 

@@ -1,6 +1,7 @@
 /**
- * Dispatches messages through two exhaustive tables: by role and type, and by type for stale terms.
- * For a message that is ignored, the table gives the reason.
+ * Dispatches messages through two exhaustive tables. `reactions` is indexed by role and message
+ * type, and `staleReactions` handles messages of an older term. Each cell holds a handler, or the
+ * reason why the message is ignored.
  */
 import type { Core } from './core.ts';
 import {
@@ -44,12 +45,12 @@ function ignored(reason: string): Ignored {
 
 const notAsked = ignored('the response came too late: this node has another role now');
 
-/** The leader of this term has sent a message, so any candidate has lost. */
+/** Follows the sender, which is the leader of this term. A campaign of this node is lost. */
 function leaderIsKnown(core: Core, message: Message): void {
   becomeFollower(core, core.term, message.from);
 }
 
-/** The handlers that followers and candidates share: all of these roles accept a leader. */
+/** The handlers shared by followers, pre-candidates and candidates, which all accept a leader. */
 const yielding = {
   preVoteRequest: (core: Core, _: RoleState, m: MessageOf<'preVoteRequest'>): void =>
     handlePreVoteRequest(core, m),
@@ -104,7 +105,7 @@ const leader: Reactions<'leader'> = {
   preVoteResponse: ignored('the election is over'),
   voteRequest: (core, _, m) => handleVoteRequest(core, m),
   voteResponse: ignored('the election is over'),
-  // Two leaders in one term: `becomeFollower` throws `InvariantError`.
+  // An append here would mean two leaders in one term: `becomeFollower` throws `InvariantError`.
   appendRequest: (core, _, m) => leaderIsKnown(core, m),
   appendResponse: handleAppendResponse,
   heartbeatRequest: (core, _, m) => leaderIsKnown(core, m),

@@ -16,13 +16,13 @@ import type {
   VoteResponse,
 } from './types.ts';
 
-/** Returns the other voters of both halves of the membership, without duplicates. */
+/** Returns the voters other than this node, outgoing voters included, without duplicates. */
 function otherVoters(core: Core): NodeId[] {
   const { voters, outgoing } = core.membership;
   return [...new Set([...voters, ...outgoing])].filter((id) => id !== core.id);
 }
 
-/** Called when the election timeout has expired. */
+/** Becomes a pre-candidate and requests pre-votes, after the election timeout has expired. */
 export function startPreVote(core: Core): void {
   const role = becomePreCandidate(core);
   const term = (core.term + 1) as Term;
@@ -70,7 +70,10 @@ function countBallot(
   }
 }
 
-/** `transfer` is true if the leader has sent this node a `timeoutNowRequest`. */
+/**
+ * Becomes a candidate and requests votes. `transfer` is true if the leader has sent this node a
+ * `timeoutNowRequest`.
+ */
 function startElection(core: Core, transfer: boolean): void {
   becomeCandidate(core);
   const { lastIndex, lastTerm } = core.log;
@@ -92,7 +95,7 @@ function countVote(core: Core, role: CandidateRole, from: NodeId, granted: boole
   countBallot(core, role, from, granted, () => startLeading(core));
 }
 
-/** Called once term and vote are durable. Only then does a candidate count its own vote. */
+/** Counts a candidate's vote for itself, once its term and vote are durable. */
 export function voteBecameDurable(core: Core, term: Term, votedFor: NodeId | undefined): void {
   const { role } = core;
   if (role.type !== 'candidate' || term !== core.term || votedFor !== core.id) return;
@@ -107,9 +110,9 @@ export function handlePreVoteRequest(core: Core, message: PreVoteRequest): void 
 }
 
 /**
- * Whether this node takes priority over the sender as a candidate. This applies only to equal logs.
- * When two such nodes request pre-votes from each other at once, only the one with the lower id
- * gets a grant. Otherwise both would get one, vote for themselves, and split the vote.
+ * Whether this node rejects a pre-vote from a sender with an equal log, in order to lead itself.
+ * When two such nodes request pre-votes from each other at once, only the node with the lower id
+ * gets a grant, unless its state machine alone lags. Granting both would split the vote.
  */
 function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   const { log, role } = core;
@@ -119,7 +122,7 @@ function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   return role.type === 'preCandidate' && !isOutranked && core.id < message.from;
 }
 
-/** Responds with this node's term, so that a sender with a stale term learns it. */
+/** Rejects a pre-vote. The response has this node's term, so that a stale sender learns it. */
 export function rejectPreVote(core: Core, message: PreVoteRequest): void {
   respondToPreVote(core, message, false);
 }
@@ -145,7 +148,10 @@ export function handlePreVoteResponse(
   countPreVote(core, role, message.from, message.granted);
 }
 
-/** The request has this node's current term, which it may just have caused the node to adopt. */
+/**
+ * Grants or rejects a vote. The request's term equals this node's: `receive` has already adopted a
+ * higher term.
+ */
 export function handleVoteRequest(core: Core, message: VoteRequest): void {
   const free = core.votedFor === undefined && core.leader === undefined;
   const granted =
@@ -183,13 +189,17 @@ export function handleVoteResponse(core: Core, role: CandidateRole, message: Vot
 export function handleTimeoutNow(core: Core, message: TimeoutNowRequest): void {
   const { role } = core;
   if (role.type !== 'follower' || role.leader !== message.from || !core.mayCampaign) return;
-  // A leader of release 0.2.0 may choose a node that has only begun to apply its log.
+  // Decline while this node lags, if the leader chose it without knowing its applied index, as a
+  // leader of release 0.2.0 does.
   if (message.informed !== true && yields(core)) return;
   role.campaignWhenDurable = true;
   campaignIfDurable(core);
 }
 
-/** A candidate's whole log must be durable, since other nodes vote for it because of that log. */
+/**
+ * Starts the election that a leadership transfer requested, once the whole log is durable. Voters
+ * elect a candidate for its log, so a crash must not shorten that log.
+ */
 export function campaignIfDurable(core: Core): void {
   const { role, log } = core;
   if (role.type !== 'follower' || !role.campaignWhenDurable) return;

@@ -4,7 +4,7 @@ import type { EntryBatch } from './entry.ts';
 import { logIndex } from './entry.ts';
 import type { Entry, LogIndex } from './types.ts';
 
-/** The array is trimmed once at least this many slots at its start are cleared. */
+/** The minimum number of cleared slots at the start of `#entries` before the array is trimmed. */
 const TRIM_AT = 1024;
 
 export class EntryTail {
@@ -63,7 +63,7 @@ export class EntryTail {
       bytes = grown;
       end++;
     }
-    // Only entries before the head have been cleared.
+    // The cast is safe: only slots before `#head` are undefined.
     return { entries: this.#entries.slice(start, end) as Entry[], bytes };
   }
 
@@ -105,7 +105,10 @@ export class EntryTail {
     if (this.#first <= index) this.reset(logIndex(index + 1));
   }
 
-  /** Marks entries through `index` as evictable, and caches at most `maxBytes` for followers. */
+  /**
+   * Marks entries through `index` as evictable, then drops the oldest until at most `maxBytes` of
+   * evictable entries remain. Those serve as a cache for lagging followers.
+   */
   evict(index: LogIndex, maxBytes: number): void {
     for (let i = this.#evictableThrough + 1; i <= index; i++) {
       this.#evictableBytes += this.#entries[this.#head + i - this.#first]!.data.length;

@@ -1,7 +1,7 @@
 /** Constructors and helpers for log entries and indexes. */
 import type { Entry, EntryType, LogIndex, Term } from './types.ts';
 
-/** All entries are created here, so that they have the same shape for the JavaScript engine. */
+/** Creates a log entry. All entries are created here, so that they share one hidden class in V8. */
 export function makeEntry(
   index: LogIndex,
   term: Term,

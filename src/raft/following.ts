@@ -12,7 +12,8 @@ export function handleAppend(core: Core, message: AppendRequest): void {
   const { role } = core;
   invariant(role.type === 'follower', 'only a follower takes entries', role.type);
   core.heardFromLeader();
-  // A snapshot is about to replace the log. The leader resends the missing entries afterwards.
+  // Ignore the append: a snapshot is about to replace the log. The leader resends the missing
+  // entries afterwards.
   if (core.lastChunk !== undefined) return;
   const { prevIndex, prevTerm, entries } = message;
   noteCommit(core, message.commit);
@@ -29,8 +30,9 @@ export function handleAppend(core: Core, message: AppendRequest): void {
   const commit = logIndex(Math.min(message.commit, matchIndex));
   const onlyCommits = entries.length === 0 && commit > core.commitIndex;
   followCommit(core, commit);
-  // Skip a duplicate acknowledgement. If the first one was lost, the leader sends another append,
-  // without a newer commit index or with new entries, and that one gets a response.
+  // Do not acknowledge the same index again for an append that only advances the commit index. If
+  // the first acknowledgement was lost, the leader sends another append, which either has entries
+  // or repeats the commit index, and so gets a response.
   if (onlyCommits && role.acknowledged === matchIndex) return;
   role.acknowledged = matchIndex;
   respondToAppend(core, message, { type: 'accepted', matchIndex });
@@ -118,7 +120,7 @@ function respondToAppend(
   });
 }
 
-/** Sends the current term to a deposed leader. */
+/** Rejects an append from a deposed leader, which learns the current term from the response. */
 export function rejectStaleAppend(core: Core, message: AppendRequest): void {
   respondToAppend(core, message, { type: 'rejected', hintIndex: NO_INDEX, hintTerm: NO_TERM });
 }
@@ -135,7 +137,9 @@ export function handleHeartbeat(core: Core, message: HeartbeatRequest): void {
   respondToHeartbeat(core, message);
 }
 
-/** Also used to send the current term to a deposed leader. */
+/**
+ * Sends a heartbeat response. A deposed leader gets one too, and learns the current term from it.
+ */
 export function respondToHeartbeat(core: Core, message: HeartbeatRequest): void {
   const { from: to, round } = message;
   const applied = core.machineIndex;

@@ -27,7 +27,10 @@ export class InflightWindow {
     return this.#bytes;
   }
 
-  /** The last message may exceed the byte limit; otherwise a large entry could never be sent. */
+  /**
+   * Whether a limit is reached. The last message added may overshoot the byte limit; otherwise a
+   * large entry could never be sent.
+   */
   get full(): boolean {
     return this.messages >= this.#maxMessages || this.#bytes >= this.#maxBytes;
   }

@@ -3,15 +3,16 @@ import { logIndex } from './entry.ts';
 import type { LogIndex, RecoveredState } from './types.ts';
 
 /**
- * Returns the index of the last command that may have been acknowledged before this start, or of an
- * earlier entry. The entries after it do not change the state machine: they are membership changes,
- * and the no-op entries that start terms.
+ * Returns the index through which the recovered log must be applied for the state to hold every
+ * write that was acknowledged before the restart. Trailing membership entries and the no-ops that
+ * start terms are skipped, since they do not change the state machine.
  */
 export function lastInherited(recovered: RecoveredState): LogIndex {
   const { firstIndex, lastIndex, snapshot, termRuns, membershipEntries } = recovered;
   const harmless = new Set<number>(membershipEntries.map(({ index }) => index));
   for (const { first, term } of termRuns) {
-    // The log may begin in the middle of the snapshot's term.
+    // The first entry of a term is a no-op. But if the log begins in the middle of the snapshot's
+    // term, its first entry may be a command.
     if (first !== firstIndex || term !== snapshot?.term) harmless.add(first);
   }
   let last: number = lastIndex;

@@ -1,6 +1,6 @@
 /**
- * Checks invariants after every input: some of one state, some of two consecutive states. Modelled
- * on LogCabin's checker, and meant for tests and simulation.
+ * Checks Raft's invariants after every input, both within the new state and against the previous
+ * state. Modelled on LogCabin's checker, and meant for tests and simulation.
  */
 import { invariant } from '../base/index.ts';
 import type { Core } from './core.ts';
@@ -88,8 +88,9 @@ export class InvariantChecker {
   }
 
   /**
-   * For a message with a stale term, returns the check to run after it: the message may get a
-   * response, but must change nothing. A rejected pre-vote is exempt, since its sender may lag.
+   * Returns a function to call after a message with a stale term is handled, or undefined for other
+   * messages. It asserts that the message changed no state, though it may get a response. A
+   * pre-vote rejection is exempt: it counts even if its sender has an older term.
    */
   untouchedBy(message: Message): (() => void) | undefined {
     const isRejection = message.type === 'preVoteResponse' && !message.granted;

@@ -34,7 +34,8 @@ export function propose(core: Core, commands: readonly Uint8Array[], time: numbe
   let count = 0;
   for (const command of commands) {
     const uncommitted = role.uncommittedBytes + command.length;
-    // A command that exceeds the limit alone is accepted when nothing else is uncommitted.
+    // Accept a single command above the limit if nothing else is uncommitted, or it could never be
+    // appended.
     if (uncommitted > limit && role.uncommittedBytes > 0) break;
     role.uncommittedBytes = uncommitted;
     appendOwn(core, role, 'command', command, time);
@@ -44,7 +45,7 @@ export function propose(core: Core, commands: readonly Uint8Array[], time: numbe
   return { type: 'appended', firstIndex, term: core.term, count };
 }
 
-/** See `Raft.mark`. */
+/** Appends a no-op entry with `mark` as its data. Returns false if this node cannot append now. */
 export function appendMark(core: Core, mark: Uint8Array, time: number): boolean {
   const { role } = core;
   if (role.type !== 'leader' || role.retiring || role.transfer !== undefined) return false;
@@ -85,8 +86,8 @@ function syncProgress(core: Core, role: LeaderRole, before: Membership): void {
     if (id === core.id) continue;
     const known = memberOf(before, id)?.storeId;
     const isSameDisk = known === memberOf(membership, id)!.storeId;
-    // Reset the progress for a new store id: the new store lacks what the old one acknowledged. The
-    // old id may be unknown, which counts as a change too.
+    // Reset the progress of a member whose store id has changed: its new store lacks the entries
+    // that the old store acknowledged. Learning a store id for the first time counts as a change.
     if (!isSameDisk || !role.progress.has(id)) role.progress.set(id, newProgress(core));
   }
 }

@@ -1,4 +1,4 @@
-/** The leader's life cycle: taking office, ticks, and stepping down. */
+/** The leader's life cycle: becoming leader, handling ticks, and stepping down. */
 import { invariant } from '../base/index.ts';
 import { ResponseOrder } from './answer-order.ts';
 import { advanceCommit } from './commit.ts';
@@ -44,7 +44,8 @@ export function startLeading(core: Core): void {
   core.role = role;
   core.sinceLeader = core.options.electionTicks;
   role.rounds.begin(core.tickCount);
-  // Use a time after all entries of earlier terms, so that the time distinguishes the terms.
+  // Start the term at a cluster time after all earlier entries, so that entries of different terms
+  // never share a time.
   const time = Math.max(core.reachedTime, core.log.lastTime + 1);
   appendOwn(core, role, 'noop', core.options.openingNote?.(time) ?? NO_BYTES, time);
   core.announceRole();
@@ -52,7 +53,10 @@ export function startLeading(core: Core): void {
   advanceCommit(core, role);
 }
 
-/** Returns the latest tick since which a quorum has responded or sent part of a long message. */
+/**
+ * Returns the latest tick such that a quorum has been heard from in it or later. Both a response
+ * and a partly received message count.
+ */
 function quorumSignTick(core: Core, role: LeaderRole): number {
   const { voters, outgoing } = core.membership;
   return quorumValue(voters, outgoing, (id) => {
@@ -86,7 +90,7 @@ export function tickLeader(core: Core, role: LeaderRole): void {
   role.catchUpMark = logIndex(Math.max(core.commitIndex, role.termStart));
 }
 
-/** See `Raft.ticksUntilDue`. */
+/** Returns the ticks until the leader's next timed work: see `Raft.ticksUntilDue`. */
 export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
   if (role.transfer !== undefined) return 1;
   for (const { state } of role.progress.values()) if (state.type === 'snapshot') return 1;

@@ -55,8 +55,9 @@ function rejectionOf(
 }
 
 /**
- * One change at a time, and none before an entry of this term is committed: otherwise two leaders
- * could act on memberships whose majorities do not overlap (Ongaro 2015).
+ * Whether a new membership change must wait: until the previous change and an entry of this term
+ * are committed. Otherwise two leaders could use memberships whose majorities do not overlap
+ * (Ongaro 2015).
  */
 function changeInProgress(core: Core, role: LeaderRole): boolean {
   return isUnsettled(core) || !termHasCommitted(core, role);
@@ -125,7 +126,7 @@ export function advanceMembership(core: Core, role: LeaderRole): void {
   else if (!isVoter(membership, core.id)) role.retiring = true;
 }
 
-/** Promotes the promotable learners that have caught up to voters. */
+/** Makes voters of the learners in `promotable` that have caught up. */
 export function promoteLearners(core: Core, role: LeaderRole): void {
   const { membership } = core;
   if (membership.promotable.length === 0) return;

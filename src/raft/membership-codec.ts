@@ -21,15 +21,16 @@ import type { Member, Membership, NodeId } from './types.ts';
 /** The format version at cluster level 1. */
 const WITHOUT_LEVEL = 2;
 /**
- * The format version at cluster level 2. It and all later versions start with the level and the
- * first release that supports it. So an older release can report which release is required.
+ * The format version at cluster level 2. From this version on, the encoding starts with the cluster
+ * level and the first release that supports that level, so that an older release can report which
+ * release is required.
  */
 const WITH_LEVEL = 3;
 /** The format version from level 3 on. It ends with the election timeout and machine version. */
 const WITH_TIMEOUT = 4;
 /** The first cluster level at which a membership may set the election timeout of all members. */
 export const TIMEOUT_LEVEL = 3;
-/** Encodes an absent election timeout. */
+/** The value written when the membership sets no election timeout. */
 const NO_TIMEOUT = 0;
 
 function writeIds(writer: ByteWriter, ids: readonly NodeId[]): void {
@@ -49,9 +50,9 @@ function readIds(reader: ByteReader): NodeId[] {
 }
 
 /**
- * Layout: version, level and its release from version 3 on, cluster id, voters, outgoing, learners,
- * promotable, members by id, the election timeout from version 4 on. From version 3 on, the version
- * of the state machine may follow.
+ * Encodes a membership, in this order: format version, cluster level and its first release (from
+ * format 3), cluster id, voters, outgoing, learners, promotable, members by id, election timeout
+ * (from format 4), and optionally the state machine's version (from format 3).
  */
 export function encodeMembership(membership: Membership): Uint8Array {
   const normalized = normalizedMembership(membership);
@@ -125,8 +126,8 @@ function readLevel(reader: ByteReader): number {
 }
 
 /**
- * Throws `MalformedBytesError` if the bytes are not a membership, and `NewerFormatError` if they
- * belong to a cluster level that this release does not support.
+ * Decodes a membership. Throws `MalformedBytesError` for invalid bytes, and `NewerFormatError` for
+ * a cluster level that this release does not support.
  */
 export function decodeMembership(bytes: Uint8Array): Membership {
   const reader = new ByteReader(bytes);

@@ -60,9 +60,7 @@ export class MembershipHistory {
     return this.#known.length !== before;
   }
 
-  /**
-   * The membership at `index`. For indexes before the oldest known membership, returns that one.
-   */
+  /** Returns the membership active at `index`, or the oldest known one if `index` precedes it. */
   at(index: LogIndex): Membership {
     for (let i = this.#known.length - 1; i > 0; i--) {
       if (this.#known[i]!.index <= index) return this.#known[i]!.membership;
@@ -76,7 +74,10 @@ export class MembershipHistory {
     if (first > 0) this.#known = this.#known.slice(first);
   }
 
-  /** Installs a snapshot's membership. `keepsSuffix`: the log entries after the snapshot stay. */
+  /**
+   * Installs a snapshot's membership. With `keepsSuffix`, the log entries after the snapshot are
+   * kept, and so are the memberships in them.
+   */
   install(snapshot: SnapshotMeta, keepsSuffix: boolean): void {
     const { index, membership } = snapshot;
     const after = keepsSuffix ? this.#known.filter((known) => known.index > index) : [];

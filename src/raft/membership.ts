@@ -41,7 +41,7 @@ export function namedVersions(versions: Versions): Versions {
   };
 }
 
-/** Returns the cluster-wide election timeout; omits the field if each node has its own. */
+/** Returns an object with only `electionTimeoutMs`, or an empty object if that is unset. */
 function namedTimeout({ electionTimeoutMs }: Timeout): Timeout {
   return electionTimeoutMs === undefined ? {} : { electionTimeoutMs };
 }
@@ -174,8 +174,8 @@ function sameMember(a: Member, b: Member): boolean {
 }
 
 /**
- * Whether voters and learners are disjoint, without duplicates, and exactly the target's members,
- * and whether only learners are promotable.
+ * Whether a target is consistent: each of its members is listed exactly once, as voter or as
+ * learner, no other node is listed, and `promotable` lists only learners, each once.
  */
 export function isWellFormed(target: MembershipTarget): boolean {
   const named = [...target.voters, ...target.learners];

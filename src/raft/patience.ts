@@ -10,9 +10,9 @@ import { waitForCommit } from './yielding.ts';
 const PATIENCE_TIMEOUTS = 10;
 
 /**
- * Called when part of a message from this peer has arrived. A follower postpones its campaign, and
- * a leader postpones stepping down. Votes, leases and reads depend on complete messages only, so
- * other nodes can still elect a leader at any time.
+ * Records that part of a message from this peer has arrived. A follower postpones its campaign, and
+ * a leader postpones stepping down. This is safe: votes, leases and reads depend on complete
+ * messages only, so other nodes can still elect a leader at any time.
  */
 export function heardPart(core: Core, from: NodeId): void {
   const { role, tickCount, options } = core;

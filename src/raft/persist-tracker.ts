@@ -63,7 +63,8 @@ export class PersistTracker {
   #cap(last: LogIndex): void {
     this.#issuedIndex = logIndex(Math.min(this.#issuedIndex, last));
     this.#persistedIndex = logIndex(Math.min(this.#persistedIndex, last));
-    // A late completion must not mark new entries at the same indexes as durable (ABA).
+    // Lower the index of each write in flight. Otherwise its completion would mark the new entries
+    // that reuse the truncated indexes as durable (the ABA problem).
     for (const write of this.#underWay) write.covers = logIndex(Math.min(write.covers, last));
   }
 
@@ -72,8 +73,9 @@ export class PersistTracker {
   }
 
   /**
-   * Records that a durable snapshot replaces the log through `index`. Unless the entries after it
-   * stay (`continues`), the whole log on disk is dropped, and the next entry follows the snapshot.
+   * Records that a durable snapshot replaces the log through `index`. If `continues` is true, the
+   * later entries are kept. Otherwise the whole log on disk is dropped, and the next entry follows
+   * the snapshot.
    */
   coverBySnapshot(index: LogIndex, firstIndex: LogIndex, continues: boolean): void {
     this.compactThrough(index);

@@ -14,7 +14,10 @@ export interface ProbeState {
   readonly type: 'probe';
   /** A probe is in flight. The next one waits for its response, or for a heartbeat response. */
   waiting: boolean;
-  /** A probe with entries was sent, and may still be in transit on a slow link. */
+  /**
+   * Whether a probe with entries was sent. It may still be in transit on a slow link, so further
+   * probes are empty.
+   */
   filled: boolean;
 }
 export interface ReplicateState {
@@ -25,13 +28,17 @@ export interface SnapshotState {
   readonly snapshot: SnapshotMeta;
   offset: number;
   /**
-   * `idle`: the next chunk may be sent. `reading`: the node reads it from the store. `waiting`: it
-   * was sent, and awaits a response. `resting`: it failed, and awaits a retry.
+   * The state of the current chunk. `idle`: it may be requested. `reading`: the node reads it from
+   * the store. `waiting`: it was sent, and awaits a response. `resting`: reading or sending it
+   * failed, and it awaits a retry.
    */
   step: 'idle' | 'reading' | 'waiting' | 'resting';
   /** The tick in which `step` began. */
   stepTick: number;
-  /** The timeout of a chunk, in election timeouts. Doubles on expiry: the link may be slow. */
+  /**
+   * How long to wait for the response to a chunk, in election timeouts. Doubles on each expiry,
+   * since the link may be slow.
+   */
   patience: number;
 }
 export type ProgressState = ProbeState | ReplicateState | SnapshotState;
@@ -53,7 +60,7 @@ export class Progress {
   /** The tick in which `match` last advanced, or an append was sent while none was in flight. */
   lastAdvanceTick: number;
   /**
-   * The newest round that the follower has acknowledged, and the tick in which that round began.
+   * The newest heartbeat round that the follower has acknowledged, and the tick in which it began.
    * Invariant: never decreases, and is at most the leader's current round.
    */
   ackedRound = 0;
@@ -62,7 +69,10 @@ export class Progress {
   applyDelay: ApplyDelay;
   /** The commit index in the last append sent to the follower. */
   sentCommit: LogIndex = logIndex(0);
-  /** Whether the follower last reported that no watch or call on it waits for commits. */
+  /**
+   * Whether the follower last reported that none of its watches or calls waits for commits. The
+   * leader may then delay sending it a new commit index.
+   */
   isUnobserved = false;
   /** The pending fetch of entries from the store for this follower. */
   fetch: FetchRequest | undefined = undefined;
@@ -82,7 +92,10 @@ export class Progress {
     return this.state.type === 'replicate' && !this.inflight.full;
   }
 
-  /** A repeated probe carries no entries: duplicates would saturate a slow link. */
+  /**
+   * Whether the next append may carry entries. A repeated probe carries none, since duplicates
+   * would saturate a slow link.
+   */
   get maySendEntries(): boolean {
     return this.mayAppend && !(this.state.type === 'probe' && this.state.filled);
   }
@@ -108,7 +121,8 @@ export class Progress {
   }
 
   /**
-   * Records that an append through index `last` was sent. If it is empty, `last` is below `next`.
+   * Records that an append through index `last` was sent. For an empty append, `last` is `next -
+   * 1`.
    */
   appendSent(last: LogIndex, bytes: number, tick: number): void {
     switch (this.state.type) {
@@ -136,7 +150,7 @@ export class Progress {
     }
     switch (this.state.type) {
       case 'probe':
-        // A lower match index is the response to an earlier probe.
+        // Start pipelining, unless the match index is so low that it belongs to an earlier probe.
         if (match >= this.next - 1) this.becomeReplicate(tick);
         break;
       case 'replicate':

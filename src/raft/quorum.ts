@@ -11,7 +11,10 @@ export function majority(voters: number): number {
   return Math.floor(voters / 2) + 1;
 }
 
-/** The largest value that a majority of `voters` has reached; Infinity without voters. */
+/**
+ * Returns the largest value that a majority of `voters` has reached, such as the highest index
+ * stored on a majority. Returns Infinity without voters.
+ */
 function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => number): number {
   if (voters.length === 0) return Infinity;
   const descending: number[] = [];
@@ -24,7 +27,10 @@ function majorityValue(voters: readonly NodeId[], valueOf: (id: NodeId) => numbe
   return descending[majority(voters.length) - 1]!;
 }
 
-/** The largest value that a majority of each set has reached; Infinity when both are empty. */
+/**
+ * Returns the largest value that both a majority of `voters` and a majority of `outgoing` have
+ * reached. Returns Infinity if both lists are empty.
+ */
 export function quorumValue(
   voters: readonly NodeId[],
   outgoing: readonly NodeId[],
@@ -57,7 +63,7 @@ function majorityOutcome(voters: readonly NodeId[], votes: VoteTally): VoteOutco
   return granted + open >= needed ? 'pending' : 'lost';
 }
 
-/** Without voters no election can be won. */
+/** Returns whether an election is won, lost or still pending. Without voters it is lost. */
 export function voteOutcome(
   voters: readonly NodeId[],
   outgoing: readonly NodeId[],

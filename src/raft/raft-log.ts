@@ -63,7 +63,10 @@ export class RaftLog {
     return this.#runs.lastIndex;
   }
 
-  /** The result of `lastInherited` at the start, lowered by every truncation since. */
+  /**
+   * The index through which the recovered log may hold writes acknowledged before the restart: see
+   * `lastInherited`. A truncation lowers it.
+   */
   get inheritedIndex(): LogIndex {
     return this.#inheritedIndex;
   }
@@ -72,7 +75,10 @@ export class RaftLog {
     return this.#runs.lastTerm;
   }
 
-  /** The cluster time of the last entry. After a truncation it may be later, but never earlier. */
+  /**
+   * The cluster time of the last entry. After a truncation it may still be the later time of a
+   * removed entry.
+   */
   get lastTime(): number {
     return this.#lastTime;
   }
@@ -147,7 +153,8 @@ export class RaftLog {
   install(snapshot: SnapshotMeta): void {
     const { index, term, time } = snapshot;
     const keepsSuffix = this.matches(index, term);
-    // The log may have grown in the meantime, if this node was briefly the leader.
+    // Writes pause while a snapshot is installed. Entries after a matching snapshot are exempt:
+    // this node may have appended them while it was briefly the leader.
     invariant(
       this.persistedIndex >= (keepsSuffix ? index : this.lastIndex),
       'no entries are written while a snapshot is',
@@ -184,7 +191,10 @@ export class RaftLog {
     this.#tail.dropThrough(index);
   }
 
-  /** Caches at most `maxBytes` of the entries through `index`, which are durable and applied. */
+  /**
+   * Evicts the oldest entries from memory until those through `index` take at most `maxBytes`.
+   * These entries must be durable and applied.
+   */
   evict(index: LogIndex, maxBytes: number): void {
     this.#tail.evict(index, maxBytes);
   }
@@ -210,7 +220,7 @@ export class RaftLog {
     return { token, metadata, truncateFrom, entries, compactThrough };
   }
 
-  /** Returns the newest metadata that has become durable. */
+  /** Marks a write and all earlier ones as durable. Returns the newest term and vote among them. */
   completeWrite(token: PersistToken): Metadata | undefined {
     return this.#tracker.complete(token);
   }

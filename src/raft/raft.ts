@@ -63,7 +63,10 @@ export class Raft {
   readonly #core: Core;
   readonly #checker: InvariantChecker | undefined;
 
-  /** For a new node, `recovered` is empty. The caller must have restored the snapshot already. */
+  /**
+   * `recovered` is the content of the log store, and empty for a new node. The caller must already
+   * have restored the state machine from its snapshot.
+   */
   constructor(options: RaftOptions, recovered: RecoveredState) {
     this.#core = new Core(options, recovered);
     this.#checker = options.checkInvariants ? new InvariantChecker(this.#core) : undefined;
@@ -113,7 +116,10 @@ export class Raft {
     return transferTargetOf(this.#core);
   }
 
-  /** On a leader, the voter that could serve calls soonest; undefined if none is responsive. */
+  /**
+   * On a leader, the best target for a leadership transfer: the responsive voter that could serve
+   * calls soonest. Undefined if there is none.
+   */
   get successor(): NodeId | undefined {
     return successorOf(this.#core);
   }
@@ -127,17 +133,17 @@ export class Raft {
   }
 
   /**
-   * The index of the last command that may have been acknowledged before this start, or of an
-   * earlier entry. Until it is applied, the state may lack acknowledged writes.
+   * The index through which the recovered log may hold writes that were acknowledged before the
+   * restart. Until it is applied, the state machine may lack such writes.
    */
   get inheritedIndex(): LogIndex {
     return this.#core.log.inheritedIndex;
   }
 
   /**
-   * On a leader, whether this follower's state machine lacks entries that were committed an
-   * election timeout ago. As the leader it could serve no call until it had applied them. False on
-   * other nodes.
+   * Whether this follower's state machine lacks entries that were committed an election timeout
+   * ago. If elected, the follower could serve no call until it had applied them. Always false
+   * unless this node is the leader.
    */
   isFollowerBehind(id: NodeId): boolean {
     return isFollowerBehind(this.#core, id);
@@ -238,13 +244,13 @@ export class Raft {
 
   /**
    * Sets whether a watch or a call on this node waits for commits; initially true. If none does,
-   * the leader may piggyback a new commit index on its next entries.
+   * the leader may delay a new commit index, and piggyback it on its next append to this node.
    */
   setObserved(isObserved: boolean): void {
     this.#core.isObserved = isObserved;
   }
 
-  /** Completes a `fetch`. `entries` is undefined if they are compacted. */
+  /** Delivers the entries for a request in `Output.fetch`; undefined if they are compacted. */
   entriesFetched(request: FetchRequest, entries: readonly Entry[] | undefined): void {
     const core = this.#core;
     const { purpose } = request;
@@ -260,7 +266,10 @@ export class Raft {
     this.#checker?.check();
   }
 
-  /** Completes one of `snapshotReads`: the chunk went to the transport, or could not be read. */
+  /**
+   * Reports the outcome of a request in `Output.snapshotReads`: the chunk was passed to the
+   * transport, or could not be read.
+   */
   snapshotChunkSent(request: SnapshotReadRequest, outcome: 'sent' | 'failed'): void {
     const core = this.#core;
     if (core.role.type === 'leader') handleSnapshotChunkSent(core, core.role, request, outcome);
@@ -268,8 +277,8 @@ export class Raft {
   }
 
   /**
-   * Completes one of `snapshotChunks`: reports how much of the snapshot is staged, or that it is
-   * complete and durable.
+   * Reports that a chunk in `Output.snapshotChunks` was written to the store. `result` has the
+   * offset of the next chunk, and whether the snapshot is now complete and durable.
    */
   snapshotChunkStaged(
     chunk: SnapshotChunkRequest,
@@ -305,8 +314,8 @@ export class Raft {
   }
 
   /**
-   * With false, steps down at once and does not campaign until called with true. Used for failing
-   * disks and for shutdown.
+   * Allows or forbids campaigning. When it is forbidden, a leader or candidate becomes a follower
+   * at once. Used for failing disks and for shutdown.
    */
   setCampaignAllowed(allowed: boolean): void {
     const core = this.#core;

@@ -10,8 +10,9 @@ import { shortestPromise } from './told-promises.ts';
 import type { LogIndex, NodeId, ReadIndexRequest, ReadIndexResponse } from './types.ts';
 
 /**
- * Bounds memory while the leader is alive but does not respond to reads. At the limit, new reads
- * are rejected and old ones kept, so that a late response always finds its read.
+ * The limit on a follower's pending forwarded reads. It bounds memory while the leader is alive but
+ * does not respond to them. At the limit, new reads are rejected and old ones kept, so that a late
+ * response always finds its read.
  */
 const MAX_FORWARDED_READS = 4096;
 
@@ -91,7 +92,10 @@ export function releaseEarlyReads(role: LeaderRole): void {
   role.reads.early = [];
 }
 
-/** Batches all pending reads into one heartbeat round, which starts after the last one arrived. */
+/**
+ * Starts one heartbeat round for all pending reads. Only a round that starts after a read has
+ * arrived can confirm leadership for that read.
+ */
 export function beginReadRound(core: Core, role: LeaderRole): void {
   const { reads } = role;
   if (reads.fresh.length > 0) {
@@ -116,7 +120,7 @@ export function askedFirst(core: Core, role: LeaderRole): readonly NodeId[] | un
   return quickest.length < needed ? undefined : quickest.slice(0, needed);
 }
 
-/** Completes the reads whose round a quorum has acknowledged. The leader counts towards it. */
+/** Completes the reads whose heartbeat round a quorum, counting the leader, has acknowledged. */
 function confirmReads(core: Core, role: LeaderRole): void {
   const { batches } = role.reads;
   if (batches.length === 0) return;
@@ -158,9 +162,9 @@ export function rejectForwardedReads(core: Core, role: FollowerRole): void {
 }
 
 /**
- * Requests and responses can be lost, so a request is resent after an election timeout. It keeps
- * its context, so a late response to the first copy counts. Only the newest request is resent,
- * since its response serves all earlier reads.
+ * Resends the newest forwarded read after an election timeout, since the request or its response
+ * may be lost. That response serves all earlier reads too. The read keeps its context, so a late
+ * response to the first request still counts.
  */
 export function repeatForwardedRead(core: Core, role: FollowerRole): void {
   const { leader, forwardedReads } = role;
@@ -171,10 +175,9 @@ export function repeatForwardedRead(core: Core, role: FollowerRole): void {
 }
 
 /**
- * A response is valid however late it arrives. The leader took its commit index, and had a majority
- * confirm its leadership, after it received the request, and so after the read began. The index
- * therefore covers every write that was acknowledged before the read. The same holds for all reads
- * that began earlier, so the response serves them too.
+ * Completes a forwarded read, and all reads forwarded before it. The response is valid however late
+ * it arrives: the leader took its commit index, and had a majority confirm its leadership, after
+ * these reads began. So the index covers every write that was acknowledged before them.
  */
 export function handleReadIndexResponse(
   core: Core,
@@ -213,22 +216,23 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
 }
 
 /**
- * Returns the tick from which this follower withholds its vote for an election timeout. The
- * follower uses the timeout of the last membership in its own log. So its acknowledgements count
- * only once the leader's membership is known to be durable there: with another membership it could
- * vote earlier, now or after a restart.
+ * Returns the tick from which this follower is known to withhold its vote for an election timeout,
+ * or -Infinity. A follower takes that timeout from the last membership in its own log. So its
+ * acknowledgements count only once the leader's membership is durable there: an older membership
+ * could have a shorter timeout, and let it vote earlier, now or after a restart.
  */
 function promisedTick({ memberships }: Core, role: LeaderRole, id: NodeId): number {
   const progress = role.progress.get(id);
   if (progress === undefined) return -Infinity;
-  // A log that matches through `termStart` has no later entries from other leaders.
+  // A follower that matches through `termStart` has no later entries from other leaders, and so no
+  // membership that overrides this leader's.
   const knows = progress.match >= role.termStart && progress.match >= memberships.index;
   return knows ? progress.ackedRoundTick : -Infinity;
 }
 
 /**
- * Returns the fewest ticks for which a voter withholds its vote. The first tick after a message may
- * come at once, so it does not count.
+ * Returns the fewest ticks for which any voter withholds its vote. A voter's first tick may come
+ * right after the leader's message, so that tick is not counted.
  */
 function leastPromise(core: Core): number {
   const { electionTimeoutMs } = core.membership;

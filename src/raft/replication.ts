@@ -95,7 +95,10 @@ function replicate(
   }
 }
 
-/** Returns false if the entries must be fetched first, or a snapshot is needed instead. */
+/**
+ * Sends a follower its next batch of entries. Returns false if it has started a fetch from the
+ * store or a snapshot transfer instead.
+ */
 function sendBatch(
   core: Core,
   role: LeaderRole,
@@ -166,7 +169,10 @@ export function handleFollowerFetch(
     sendAppend(core, role, id, progress, toppedUp(core, entries));
 }
 
-/** Fills the batch with the following entries from memory, since a probe costs a round trip. */
+/**
+ * Extends fetched entries with the following ones from memory, up to `maxAppendBytes`. A probing
+ * leader sends one append per round trip, so each append should be full.
+ */
 function toppedUp(core: Core, fetched: readonly Entry[]): EntryBatch {
   const { log, options } = core;
   const batch = batchOf(fetched);
@@ -221,7 +227,8 @@ export function handleAppendResponse(core: Core, role: LeaderRole, message: Appe
   noteReply(core, role, progress, message.round);
   progress.applyDelay.note(message.applied, core.commitIndex, core.tickCount);
   const { result, unobserved = false } = message;
-  // A commit notification may still be deferred, and now the follower waits for it: resend it.
+  // The follower has started to wait for commits. The last commit index sent to it may still be
+  // deferred (`mayWait`), so send it again without delay.
   if (progress.isUnobserved && !unobserved) progress.sentCommit = NO_INDEX;
   progress.isUnobserved = unobserved;
   switch (result.type) {
@@ -265,7 +272,10 @@ export function handleHeartbeatResponse(
   }
 }
 
-/** Sends an empty append when acknowledgements are overdue, to find out what has arrived. */
+/**
+ * Sends an empty append when acknowledgements are overdue. The follower's response shows whether
+ * the appends in flight arrived or were lost.
+ */
 function nudge(core: Core, role: LeaderRole, to: NodeId, progress: Progress): void {
   if (!progress.stalled(core.tickCount, core.options.heartbeatTicks)) return;
   progress.lastAdvanceTick = core.tickCount;
@@ -273,13 +283,13 @@ function nudge(core: Core, role: LeaderRole, to: NodeId, progress: Progress): vo
 }
 
 /**
- * Treats the messages in flight as lost. The leader resumes from the match index once the follower
- * responds again.
+ * Handles a lost connection to a follower: treats the messages in flight as lost. The leader
+ * resumes from the match index once the follower responds again.
  */
 export function handleUnreachable(core: Core, role: LeaderRole, id: NodeId): void {
   const progress = role.progress.get(id);
   if (progress === undefined) return;
-  // The follower may have restarted, and would then be replaying its log.
+  // Assume that the follower lags: it may have restarted, and would then be replaying its log.
   progress.applyDelay = new ApplyDelay();
   const { state } = progress;
   switch (state.type) {

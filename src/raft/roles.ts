@@ -8,16 +8,20 @@ import type { LogIndex, NodeId } from './types.ts';
 export interface FollowerRole {
   readonly type: 'follower';
   leader: NodeId | undefined;
-  /** The leader has asked this node to take over; it waits until its log is durable. */
+  /** Set by a `timeoutNowRequest`: this node campaigns as soon as its whole log is durable. */
   campaignWhenDurable: boolean;
   /**
-   * Ticks spent waiting for the leader's commit index, which may be far beyond this node's log.
-   * Reset by each part of a long message. Infinity once an append has brought the commit index.
+   * Ticks since this node began to follow without learning the leader's commit index, which may be
+   * far beyond its own log. Reset by each snapshot chunk or partly received message. Infinity once
+   * an append has brought the commit index.
    */
   ticksWithoutCommit: number;
   /** The index that this node last acknowledged to this leader. */
   acknowledged: LogIndex | undefined;
-  /** Pending reads forwarded to the leader, oldest first: context to the tick of sending. */
+  /**
+   * Pending reads forwarded to the leader, oldest first. Maps a read's context to the tick in which
+   * it was last sent.
+   */
   readonly forwardedReads: Map<number, number>;
 }
 
@@ -50,7 +54,7 @@ export interface ReadBatch {
 export interface LeaderReads {
   /** Reads that wait for the first commit of this term. */
   early: ReadOrigin[];
-  /** Reads that wait for the next round. */
+  /** Reads that wait for the next heartbeat round to start. */
   fresh: ReadOrigin[];
   /** Reads that wait for a quorum. Invariant: in ascending order of round. */
   batches: ReadBatch[];
@@ -68,7 +72,9 @@ export interface LeaderRole {
    * The index of the no-op that started this term. Invariant: entries from here on have this term.
    */
   readonly termStart: LogIndex;
-  /** Invariant: has exactly the other members, learners included. */
+  /**
+   * The replication state of each follower. Invariant: has all other members, learners included.
+   */
   readonly progress: Map<NodeId, Progress>;
   readonly rounds: RoundClock;
   readonly responseOrder: ResponseOrder;
@@ -85,11 +91,11 @@ export interface LeaderRole {
   readonly reads: LeaderReads;
   transfer: Transfer | undefined;
   /**
-   * Set once a `timeoutNowRequest` was sent, and never reset in this term. Followers then vote
-   * despite their promise to wait, so lease reads are unsafe.
+   * Whether lease reads are disabled for the rest of this term. Set once a `timeoutNowRequest` is
+   * sent: followers vote for its target at once, without waiting for an election timeout.
    */
   leaseVoid: boolean;
-  /** The commit index at the last heartbeat. A learner that holds it has caught up. */
+  /** The commit index at the last heartbeat. A learner whose log reaches it has caught up. */
   catchUpMark: LogIndex;
   /**
    * Whether a committed change has removed this leader from the voters. It steps down once it has

@@ -9,7 +9,7 @@ export class RoundClock {
   #round = 0;
   /** One item for each tick in which a round began, oldest first. */
   #begun: TickRounds[] = [];
-  /** How many ticks the start of a round is remembered. */
+  /** For how many ticks `tickOf` still knows the start of a round. */
   memoryTicks: number;
 
   constructor(memoryTicks: number) {

@@ -5,7 +5,10 @@ import { becomeFollower } from './transitions.ts';
 import type { LogIndex, NodeId, SnapshotChunkRequest, SnapshotMeta } from './types.ts';
 import { waitForCommit } from './yielding.ts';
 
-/** Handles a chunk from the current leader. The node stages it, then calls `handleChunkStaged`. */
+/**
+ * Handles a snapshot chunk from the current leader by passing it to the node, which writes it to
+ * the store and then calls `Raft.snapshotChunkStaged`.
+ */
 export function handleSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
   core.heardFromLeader();
   waitForCommit(core);
@@ -22,9 +25,9 @@ export function handleSnapshotChunk(core: Core, message: SnapshotChunkRequest): 
 }
 
 /**
- * Outputs the last chunk once the log is idle. That chunk makes the snapshot the store's current
- * one. Until then no entries are written, because they would follow a log that the store may have
- * dropped already.
+ * Outputs a snapshot's last chunk once no log write is pending. Storing that chunk makes the
+ * snapshot the store's current one, and may drop the stored log. So no entries are written in the
+ * meantime: they could follow a log that no longer exists.
  */
 export function handOutLastChunk(core: Core): void {
   const { lastChunk } = core;
@@ -37,7 +40,7 @@ export function handOutLastChunk(core: Core): void {
   }
 }
 
-/** Sends the current term to a deposed leader. */
+/** Rejects a chunk from a deposed leader, which learns the current term from the response. */
 export function rejectSnapshotChunk(core: Core, message: SnapshotChunkRequest): void {
   respondToChunk(core, message.from, message.snapshot.index, 0, false);
 }
@@ -77,7 +80,8 @@ function install(core: Core, snapshot: SnapshotMeta): void {
   const { log, memberships, role } = core;
   const keepsSuffix = log.matches(snapshot.index, snapshot.term);
   if (role.type === 'leader') {
-    // An earlier leader sent the snapshot. This node was elected since, so it has its last entry.
+    // Nothing to install: this node was elected after an earlier leader sent the snapshot, so its
+    // log already holds the snapshot's last entry.
     invariant(keepsSuffix, 'a leader holds everything committed', snapshot.index);
     return;
   }
@@ -93,7 +97,7 @@ function install(core: Core, snapshot: SnapshotMeta): void {
   core.out.restore = snapshot;
 }
 
-/** Called when this node's own snapshot has become durable. */
+/** Records a snapshot that this node has taken and saved, unless a newer one is known. */
 export function handleSnapshotSaved(core: Core, snapshot: SnapshotMeta): void {
   invariant(snapshot.index <= core.appliedIndex, 'a snapshot shows what was applied', {
     index: snapshot.index,

@@ -7,7 +7,10 @@ import { noteReply } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import type { NodeId, SnapshotChunkResponse, SnapshotReadRequest } from './types.ts';
 
-/** Starts at offset 0. A follower that has part of the snapshot returns the offset to resume at. */
+/**
+ * Starts sending the newest snapshot from offset 0. A follower that already has part of it responds
+ * with the offset to resume at.
+ */
 export function startSnapshot(core: Core, to: NodeId, progress: Progress): void {
   const { snapshot } = core;
   invariant(snapshot !== undefined, 'a compacted log has a snapshot', core.log.firstIndex);
@@ -15,7 +18,10 @@ export function startSnapshot(core: Core, to: NodeId, progress: Progress): void 
   requestSnapshotChunk(core, to, progress);
 }
 
-/** Requests the next chunk: one at a time, and none for an unresponsive follower. */
+/**
+ * Asks the node to read and send the next chunk, unless a chunk is outstanding or the follower has
+ * not responded for an election timeout.
+ */
 export function requestSnapshotChunk(core: Core, to: NodeId, progress: Progress): void {
   const { state } = progress;
   if (state.type !== 'snapshot' || state.step !== 'idle') return;

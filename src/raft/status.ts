@@ -24,7 +24,7 @@ function progressOf(core: Core): Record<NodeId, FollowerStatus> {
   return Object.fromEntries(entries);
 }
 
-/** Returns 0 without a snapshot. */
+/** Returns the index of the newest durable snapshot, or 0 without one. */
 export function snapshotIndexOf({ snapshot }: Core): LogIndex {
   return snapshot?.index ?? NO_INDEX;
 }

@@ -34,7 +34,7 @@ export class TermRuns {
     return this.#runs[this.#runs.length - 1]!.term;
   }
 
-  /** Position of the run that holds `index`, which is at or after the base. */
+  /** Returns the position in `#runs` of the run with `index`, which must not precede the base. */
   #runOf(index: LogIndex): number {
     let low = 0;
     let high = this.#runs.length - 1;
@@ -48,7 +48,7 @@ export class TermRuns {
     return low;
   }
 
-  /** Undefined outside the known part of the log. */
+  /** Returns the term at `index`, or undefined before the base or after the last index. */
   termAt(index: LogIndex): Term | undefined {
     if (index < this.baseIndex || index > this.#lastIndex) return undefined;
     return this.#runs[this.#runOf(index)]!.term;
@@ -88,9 +88,9 @@ export class TermRuns {
   }
 
   /**
-   * Returns the last index at or before `index` whose term is at most `term`, but at least the
-   * base. Another log that has `term` at `index` can match this one up to there at most (section
-   * 5.3).
+   * Returns the last index at or before `index` whose term is at most `term`, or the base index if
+   * there is none. If another log has `term` at `index`, the two logs differ at every index after
+   * the result, up to `index` (section 5.3).
    */
   lastAtMost(index: LogIndex, term: Term): LogIndex {
     if (index <= this.baseIndex) return this.baseIndex;

@@ -38,7 +38,7 @@ export function tick(core: Core): void {
   else waitOn(core);
 }
 
-/** See `Raft.ticksUntilDue`. */
+/** Returns the ticks until a tick has an effect: see `Raft.ticksUntilDue`. */
 export function ticksUntilDue(core: Core): number {
   const { role } = core;
   if (core.handover !== undefined) return 1;
@@ -50,9 +50,9 @@ export function ticksUntilDue(core: Core): number {
 }
 
 /**
- * Whether this node is the only voter and may campaign at once. The leader that made it the only
- * voter may still serve lease reads. So the node waits if it has just heard from a leader, and
- * after a restart unless its last vote was for itself.
+ * Whether this node is the only voter and may campaign at once. The former leader that made it the
+ * only voter may still serve lease reads. So the node first waits for an election timeout if it has
+ * just heard from a leader, or if it has restarted and its last vote was not for itself.
  */
 function isAlone(core: Core): boolean {
   const { id, role, mayCampaign } = core;
@@ -66,8 +66,9 @@ function isOnlyVoter({ id, membership }: Core): boolean {
 }
 
 /**
- * Handles the election timeout of a node that does not campaign, such as a learner: it forgets its
- * leader. The node may be partitioned or removed, and its clients need to know.
+ * Handles the election timeout of a node that does not campaign, such as a learner. The node
+ * forgets its leader: it may be partitioned or removed, and its clients must learn that it has no
+ * leader.
  */
 function waitOn(core: Core): void {
   core.resetElectionTimer();

@@ -14,8 +14,8 @@ interface Voter {
 }
 
 /**
- * Returns the shortest promise of any voter, in ticks. It applies to all voters, because any of
- * them may restart with that setting, and would not know its former one.
+ * Returns the shortest promise that any voter has announced, in ticks. The lease assumes it for all
+ * voters, since any of them may restart with that setting and forget its own longer promise.
  */
 export function shortestPromise({ options, membership }: Voter): number {
   const { electionTicks, announcedPromises } = options;
@@ -28,8 +28,8 @@ export function shortestPromise({ options, membership }: Voter): number {
 }
 
 /**
- * Whether a restarted node must still withhold its vote. Under its former settings, it may have
- * promised as long a wait as any peer does.
+ * Whether a restarted node must still withhold its vote. It does not know its election timeout from
+ * before the restart, so it waits as long as the longest promise that a peer has announced.
  */
 export function isBoundByFormerSettings({ options, membership, tickCount }: Voter): boolean {
   if (options.isRestarted !== true || membership.electionTimeoutMs !== undefined) return false;

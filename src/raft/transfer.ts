@@ -23,8 +23,9 @@ export function isTransferReady({ log }: Core, { transfer, progress }: LeaderRol
 }
 
 /**
- * Sends `timeoutNowRequest` once the target holds the whole log. This runs in `takeOutput`, since a
- * commit among the last inputs may have appended the final step of a membership change.
+ * Sends `timeoutNowRequest` once the transfer's target holds the whole log. This is checked as late
+ * as `takeOutput`, since any input before it may extend the log: a commit can append the final step
+ * of a membership change.
  */
 export function continueTransfer(core: Core, role: LeaderRole): void {
   const { transfer } = role;
@@ -34,7 +35,7 @@ export function continueTransfer(core: Core, role: LeaderRole): void {
 }
 
 export function sendTimeoutNow(core: Core, role: LeaderRole, to: NodeId): void {
-  // Followers vote for the target despite their promise to wait, so the lease ends here.
+  // End the lease: followers vote for the target without waiting for an election timeout.
   role.leaseVoid = true;
   const informed = core.machineIndex !== undefined;
   core.out.sendNow.push({
@@ -61,7 +62,10 @@ function abortTransfer(core: Core, role: LeaderRole): void {
   core.out.events.push({ type: 'transferEnded', to: transfer.to, completed: false });
 }
 
-/** Called when the leader steps down. The transfer succeeds if its target is the next leader. */
+/**
+ * Remembers a pending transfer when the leader steps down, so that it can be reported as completed
+ * if its target becomes the next leader.
+ */
 export function leaveTransfer(core: Core, role: LeaderRole): void {
   if (role.transfer === undefined) return;
   core.handover = { to: role.transfer.to, startTick: core.tickCount };
@@ -107,9 +111,9 @@ function isSooner(core: Core, one: Progress, other: Progress): boolean {
 }
 
 /**
- * Whether this node is an interim leader: it was elected for its log, but is still applying it, and
- * an up-to-date voter can take over soon. It rejects commands, since it could not return their
- * results.
+ * Whether this node is an interim leader: it won the election because of its log, but its state
+ * machine still lags, and a voter that does not lag can take over soon. An interim leader rejects
+ * commands, since it could not return their results until it had caught up.
  */
 export function isInterim(core: Core, role: LeaderRole): boolean {
   if (!isBehind(core)) return false;
@@ -117,12 +121,15 @@ export function isInterim(core: Core, role: LeaderRole): boolean {
   return successor !== undefined && !isLate(core, role.progress.get(successor)!.applyDelay);
 }
 
-/** Transfers an interim leadership once the successor has applied all earlier terms' entries. */
+/**
+ * Starts the leadership transfer of an interim leader, once its successor has applied the no-op
+ * that started this term.
+ */
 export function endInterim(core: Core, role: LeaderRole): void {
   if (role.transfer !== undefined || !isInterim(core, role)) return;
   const successor = bestSuccessor(core, role)!;
   const { applyDelay, match } = role.progress.get(successor)!;
-  // Nodes of release 0.2.0 do not report their applied index.
+  // Fall back on the match index: nodes of release 0.2.0 do not report their applied index.
   const { applied = match } = applyDelay;
   if (applied >= role.termStart) startTransfer(core, successor);
 }

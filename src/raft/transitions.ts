@@ -9,8 +9,8 @@ import { leaveTransfer, settleHandover } from './transfer.ts';
 import type { NodeId, Term } from './types.ts';
 
 /**
- * Rejects the reads that are pending in the current role, and records an open transfer. Any change
- * of term has happened already.
+ * Cleans up the current role: rejects its pending reads, and remembers a pending leadership
+ * transfer. A caller that changes the term must do so first.
  */
 function leaveRole(core: Core): void {
   const { role } = core;
@@ -28,7 +28,10 @@ function leaveRole(core: Core): void {
   }
 }
 
-/** Follows `leader`, or waits for a leader. In the same term the vote is kept. */
+/**
+ * Becomes a follower of `leader`, or of no node if it is undefined. The vote is cleared only if the
+ * term changes.
+ */
 export function becomeFollower(core: Core, term: Term, leader: NodeId | undefined): void {
   invariant(term >= core.term, 'terms never fall', { term, current: core.term });
   const { role } = core;

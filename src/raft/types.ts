@@ -23,26 +23,33 @@ export interface Entry {
   readonly time: number;
   readonly type: EntryType;
   /**
-   * Once the entry is encoded, a view into its record, so that the original buffer can be freed.
+   * The payload. Encoding the entry replaces it with a view into the encoded record, so that the
+   * original buffer can be freed.
    */
   data: Uint8Array;
   /**
-   * The same view as `data` once the entry codec has encoded the entry, with its checksum. So an
-   * entry is encoded once, and the same bytes are sent and stored. If the two differ, the entry is
-   * not encoded yet: this detects a copy with other data. The core never reads this field.
+   * Marks the entry as encoded: the entry codec sets it to the same view as `data`. The record,
+   * with its checksum, is then reused for both sending and storing. If it is not `data`, as in a
+   * copy of the entry with another payload, the entry must be encoded. The core never reads this
+   * field.
    */
   recorded: Uint8Array | undefined;
 }
 
 /** One node of the cluster, as recorded in the membership. */
 export interface Member {
-  /** Where peers and clients reach it, `host:port`. The core does not interpret it. */
+  /**
+   * The `host:port` at which peers and clients reach the member. The core does not interpret it.
+   */
   readonly address: string;
-  /** The id of the member's store; '' until known. A node with another id has lost its disk. */
+  /**
+   * The id of the member's log store; '' until known. A node whose actual store id differs has lost
+   * its disk.
+   */
   readonly storeId: string;
   /**
-   * The member's store is about to be replaced. Even if promotable, it stays a learner until it has
-   * a new store.
+   * Whether the member's store is about to be replaced. Even if promotable, the member stays a
+   * learner until it has a new store.
    */
   readonly standsDown?: boolean;
 }
@@ -122,8 +129,8 @@ interface MessageBase {
 }
 
 /**
- * Asks whether an election could be won, without disturbing a leader (thesis 9.6). `term` is the
- * one that the candidate would begin.
+ * Asks whether the sender could win an election, without disrupting a leader (thesis 9.6). `term`
+ * is the term that the sender would start: its own plus one.
  */
 export interface PreVoteRequest extends MessageBase {
   readonly type: 'preVoteRequest';
@@ -150,8 +157,9 @@ export interface VoteResponse extends MessageBase {
   readonly granted: boolean;
 }
 /**
- * AppendEntries (section 5.3). `round` numbers the leader's broadcasts, and the response echoes it.
- * ReadIndex, leases and check-quorum use it to know which responses came after which event.
+ * AppendEntries (section 5.3). `round` is the leader's current heartbeat round, which the response
+ * echoes. So the leader knows that the follower responded after that round began, as ReadIndex and
+ * leases require. Any response also counts for check-quorum.
  */
 export interface AppendRequest extends MessageBase {
   readonly type: 'appendRequest';
@@ -161,8 +169,8 @@ export interface AppendRequest extends MessageBase {
   readonly commit: LogIndex;
   readonly entries: readonly Entry[];
   /**
-   * The message only announces `commit`, to a follower that is `unobserved`. So it may be deferred
-   * for some ms, and the next append then replaces it. Not transmitted.
+   * Whether the message may be deferred for a few ms, and replaced by the next append. Set if it
+   * only carries a new `commit` to a follower that reported `unobserved`. Not transmitted.
    */
   readonly mayWait?: boolean;
 }
@@ -172,9 +180,9 @@ export interface AppendResponse extends MessageBase {
   /** The `prevIndex` of the request. */
   readonly prevIndex: LogIndex;
   /**
-   * `accepted`: everything up to `matchIndex` is durable and equals the leader's log.
-   * `rejected`: `hintIndex` is the last index that may still match, `hintTerm` its term here
-   * (fast backtracking, section 5.3).
+   * `accepted`: the follower's log is durable and equals the leader's up to `matchIndex`.
+   * `rejected`: `hintIndex` is the last index that may still match, and `hintTerm` is the
+   * follower's term at that index (fast backtracking, section 5.3).
    */
   readonly result:
     | { readonly type: 'accepted'; readonly matchIndex: LogIndex }
@@ -191,15 +199,15 @@ export interface HeartbeatRequest extends MessageBase {
   /** The leader's commit index, capped at this follower's match index. */
   readonly commit: LogIndex;
   /**
-   * Enough other followers for a quorum get this round at once. So this message may be deferred for
-   * some ms, and the next heartbeat then replaces it. Not transmitted.
+   * Whether the message may be deferred for a few ms, and replaced by the next heartbeat. Set if
+   * the followers that get this round at once already form a quorum. Not transmitted.
    */
   readonly mayWait?: boolean;
 }
 export interface HeartbeatResponse extends MessageBase {
   readonly type: 'heartbeatResponse';
   readonly round: number;
-  /** As in `AppendResponse`. */
+  /** The sender's applied index, as in `AppendResponse`. */
   readonly applied?: LogIndex;
 }
 /** InstallSnapshot (section 7), one chunk. Chunks of one snapshot go in order. */
@@ -222,8 +230,8 @@ export interface SnapshotChunkResponse extends MessageBase {
 export interface TimeoutNowRequest extends MessageBase {
   readonly type: 'timeoutNowRequest';
   /**
-   * The leader knows the applied indexes of its followers, and has chosen the best successor.
-   * Absent: false, as in messages of release 0.2.0.
+   * Whether the leader tracks the applied indexes of its followers. If so, the target campaigns
+   * even if it lags. Absent: false, as in messages of release 0.2.0.
    */
   readonly informed?: boolean;
 }
@@ -277,7 +285,7 @@ export interface FetchRequest {
   /** What needs the entries: the state machine, or a follower that is far behind. */
   readonly purpose: { readonly type: 'apply' } | { readonly type: 'follower'; readonly id: NodeId };
   readonly from: LogIndex;
-  /** Inclusive. */
+  /** The last index to fetch, inclusive. */
   readonly through: LogIndex;
   readonly maxBytes: number;
 }
@@ -299,7 +307,9 @@ export type ReadResult =
 export type RaftEvent =
   | { readonly type: 'roleChanged'; readonly role: Role; readonly term: Term }
   | { readonly type: 'leaderChanged'; readonly leader: NodeId | undefined; readonly term: Term }
-  /** Takes effect when it is appended, before it is committed. */
+  /**
+   * Emitted when the membership entry is appended, since it takes effect before it is committed.
+   */
   | {
       readonly type: 'membershipChanged';
       readonly membership: Membership;
@@ -326,7 +336,7 @@ export interface Output {
   readonly reads: readonly ReadResult[];
   readonly fetch: readonly FetchRequest[];
   readonly snapshotReads: readonly SnapshotReadRequest[];
-  /** Valid chunks: stage each of them, then call `snapshotChunkStaged`. */
+  /** Received snapshot chunks. Write each to the store, then call `Raft.snapshotChunkStaged`. */
   readonly snapshotChunks: readonly SnapshotChunkRequest[];
   readonly events: readonly RaftEvent[];
 }

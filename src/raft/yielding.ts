@@ -1,6 +1,7 @@
 /**
- * A node that is still applying its log yields: it lets another node lead. As the leader it could
- * serve no call until it had caught up, which may take much longer than another election.
+ * A node whose state machine lags yields: it postpones its campaign so that another node can lead.
+ * If elected, it could serve no call until it had applied its log, which may take much longer than
+ * another election.
  */
 import { ApplyDelay } from './apply-delay.ts';
 import type { Core } from './core.ts';
@@ -12,11 +13,15 @@ import type { LogIndex, PreVoteRequest } from './types.ts';
  * up-to-date node has campaigned at least once by then.
  */
 const YIELDING_TIMEOUTS = 3;
-/** A node whose log is needed campaigns after this many ticks, unless another node is elected. */
+/**
+ * The ticks until a yielding node campaigns after all, once it learns that its log may be the only
+ * one that can win: see `noteIfNeeded`.
+ */
 const NEEDED_TICKS = 3;
 /**
- * How many election timeouts a follower waits for the leader's commit index. A connected node gets
- * it within that time, unless it only missed some heartbeats while nothing was written.
+ * For how many election timeouts a follower counts as behind while it has not learned the leader's
+ * commit index. An append brings that index within this time. If none comes, the follower only
+ * missed some heartbeats while nothing was written.
  */
 const COMMIT_WAIT_TIMEOUTS = 3;
 
@@ -34,11 +39,15 @@ export function noteCommit(core: Core, commit: LogIndex): void {
   if (commit > core.heardCommit) core.heardCommit = commit;
   if (role.type !== 'follower' || role.ticksWithoutCommit === Infinity) return;
   role.ticksWithoutCommit = Infinity;
-  // Without a leader, this node could not know that it lagged: discard the measurement.
+  // This leader's first append shows entries that are not applied here. The lag measured so far
+  // used a stale commit index, so count as lagging until it is measured again.
   if (machineIndex !== undefined && machineIndex < commit) core.applyDelay = new ApplyDelay();
 }
 
-/** Restarts the wait for the leader's commit index, which follows the long message in transit. */
+/**
+ * Restarts the wait for the leader's commit index while a snapshot or a long message arrives, since
+ * the append with that index is queued behind it.
+ */
 export function waitForCommit({ role }: Core): void {
   if (role.type === 'follower' && role.ticksWithoutCommit < Infinity) role.ticksWithoutCommit = 0;
 }
@@ -78,7 +87,10 @@ export function yields(core: Core): boolean {
   return core.hasFollowed && !core.isNeeded && othersMayLead(core) && isBehind(core);
 }
 
-/** Whether this node rejects the pre-vote of a lagging node, since it can lead itself. */
+/**
+ * Whether this node rejects a pre-vote because the sender's state machine lags, while its own does
+ * not and it can campaign itself.
+ */
 export function leadsInstead(core: Core, { behind }: PreVoteRequest): boolean {
   return behind === true && !isBehind(core) && core.mayCampaign && othersMayLead(core);
 }
