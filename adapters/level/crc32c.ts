@@ -11,7 +11,7 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   return value;
 });
 
-/** The table for bytes one position further left than those of `table`. */
+/** Derives the lookup table for a byte that is followed by one more byte than in `table`. */
 function oneFurther(table: Int32Array): Int32Array {
   return table.map((value) => (value >>> 8) ^ TABLE[value & 0xff]!);
 }
@@ -43,8 +43,8 @@ export function crc32c(bytes: Uint8Array): number {
 }
 
 /**
- * LevelDB stores checksums rotated and with an offset, because a checksum over data that contain
- * checksums would be weak.
+ * Returns the checksum as LevelDB stores it: rotated, plus a constant. The masking exists because a
+ * CRC over data that contain CRCs would be weak.
  */
 export function maskedCrc32c(bytes: Uint8Array): number {
   const crc = crc32c(bytes);

@@ -1,6 +1,6 @@
 /** The files of a LevelDB directory. */
 
-/** A file's number in the form that LevelDB uses in its name. */
+/** Formats a file number as it appears in LevelDB's file names. */
 export function numberInName(number: number): string {
   return String(number).padStart(6, '0');
 }

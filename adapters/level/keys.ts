@@ -1,6 +1,7 @@
 /**
- * The keys of a log in LevelDB: a letter followed by big-endian numbers. Blocks sort after all
- * other keys. A key after them would overlap every new table, and LevelDB would merge it each time.
+ * The LevelDB keys of a log store: a letter, followed by a record's name or a block's big-endian
+ * first index. Blocks sort after all other keys. A key after them would overlap the key range of
+ * every new table, and LevelDB would have to merge the tables each time.
  */
 import { verifyBlock, verifyRecord } from '../../src/log-store/index.ts';
 import type { RecordName } from '../../src/log-store/index.ts';
@@ -22,8 +23,8 @@ function readU64(bytes: Buffer, at: number): number {
 const RECORD_NAMES: readonly RecordName[] = ['identity', 'metadata', 'head', 'snapshot'];
 
 /**
- * Written last when a store is closed. Every real write is then followed by another, so damage to
- * it cannot pass for a torn write.
+ * A key that is written last when the store is closed. Every real write is then followed by another
+ * write, so damage to a real write cannot be mistaken for a torn last write.
  */
 export const CLOSING_KEY: Buffer = Buffer.from('A');
 

@@ -41,8 +41,8 @@ const CACHE_BYTES = 4 * 1024 * 1024;
 const TIDY_AFTER_BYTES = 256 * 1024 * 1024;
 
 /**
- * LevelDB reports only the system's error text, after a path that may contain the same words. On
- * Windows the text is localized.
+ * Matches the error message for a full disk. LevelDB gives no code, only the system's error text
+ * after a path, which may contain the same words. On Windows the text is localized.
  */
 const FULL_DISK = /: [\w ]*(?:no space left|quota exceeded|not enough space)[\w ]*\.?\s*$/i;
 
@@ -93,14 +93,14 @@ export class LevelMedium implements BlockMedium {
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
   /**
-   * All of LevelDB's files have checksums, which are verified before it opens. Also, a `head`
-   * record that changed with every append would be in every table: all tables would overlap, and
-   * LevelDB would merge each with the next.
+   * LevelDB's files have checksums, which are verified before it opens, so appends need not update
+   * the `head` record. Updating it would also put its key into every table: all tables would
+   * overlap, and LevelDB would merge each with the next.
    */
   readonly detectsLostTail = true;
   /**
-   * A table with the tombstones of removed blocks overlaps all tables since those blocks, and
-   * LevelDB then merges them. So blocks are removed in few, large batches.
+   * Compacted blocks are removed in few, large batches. Each table with their tombstones overlaps
+   * all tables written since those blocks, which LevelDB then has to merge.
    */
   readonly mostCleared = 1024;
   readonly #options: LevelMediumOptions;
@@ -108,11 +108,11 @@ export class LevelMedium implements BlockMedium {
   #db: ClassicLevel<Buffer, Buffer> | undefined;
   /** Bytes written since the last `compactRange`. */
   #writtenBytes = 0;
-  /** The blocks removed since then have keys in this range. */
+  /** The key range of the blocks removed since the last `compactRange`. */
   #removed: Pick<KeyRange, 'from' | 'through'> | undefined;
   /** The running `compactRange`; `close` waits for it. */
   #tidying: Promise<void> | undefined;
-  /** The first write that failed. */
+  /** The error of the first failed write. All later writes reject with it. */
   #failure: HoldfastError | undefined;
   #lock: PathLock | undefined;
   #newFiles: NewFiles | undefined;
@@ -145,7 +145,8 @@ export class LevelMedium implements BlockMedium {
     const state = directoryState(path, LAYOUT);
     if (state === 'store') await this.#checkFiles();
     if (state === 'absent') beginCreation(path, LAYOUT);
-    // Fails when another process is creating the store now.
+    // Discard the files of an interrupted creation. Fails if another process is still creating the
+    // store.
     if (state === 'unfinished') await this.#destroyFiles();
     this.#failure = undefined;
     this.#writtenBytes = 0;
@@ -153,7 +154,7 @@ export class LevelMedium implements BlockMedium {
     this.#db = await this.#openFiles();
     this.#newFiles = new NewFiles(path);
     try {
-      // LevelDB has flushed its log to a table, but has not synced the directory.
+      // On opening, LevelDB has flushed its log to a new table, but has not synced the directory.
       await this.#newFiles.settle();
     } catch (error) {
       throw writeFailure(this.kind, error);
@@ -164,7 +165,10 @@ export class LevelMedium implements BlockMedium {
     return state === 'absent' ? [] : ['an unfinished creation was begun anew'];
   }
 
-  /** Checked before LevelDB opens, because LevelDB may ignore damage or remove its traces. */
+  /**
+   * Throws if LevelDB's log or tables are damaged. Must run before LevelDB opens, because LevelDB
+   * may ignore the damage or remove the evidence.
+   */
   async #checkFiles(): Promise<void> {
     const { path } = this.#options;
     let damage: HoldfastError | undefined;
@@ -200,8 +204,8 @@ export class LevelMedium implements BlockMedium {
   }
 
   /**
-   * After a failed write, LevelDB's log may end in the middle of a record, and later records could
-   * not be read back. So nothing more is written until the store is opened again.
+   * Writes a batch. After one failure, all writes reject until the store is reopened: LevelDB's log
+   * may end in the middle of a record, and later records could not be read back.
    */
   #write(batch: Batch[]): Promise<void> {
     if (this.#failure !== undefined) return Promise.reject(this.#failure);
@@ -264,9 +268,9 @@ export class LevelMedium implements BlockMedium {
   }
 
   /**
-   * Deleting only writes tombstones. The data stay until LevelDB merges tables, which may take some
-   * GiB of writes. So this starts a LevelDB compaction in the background. A failure surfaces in the
-   * next write.
+   * Starts a LevelDB compaction of the removed blocks in the background, to free their space.
+   * Deleting only writes tombstones, and LevelDB by itself may not merge the tables until some GiB
+   * later. A failure surfaces in the next write.
    */
   #tidy(): void {
     const removed = this.#removed;
@@ -303,7 +307,8 @@ export class LevelMedium implements BlockMedium {
     if (db !== undefined) {
       if (this.#failure === undefined && this.ownershipLost() === undefined) {
         const { sync } = this.#options;
-        // This only marks the end. Without it, no data are lost, but some damage may go undetected.
+        // Ignore a failure: without `CLOSING_KEY` no data are lost, but damage to the last write
+        // may go undetected.
         await db.put(CLOSING_KEY, Buffer.alloc(0), { sync }).catch(() => undefined);
       }
       await db.close();
@@ -325,7 +330,8 @@ export class LevelMedium implements BlockMedium {
   }
 
   /**
-   * LevelDB takes its lock and fails on `errorIfExists` before reading, so damage is irrelevant.
+   * Throws `data-in-use` if another process has the database open. Works on a damaged database too:
+   * LevelDB takes its lock, then fails on `errorIfExists` before it reads any data.
    */
   async #assertUnused(): Promise<void> {
     const { path } = this.#options;

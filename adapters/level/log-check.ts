@@ -1,8 +1,8 @@
 /**
- * When LevelDB opens, it skips damaged parts of its log files and continues. After a crash this may
- * be right: the last write was torn and never acknowledged. But if a later write follows the
- * damage, the damaged one was complete and acknowledged, since each write waits for its fsync.
- * Continuing would then silently drop entries.
+ * Detects damage in LevelDB's write-ahead log, which LevelDB itself skips when it opens. After a
+ * crash, skipping may be right: the last write was torn and never acknowledged. But if a later
+ * write follows, the damaged write was complete and acknowledged, since each write waits for its
+ * fsync. Skipping it would silently drop entries.
  */
 import { readFileSync, readdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -21,7 +21,9 @@ import {
 import { readManifest, readManifestFiles } from './manifest.ts';
 import { putsIn } from './write-batch.ts';
 
-/** The write that begins at `begin`, assembled without checking its checksums. */
+/**
+ * Reassembles the write at offset `begin` from its fragments, without verifying their checksums.
+ */
 function writeAt(log: Buffer, begin: number): Buffer {
   const parts: Buffer[] = [];
   let at = begin;
@@ -34,7 +36,10 @@ function writeAt(log: Buffer, begin: number): Buffer {
   return Buffer.concat(parts);
 }
 
-/** Identifies the damaged record as precisely as the rest of the write allows. */
+/**
+ * Returns the error for the damaged write at offset `begin`. It names the damaged entry or record
+ * if the write can still be parsed; otherwise `found` describes the damage.
+ */
 function damageOf(log: Buffer, begin: number, found: string): HoldfastError {
   try {
     for (const { key, value } of putsIn(writeAt(log, begin))) verifyStored(key, value);
@@ -44,7 +49,10 @@ function damageOf(log: Buffer, begin: number, found: string): HoldfastError {
   return corruptData('entry', found);
 }
 
-/** The damage in one log file. `isLast`: no later file contains a write. */
+/**
+ * Returns the error for damage in one log file, if any. `isLast` means that no later file contains
+ * a write, so this file may end with a torn write.
+ */
 function damageIn(log: Buffer, isLast: boolean): HoldfastError | undefined {
   let at = 0;
   // The beginning of the write to which the last valid fragment belongs.
@@ -78,7 +86,7 @@ function readLog(path: string): Buffer {
 /** Finds damage in the log files of a LevelDB directory; a torn last write does not count. */
 export function findLogDamage(directory: string): HoldfastError | undefined {
   const manifest = readManifest(directory, readManifestFiles(directory));
-  // A file that LevelDB has deleted may be back after a crash of the machine.
+  // Skip obsolete log files: a file that LevelDB has deleted may reappear after a power cut.
   const oldest = manifest.type === 'whole' ? manifest.oldestLog : 0;
   const logs = readdirSync(directory)
     .filter((name) => /^\d+\.log$/.test(name))

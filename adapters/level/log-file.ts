@@ -40,7 +40,10 @@ export function fragmentAt(log: Buffer, at: number): Fragment | undefined {
   return { at, end, type };
 }
 
-/** Where the next fragment may begin: the end of a block may be too short for a header. */
+/**
+ * Returns the offset of the fragment after one that ends at `at`. Skips the rest of the block if it
+ * is too short for a header.
+ */
 export function nextOffset(at: number): number {
   return blockEnd(at) - at < HEADER_BYTES ? blockEnd(at) : at;
 }

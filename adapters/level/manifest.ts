@@ -34,7 +34,7 @@ export type Manifest =
   | {
       readonly type: 'whole';
       readonly tables: readonly TableFile[];
-      /** The writes in older log files are in tables; LevelDB deletes these files. */
+      /** The number of the oldest log file still needed. The writes of older ones are in tables. */
       readonly oldestLog: number;
     }
   | ManifestDamage;
@@ -45,7 +45,10 @@ interface ManifestDamage {
 }
 
 class TableList {
-  /** By level and number, since a table may be moved to the next level unchanged. */
+  /**
+   * The live tables, keyed by LevelDB level and file number: a table keeps its number when it moves
+   * to the next level.
+   */
   readonly #tables = new Map<string, TableFile>();
   logNumber: number | undefined = undefined;
 
@@ -86,7 +89,7 @@ class TableList {
         const level = readVarint(change, cursor);
         const number = readVarint(change, cursor);
         this.#tables.set(`${level}/${number}`, { number, bytes: readVarint(change, cursor) });
-        // The table's first and last key.
+        // Skip the table's first and last key.
         readSlice(change, cursor);
         readSlice(change, cursor);
         return;
@@ -126,10 +129,10 @@ function damaged(found: string): ManifestDamage {
 }
 
 /**
- * LevelDB syncs the manifest with every change before it removes the files that the change
- * replaces. So a torn last change never took effect, and the files of the state before it still
- * exist. If one of them is missing, the end of the manifest was lost later, and LevelDB would
- * continue without it.
+ * Returns the live tables and the oldest log file needed, or the damage found. LevelDB syncs each
+ * change of the manifest before it removes the files that the change replaces. So after a torn last
+ * change, the files of the previous state still exist. If one is missing, the end of the manifest
+ * was lost later, and LevelDB would continue without noticing.
  */
 export function readManifest(directory: string, { current, manifest }: ManifestFiles): Manifest {
   if (manifest === undefined) {

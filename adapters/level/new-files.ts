@@ -11,7 +11,7 @@ import { chmodSync, closeSync, fsync, openSync, readdirSync, statSync } from 'no
 import { join } from 'node:path';
 import { lacksDirectorySync } from '../../src/base/index.ts';
 
-/** Test frameworks replace the clock. */
+/** Captured at load time, since test frameworks replace `Date` with a fake clock. */
 const { now } = Date;
 
 /** Changes to a directory within one tick of the system clock get the same mtime. */
@@ -21,7 +21,7 @@ export class NewFiles {
   readonly #path: string;
   #directory: number | undefined;
   readonly #leavesDataInCache = process.platform === 'darwin';
-  /** The directory's mtime, if all changes up to that time are durable. */
+  /** The directory's mtime at its last sync; undefined if a later change could share that mtime. */
   #settled: number | undefined = undefined;
   #known: ReadonlySet<string> = new Set();
 
@@ -31,8 +31,8 @@ export class NewFiles {
   }
 
   /**
-   * Call this after each write, before it is acknowledged. Returns undefined when there is nothing
-   * to wait for.
+   * Makes new files private, and syncs the directory if it has changed (always on macOS). Call this
+   * after each write, before acknowledging it. Returns undefined if no sync is needed.
    */
   settle(): Promise<void> | undefined {
     const { mtimeMs } = statSync(this.#path);

@@ -10,7 +10,7 @@ import { readVarint, type Cursor } from './varints.ts';
 const LITERAL = 0;
 const COPY_SHORT = 1;
 const COPY_MEDIUM = 2;
-/** Literals longer than this have their length in the bytes that follow. */
+/** The longest literal whose length fits in its tag byte. For longer ones, the length follows. */
 const LONGEST_IN_TAG = 60;
 
 /** Throws `RangeError` if the bytes are malformed. */

@@ -27,18 +27,18 @@ const SNAPPY = 1;
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const NUMBER_BYTES = 4;
-/** LevelDB adds this to each key: whether it was removed, and a sequence number. */
+/** The suffix that LevelDB adds to each key: a put-or-delete flag, and a sequence number. */
 const KEY_SUFFIX_BYTES = 8;
 const REMOVAL = 0;
 /**
- * Another process that has the directory open may change it during the check. LevelDB's lock
- * reports that afterwards.
+ * How often the check is repeated if the manifest changes meanwhile. Such a change means that
+ * another process has the directory open, which LevelDB's lock reports afterwards.
  */
 const TRIES = 5;
 
 interface Block {
   readonly at: number;
-  /** Without its trailer. */
+  /** The size of the block in bytes, without its trailer. */
   readonly bytes: number;
 }
 
@@ -80,13 +80,16 @@ function* entriesIn(content: Buffer): Generator<Put> {
   }
 }
 
-/** The blocks listed in a valid block of handles. */
+/** Returns the blocks that a verified index or metaindex block points to. */
 function namedBy(table: Buffer, block: Block): Block[] {
   const entries = [...entriesIn(contentOf(table, block))];
   return entries.map(({ value }) => readHandle(value, { at: 0 }));
 }
 
-/** Identifies the damaged record as precisely as the rest of a data block allows. */
+/**
+ * Returns an error that names the damaged entry or record in a data block, or undefined if it
+ * cannot be identified.
+ */
 function recordDamage(content: Buffer): HoldfastError | undefined {
   try {
     for (const { key, value } of entriesIn(content)) {
@@ -136,7 +139,7 @@ function damageIn(table: Buffer, name: string): HoldfastError | undefined {
 
 async function readTable(directory: string, number: number): Promise<[string, Buffer] | undefined> {
   const digits = numberInName(number);
-  // Older versions of LevelDB used the second name.
+  // Older versions of LevelDB used the extension `.sst`.
   for (const name of [`${digits}.ldb`, `${digits}.sst`]) {
     try {
       return [name, await readFile(join(directory, name))];

@@ -10,7 +10,7 @@ export interface Cursor {
 
 const LONGEST_BITS = 64;
 
-/** Reads up to 2^53; larger values cannot be a size or the number of a file. */
+/** Reads a varint. Throws `RangeError` from 2^53 on, which no size or file number reaches. */
 export function readVarint(bytes: Buffer, cursor: Cursor): number {
   let value = 0;
   for (let shift = 0; shift < LONGEST_BITS; shift += 7) {

@@ -30,19 +30,17 @@ import { WalSync } from './wal-sync.ts';
 const APPLICATION_ID = 0x48464c53;
 const LAYOUT_VERSION = 2;
 const HEADER_BYTES = 100;
-/**
- * For new databases. Blocks and chunks are large, so half as many pages save a fifth of the work.
- */
+/** For new databases. Blocks are large: doubling the default page saves a fifth of the work. */
 const PAGE_BYTES = 8192;
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 const MAX_IDLE_WAL_BYTES = 16 * 1024 * 1024;
 
 /**
- * A database file without its write-ahead log (WAL) looks complete, but lacks the newest writes. So
- * this record states whether the WAL is needed. It is set to `needed` just before a checkpoint, and
- * to `moved` in the first write after it. The database file alone then reads `needed`. Database and
- * WAL together read `moved`, and so does the database after a clean close, which checkpoints
- * everything.
+ * The record that detects a missing write-ahead log (WAL). Without its WAL, a database file looks
+ * complete, but lacks the newest writes. The record is set to `needed` just before a checkpoint,
+ * and to `moved` in the first write after it, which goes to the WAL. So the database file alone
+ * reads `needed`. Database and WAL together read `moved`, as does the database after a clean close,
+ * which checkpoints everything.
  */
 const JOURNAL_RECORD = 'journal';
 const NEEDED = Buffer.from('needed');
@@ -193,13 +191,14 @@ export class SqliteMedium implements BlockMedium {
   #statements: Statements | undefined;
   #wal: WalSync | undefined;
   #lock: PathLock | undefined;
-  /** Whether a checkpoint has written `needed`, and `moved` has not followed yet. */
+  /** Whether the `journal` record is `needed`, and must still be set back to `moved`. */
   #saysNeeded = false;
-  /** Bytes written since the last checkpoint, with one page more for each value. */
+  /** The WAL's growth since the last checkpoint, estimated with one extra page per value. */
   #loggedBytes = 0;
 
   constructor(options: SqliteMediumOptions) {
-    // Absolute, since a process may change its directory. The driver trims trailing spaces.
+    // Resolve the path now, since the working directory may change. Reject trailing white space,
+    // which the driver would trim.
     const path = resolve(options.path);
     if (path !== path.trimEnd()) {
       const text = `path is '${options.path}': a database file's name cannot end with white space`;
@@ -241,7 +240,7 @@ export class SqliteMedium implements BlockMedium {
     return [];
   }
 
-  /** The lock belongs to the file itself, whatever its name, so the file has to exist. */
+  /** Locks the database file. Creates it if necessary, since the lock is keyed on its inode. */
   async #takeLock(): Promise<void> {
     const { path } = this.#options;
     try {
@@ -254,7 +253,8 @@ export class SqliteMedium implements BlockMedium {
 
   #openDatabase(identity: Uint8Array): void {
     const { path, synchronous } = this.#options;
-    // Forces a checkpoint in the first write, so that the database file reads `needed`.
+    // Force a checkpoint in the first write, so that the `journal` record in the database file
+    // reads `needed`: see `JOURNAL_RECORD`.
     this.#loggedBytes = Infinity;
     try {
       const db = new Database(path, { timeout: 0 });
@@ -284,7 +284,10 @@ export class SqliteMedium implements BlockMedium {
     }
   }
 
-  /** `hadLog`: a write-ahead log with content existed before SQLite opened. */
+  /**
+   * Throws `corrupt-data` if the database needs its WAL and the WAL is missing. `hadLog` is whether
+   * a WAL with content existed before SQLite opened.
+   */
   #checkJournal(hadLog: boolean): void {
     const said = this.#run((sql) => sql.getRecord.get(JOURNAL_RECORD));
     if (said === undefined || !NEEDED.equals(said)) return;
@@ -336,8 +339,9 @@ export class SqliteMedium implements BlockMedium {
   }
 
   /**
-   * The checksums of the write-ahead log reveal a lost tail. The database file has none, so the
-   * commit before a checkpoint must include the `head` record.
+   * False when the next commit is followed by a checkpoint. The WAL's checksums reveal lost writes,
+   * but the database file has no checksums. So that commit must update the `head` record, which
+   * states where the log ends.
    */
   get detectsLostTail(): boolean {
     return this.#loggedBytes < (this.#options.checkpointBytes ?? CHECKPOINT_BYTES);
@@ -348,8 +352,8 @@ export class SqliteMedium implements BlockMedium {
   }
 
   async commit(change: BlockChange): Promise<void> {
-    // After a failed sync, a later write could survive a power cut without the earlier ones it
-    // builds on.
+    // Reject writes after a failed sync: a later write could survive a power cut, while the earlier
+    // writes that it builds on are lost.
     if (this.#wal?.hasFailed === true) {
       throw new HoldfastError('disk-failed', `an earlier sync of ${this.#options.path}-wal failed`);
     }
@@ -382,7 +386,10 @@ export class SqliteMedium implements BlockMedium {
     }
   }
 
-  /** Writes `moved`. This may fail on a full disk; the next write or `close` then retries it. */
+  /**
+   * Sets the `journal` record back to `moved` after a checkpoint. This may fail on a full disk; the
+   * next write or `close` then retries it.
+   */
   #sayMoved({ putRecord }: Statements): void {
     if (!this.#saysNeeded) return;
     putRecord.run(JOURNAL_RECORD, MOVED);
@@ -422,7 +429,7 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (this.#statements !== undefined) this.#sayMoved(this.#statements);
     } catch {
-      // Closing cannot checkpoint the WAL either, so it stays for the next start.
+      // The checkpoint on closing then fails too, so the WAL stays for the next start.
     }
     this.#statements = undefined;
     if (this.#wal?.hasFailed === true) this.#settle();
@@ -435,7 +442,10 @@ export class SqliteMedium implements BlockMedium {
     await lock?.release();
   }
 
-  /** Rewrites the WAL before SQLite checkpoints it, since SQLite trusts the page cache. */
+  /**
+   * Rewrites and syncs the WAL after a failed sync. SQLite's checkpoint on closing reads it from
+   * the page cache, which may hold data that never reached the disk.
+   */
   #settle(): void {
     try {
       settleWal(`${this.#options.path}-wal`);
@@ -468,7 +478,7 @@ export class SqliteMedium implements BlockMedium {
         this.#lock = undefined;
       }
     }
-    // Deleted after the database: if this is interrupted, the rest opens as an empty store.
+    // Delete snapshots last: after an interruption, the remaining files open as an empty store.
     this.#snapshots.destroy();
   }
 

@@ -1,9 +1,9 @@
 /**
- * SQLite treats the first bad frame of its write-ahead log as the end of the log. After a crash
- * this may be right: the last transaction was torn and never acknowledged. But if a later
- * transaction follows the bad frame, the one before was complete and acknowledged, since each waits
- * for its fsync. The frame was damaged later, and opening the log would silently drop acknowledged
- * entries.
+ * Detects damage in SQLite's write-ahead log (WAL). SQLite treats the first bad frame as the end of
+ * the WAL. After a crash this may be right: the last transaction was torn and never acknowledged.
+ * But if a later transaction follows, the transaction with the bad frame was complete and
+ * acknowledged, since each waits for its fsync. The frame was then damaged afterwards, and opening
+ * the WAL would silently drop acknowledged entries.
  *
  * Layout and checksum: "WAL Format" in the SQLite file format documentation, sections 4.1 to 4.3.
  */
@@ -85,9 +85,8 @@ class WalReader {
   }
 
   /**
-   * Whether the frame was written since the log was last reset, and is not left over from an
-   * earlier generation. Each generation has two new salts. One match is enough: the other salt was
-   * then damaged.
+   * Whether the frame was written since the WAL was last reset, rather than left over from before.
+   * Each reset picks two new salts. One matching salt is enough, since the other may be damaged.
    */
   get isCurrent(): boolean {
     const salts = this.#salts;
@@ -101,7 +100,10 @@ class WalReader {
     return this.#frame.readUInt32BE(4) !== 0;
   }
 
-  /** Whether the frame continues the valid frames before it. Call this once for each frame. */
+  /**
+   * Whether the frame's salts and checksum are valid. Advances the running checksum, so call it
+   * once for each frame.
+   */
   isGood(): boolean {
     if (!this.#salts.equals(this.#frame.subarray(8, 16))) return false;
     this.#checksum.add(this.#frame.subarray(0, 8));
@@ -110,7 +112,10 @@ class WalReader {
   }
 }
 
-/** Calls back with a reader of the frames, unless the log or its header is missing. */
+/**
+ * Calls `use` with a reader of the WAL's frames, or with undefined if its header is invalid. Does
+ * not call it if the file is missing or shorter than a header.
+ */
 function withFrames<T>(
   path: string,
   flags: 'r' | 'r+',
@@ -147,13 +152,14 @@ export function findWalDamage(path: string): string | undefined {
 }
 
 /**
- * Makes the readable content of a write-ahead log durable, after another process has left it or a
- * sync has failed.
+ * Truncates the WAL after its last complete transaction, then rewrites and syncs it. Needed on
+ * opening and after a failed sync. Call it while the database is locked, and after SQLite has
+ * recovered it.
  *
- * The rest of a torn transaction is truncated. The next transaction would only overwrite its
- * beginning, and the remains of several could look like transactions after a damaged one. The valid
- * part may exist only in the page cache, which treats it as written after a failed sync, so it is
- * rewritten. Call this while the database is locked, and after SQLite has recovered it.
+ * Without the truncation, the remains of several torn transactions could look like transactions
+ * after a damaged one, since each new transaction overwrites only their beginning. The rewrite is
+ * needed because the valid part may exist only in the page cache, which treats it as written after
+ * a failed sync.
  */
 export function settleWal(path: string): void {
   withFrames(path, 'r+', (reader, file) => {
@@ -172,7 +178,7 @@ export function settleWal(path: string): void {
 interface WholeFrames {
   /** The number of frames in complete transactions. */
   readonly frames: number;
-  /** The last frame read is bad; otherwise the log ended after it. */
+  /** Whether reading stopped at an invalid frame, rather than at the end of the file. */
   readonly isBad: boolean;
 }
 
@@ -187,8 +193,9 @@ function readWhole(reader: WalReader): WholeFrames {
 }
 
 /**
- * Classifies the bad frame just read: it is damage if a later transaction follows. A frame of an
- * earlier generation is at an offset that the last transaction never reached on the disk.
+ * Describes the damage if a later transaction follows the bad frame just read. Otherwise returns
+ * undefined: the last transaction was torn. Frames from before the last reset of the WAL are
+ * skipped, since they only show where that transaction never reached the disk.
  */
 function damageBehind(reader: WalReader): string | undefined {
   const bad = reader.number;

@@ -14,8 +14,8 @@ export class WalSync {
   }
 
   /**
-   * A sync has failed. Data in the log may be missing on the disk, and the system will not write
-   * them again.
+   * Whether a sync has failed. Data of the WAL may then be missing on the disk, and the kernel will
+   * not retry writing them.
    */
   get hasFailed(): boolean {
     return this.#hasFailed;

@@ -1,10 +1,11 @@
 /**
- * The acknowledged mark: a small file beside a store that records what the store has acknowledged.
+ * The acknowledged mark: a small file beside a store that records the last index, term and vote
+ * that the store has acknowledged.
  *
- * A journal that lost its tail looks like one whose last writes never finished. So the store alone
- * cannot detect that acknowledged entries are missing. The mark is written after each write and not
- * synced, so after a power cut it may claim less than was acknowledged. Only an update that lowers
- * the mark is synced; otherwise the mark could claim more than the store holds.
+ * A journal that lost its tail looks like a journal whose last writes never finished, so the store
+ * alone cannot detect that acknowledged entries are missing. The mark is updated after each write
+ * without a sync, so after a power cut it may claim less than was acknowledged. An update that
+ * lowers the mark is synced; otherwise the mark could claim more than the store holds.
  */
 import {
   closeSync,
@@ -24,7 +25,7 @@ const BYTES = CHECKED_BYTES + 4;
 
 /** The state that a store is known to hold durably. */
 export interface Acknowledged {
-  /** The last index of the log, and the term of the entry there; 0 if it is not known. */
+  /** The last index of the log. `lastTerm` is the term of that entry, or 0 if it is unknown. */
   readonly last: number;
   readonly lastTerm: number;
   /** The term on disk, and whether this node has voted in it. */
@@ -34,7 +35,9 @@ export interface Acknowledged {
 
 const NOTHING: Acknowledged = { last: -1, lastTerm: -1, term: -1, hasVoted: false };
 
-/** Reads the file; undefined when it is missing, incomplete, or another store's. */
+/**
+ * Reads the mark file. Returns undefined if it is missing or damaged, or belongs to another store.
+ */
 export function readAcknowledged(path: string, storeId: string): Acknowledged | undefined {
   if (!existsSync(path)) return undefined;
   const bytes = readFileSync(path);
@@ -51,7 +54,7 @@ export function readAcknowledged(path: string, storeId: string): Acknowledged | 
   };
 }
 
-/** Writes the file while the store is open. */
+/** Keeps the mark file up to date while the store is open. */
 export class AcknowledgedMark {
   readonly #path: string;
   readonly #bytes = Buffer.alloc(BYTES);
@@ -62,14 +65,16 @@ export class AcknowledgedMark {
   constructor(path: string, storeId: string) {
     this.#path = path;
     this.#bytes.writeUInt32LE(crc32(storeId), 16);
-    // Create a new file: a frozen former owner may still write to the one that it has open.
+    // Replace the file. A paused process that owned the store before may resume, and write to the
+    // file that it still has open.
     rmSync(path, { force: true });
     this.#file = openSync(path, 'w', 0o600);
   }
 
   /**
-   * Must be called before a write after which the store holds less. `truncates`: the write removes
-   * or replaces entries, so the term of the entry at `last` is unknown until the write is durable.
+   * Lowers the mark durably, if `next` has a lower index or term, or lacks the vote. Must be called
+   * before each write to the store. `truncates` means that the write removes or replaces entries,
+   * so the term of the last entry is unknown until the write is durable.
    */
   lower(next: Acknowledged, truncates: boolean): void {
     const known = this.#written;
@@ -83,7 +88,8 @@ export class AcknowledgedMark {
       hasVoted: known.hasVoted && next.hasVoted,
     });
     if (isWritten && this.#sync(this.#file)) return;
-    // Delete the mark. That only hides a later loss, while a stale mark would fail the next open.
+    // The mark could not be lowered, so delete it. Without a mark, a later loss goes undetected,
+    // but a mark that is too high would make the next `open` fail.
     this.close();
     rmSync(this.#path, { force: true });
     syncDirectory(dirname(this.#path));
@@ -92,7 +98,7 @@ export class AcknowledgedMark {
   #sync(file: number): boolean {
     try {
       fdatasyncSync(file);
-      // Otherwise a power cut could bring back the file that this one has replaced.
+      // Sync the directory once, or a power cut could bring back the previous mark file.
       if (!this.#isNameSynced) syncDirectory(dirname(this.#path));
       this.#isNameSynced = true;
       return true;
@@ -101,7 +107,7 @@ export class AcknowledgedMark {
     }
   }
 
-  /** Returns whether the file has the new content. */
+  /** Writes the mark without a sync. Returns false if the write failed. */
   write(next: Acknowledged): boolean {
     const known = this.#written;
     const isSame =

@@ -29,9 +29,12 @@ interface OpenState {
   metadata: Metadata | undefined;
   /** The commit in progress, if it removes entries. Reads wait for it. */
   removal: Promise<void> | undefined;
-  /** Set after a failed commit. Every later write throws it. */
+  /** The error that every write throws once a commit has failed. */
   failure: HoldfastError | undefined;
-  /** Whether reads fail too: the failed write may have removed entries, which looks like damage. */
+  /**
+   * Whether reads throw `failure` too. Set if the failed commit may have removed entries, whose
+   * absence a read would report as corruption.
+   */
   isUnreadable: boolean;
 }
 
@@ -158,7 +161,8 @@ export class BackedLogStore implements LogStore {
   }
 
   /**
-   * Runs a commit. A failure leaves the storage in an unknown state, so it fails all later writes.
+   * Runs a commit. If it fails, the storage is in an unknown state, so the store is poisoned: all
+   * later writes throw until it is reopened.
    */
   #poisoning(state: OpenState, commit: () => void | Promise<void>): void | Promise<void> {
     const poison = (error: unknown): never => {
@@ -223,8 +227,8 @@ export class BackedLogStore implements LogStore {
   }
 
   /**
-   * Runs `read` when no commit is removing entries. It must run in the same tick as that check,
-   * because the next commit may begin right afterwards.
+   * Waits until no commit is removing entries, then runs `read`. No `await` may come between that
+   * check and `read`, because the next commit could begin there.
    */
   async #reading<T>(read: (state: OpenState) => T): Promise<T> {
     let state = this.#opened();
@@ -277,7 +281,7 @@ export class BackedLogStore implements LogStore {
       state.log = log.first > log.last ? emptyLog(index) : { ...log, snapshotIndex: index };
       snapshots.replace(staged);
     };
-    // If this fails, the chunks stay, because the snapshot may be current already.
+    // Keep the chunks if the commit fails, because the snapshot may have become current anyway.
     const pending = this.#poisoning(state, () => this.#backend.commitSnapshot(staged));
     return pending === undefined ? adopt() : pending.then(adopt);
   }

@@ -9,13 +9,13 @@ import type { StoredSnapshot } from './record-codec.ts';
 /** What a backend found when it was opened. */
 export interface StoredState {
   readonly storeId: string;
-  /** Undefined when none was ever written. */
+  /** The term and the vote; undefined if they were never written. */
   readonly metadata: Metadata | undefined;
   /** The current snapshot. */
   readonly snapshot: StoredSnapshot | undefined;
   /** Greater than the id of every snapshot of which any chunk is stored. */
   readonly nextSnapshotId: number;
-  /** One sentence for each thing that was dropped or repaired. */
+  /** One sentence for each repair that opening has made, such as dropping a torn write. */
   readonly repaired: readonly string[];
 }
 
@@ -25,10 +25,10 @@ export interface StoredState {
  */
 export interface LogChange {
   readonly metadata: Metadata | undefined;
-  /** An index in the log: it and all after it are dropped. */
+  /** The first index to drop, along with all later ones. It is in the log. */
   readonly truncateFrom: number | undefined;
   readonly entries: readonly Entry[];
-  /** An index in the log, or one just appended: it and all before it are dropped. */
+  /** The last index to drop, along with all earlier ones. It is in the log or among `entries`. */
   readonly compactThrough: number | undefined;
 }
 

@@ -27,7 +27,10 @@ import type { StoredSnapshot, StoreHead } from './record-codec.ts';
 import { ScanPauses } from './scan-pauses.ts';
 import { chunkCount } from './snapshot-catalog.ts';
 
-/** Snapshot ids skipped at open, since a former owner may write two snapshots at once. */
+/**
+ * How many snapshot ids are skipped on opening. A paused process that owned the store before may
+ * resume, and start up to two snapshots with the next ids.
+ */
 const IDS_LEFT_OUT = 2;
 
 /** A `LogBackend` on top of a `BlockMedium`. It encodes entries in blocks, with checksums. */
@@ -37,7 +40,7 @@ export class BlockBackend implements LogBackend {
   #log: BlockLog;
   #metadata: Metadata | undefined;
   #hasSnapshot = false;
-  /** Whether the stored `head` record lags behind the newest entries. */
+  /** Whether the stored `head` record, which states where the log ends, lags behind the log. */
   #headWaits = false;
   #mark: AcknowledgedMark | undefined = undefined;
   /** The term of the last entry; 0 if it is not known. */
@@ -93,16 +96,19 @@ export class BlockBackend implements LogBackend {
     return { storeId, metadata, snapshot, nextSnapshotId, repaired };
   }
 
-  /** Makes the head and the last commit durable, in case a killed process has not. */
+  /**
+   * Ensures on opening that the recovered data are durable and that the `head` record is current. A
+   * killed process may have left its last commit unsynced.
+   */
   async #settle(head: StoreHead | undefined): Promise<void> {
     const isBehind = this.#log.bounds.last > (head?.last ?? 0);
     if (this.#medium.syncsAtOpen === true) {
-      // Update the head: closing moves the entries out of the driver's journal, which is the only
-      // other record of where they end.
+      // Update `head` now: closing moves the entries out of the driver's journal, and nothing else
+      // would then record where the log ends.
       if (isBehind) await this.#tryToWriteHead();
     } else if (isBehind || head !== undefined) {
-      // The last commit may be in the page cache only. This commit flushes it to the disk. A full
-      // disk is no reason to fail: the data must stay readable, for instance for a backup.
+      // The last commit may be in the page cache only, and writing `head` flushes it to the disk.
+      // Tolerate a full disk: the data must stay readable, for instance for a backup.
       await this.#writeHead().catch((error: unknown) => {
         const failure = writeFailure(this.kind, error);
         if (failure.code !== 'disk-full') throw failure;
@@ -170,7 +176,8 @@ export class BlockBackend implements LogBackend {
       const found = `it is of term ${term}, but one of term ${mark.term} was acknowledged`;
       throw corruptData('metadata', found);
     }
-    // A mark of an earlier term is stale, and the log may have been truncated since.
+    // Skip the remaining checks if the mark is from an earlier term: the log may have been
+    // legitimately truncated since.
     if (mark.term < term) return;
     if (mark.last > Math.max(last, snapshotIndex)) {
       const found = `the log ends there, but entries up to ${mark.last} were acknowledged`;
@@ -187,7 +194,8 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Ignores errors: a full disk has no space for the mark, but the store must open to free some.
+   * Creates the mark file, or returns undefined if that fails. A full disk has no space for the
+   * mark, but the store must still open, so that space can be freed.
    */
   #openMark(storeId: string): AcknowledgedMark | undefined {
     const path = this.#medium.markPath;
@@ -223,8 +231,8 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Removes the unfinished snapshots that a crash has left, and returns the next free id. It skips
-   * some ids, since a frozen former owner may still start snapshots with them.
+   * Removes the unfinished snapshots that a crash has left, and returns the next snapshot id to
+   * use: see `IDS_LEFT_OUT`.
    */
   async #removeStaged(current: number | undefined): Promise<number> {
     let next = (current ?? 0) + 1;
@@ -281,9 +289,9 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Commits, and checks ownership before and after. A frozen process may have been presumed dead,
-   * and may resume at any step. A new owner first takes the storage over, and only then reads it.
-   * So if this process still owns the storage after the write, every later owner will see the
+   * Commits a change, and checks before and after that this process still owns the storage. A
+   * paused process may have been presumed dead, and may resume at any step. A new owner takes the
+   * storage over before reading it. So if the second check passes, every later owner sees the
    * write.
    */
   #write(change: BlockChange): void | Promise<void> {
@@ -367,7 +375,10 @@ export class BlockBackend implements LogBackend {
     await this.#write({ records: [this.#head(this.#log.bounds)], removed: [], added: [] });
   }
 
-  /** Ignores a failure: the previous head is still valid, and only covers fewer entries. */
+  /**
+   * Updates the `head` record, ignoring a failure: the old record is still valid, and only covers
+   * fewer entries.
+   */
   #tryToWriteHead(): Promise<void> {
     return this.#writeHead().catch(() => undefined);
   }

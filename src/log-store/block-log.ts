@@ -13,8 +13,8 @@ const MAX_BLOCK_BYTES = 256 * 1024;
  */
 const CLEARED_PER_BYTE = 4;
 /**
- * Compacted blocks are removed in batches of this size. Smaller batches would cost a write nearly
- * as much, and larger ones would take too long.
+ * The minimum bytes of compacted blocks that one write removes. Removing fewer would slow the write
+ * nearly as much, and a higher minimum would make it take too long.
  */
 const CLEARED_BYTES = 512 * 1024;
 
@@ -22,7 +22,7 @@ const CLEARED_BYTES = 512 * 1024;
 interface StoredBlock {
   readonly first: number;
   readonly last: number;
-  /** In bytes, including an allowance for its key. */
+  /** The size in bytes, including an allowance for the block's key. */
   readonly size: number;
 }
 
@@ -35,18 +35,23 @@ export interface LogBounds {
 /** How a change affects the blocks. */
 interface BlockPlan {
   readonly removed: readonly KeyRange[];
-  /** How many of the removed blocks were compacted, by this change or an earlier one. */
+  /**
+   * How many of the removed blocks go because of a compaction, in this change or an earlier one.
+   */
   readonly cleared: number;
   /** The blocks at positions `keptFrom` to `keptTo` (exclusive) stay. */
   readonly keptFrom: number;
   readonly keptTo: number;
-  /** New blocks. The remainder of a block that compaction splits precedes the blocks that stay. */
+  /**
+   * The new blocks. If compaction splits a block, its remainder comes first here, and goes before
+   * the kept blocks in the log.
+   */
   readonly added: readonly Block[];
   /** The bounds of the log after the change. */
   readonly bounds: LogBounds;
 }
 
-/** `keys` is not empty, and no other block lies between the first and the last. */
+/** Returns the range that spans `keys`, which must be the keys of one or more adjacent blocks. */
 function rangeOf(keys: readonly number[]): KeyRange {
   return { from: keys[0]!, through: keys.at(-1)!, keys };
 }
@@ -112,9 +117,9 @@ export function nextEntry(reader: RecordReader, index: number): Entry {
 }
 
 /**
- * Compaction may drop hundreds of MiB, and removing them at once would block the storage for too
- * long. So compaction only moves the start of the log. The writes that follow remove the blocks
- * before it in small batches.
+ * The in-memory index of a log's blocks. Compaction may drop hundreds of MiB, and removing them at
+ * once would block the storage for too long. So compaction only moves the start of the log, and
+ * later writes remove the compacted blocks in small batches.
  */
 export class BlockLog {
   #blocks: StoredBlock[] = [];
@@ -195,7 +200,8 @@ export class BlockLog {
     const keptFrom =
       compactThrough === undefined ? 0 : this.#compact(compactThrough, keptTo, added);
     const isEmpty = keptFrom === keptTo && added.length === 0;
-    // An empty log has no first index to mark blocks as compacted, so remove them all now.
+    // Remove all compacted blocks if the log becomes empty. Recovery recognizes them by lying
+    // before the log's first entry, and an empty log has none.
     const cleared = isEmpty
       ? this.#oldestCompacted(keptFrom, Infinity, Infinity)
       : this.#oldestCompacted(keptFrom, this.#clearable(added), this.#mostCleared ?? Infinity);
@@ -205,8 +211,8 @@ export class BlockLog {
   }
 
   /**
-   * Removes the compacted entries from `added`. Returns how many of the existing blocks compaction
-   * drops.
+   * Plans a compaction through index `through`. Updates `added`: drops its compacted entries, or
+   * prepends the remainder of a split block. Returns how many existing blocks are dropped.
    */
   #compact(through: number, keptTo: number, added: Block[]): number {
     let keptFrom = 0;
@@ -232,8 +238,8 @@ export class BlockLog {
   }
 
   /**
-   * The keys of the oldest compacted blocks, limited in number and in bytes. Counts the first
-   * `keptFrom` blocks of the log as compacted.
+   * Returns the keys of the oldest compacted blocks, up to `mostBytes` and `mostBlocks`. The first
+   * `keptFrom` blocks of the log are included, since the planned change compacts them.
    */
   #oldestCompacted(keptFrom: number, mostBytes: number, mostBlocks: number): readonly number[] {
     const keys: number[] = [];

@@ -31,7 +31,10 @@ export interface BasicBlockMedium {
   getRecord(name: RecordName): Uint8Array | undefined;
   /** Returns the block with this key, or undefined if there is none. */
   readBlock(first: number): Uint8Array | undefined;
-  /** Passes every block to `visit`, lowest key first. It may reuse the bytes after each call. */
+  /**
+   * Passes every block to `visit`, lowest key first. The driver may reuse the buffer after each
+   * call of `visit`.
+   */
   scanBlocks(visit: (first: number, bytes: Uint8Array) => void): void | Promise<void>;
 
   /**
@@ -39,7 +42,9 @@ export interface BasicBlockMedium {
    * end of the next `commit`, because that commit may make the snapshot the current one.
    */
   putChunk(id: number, position: number, bytes: Uint8Array): void | Promise<void>;
-  /** Returns a chunk, or undefined if there is none. It may reuse the bytes in the next call. */
+  /**
+   * Returns a chunk, or undefined if there is none. The next call may overwrite the returned bytes.
+   */
   readChunk(id: number, position: number): Uint8Array | undefined;
   /** Returns the ids of all snapshots that have at least one stored chunk. */
   snapshotIds(): readonly number[] | Promise<readonly number[]>;
@@ -73,9 +78,9 @@ export interface MediumTailCheck {
   /** @deprecated The former name of `detectsLostTail`. */
   readonly headMayWait?: boolean;
   /**
-   * The path of an extra file, for a driver that cannot detect the loss by itself. The store notes
-   * there how much it has acknowledged, and compares that with the log when it opens. The driver's
-   * `destroy` must delete the file.
+   * The path of an extra file, for a driver that cannot detect lost writes by itself. The store
+   * records there how much it has acknowledged, and compares that with the log when it opens. The
+   * driver's `destroy` must delete the file.
    */
   readonly markPath?: string;
 }
@@ -89,12 +94,14 @@ export interface MediumPerformance {
   readonly copiesChunks?: boolean;
   /**
    * Whether `open` makes all stored data durable, even those that a killed process had not synced.
-   * By default, opening a store with data ends with a commit, which has to do that.
+   * If not (the default), the store makes an extra commit after opening existing data, and that
+   * commit must flush them.
    */
   readonly syncsAtOpen?: boolean;
   /**
    * The number of compacted blocks that one commit may remove, whatever their size. Set it if the
-   * driver removes a block by only marking it. By default the store limits the bytes instead.
+   * cost of a removal is independent of size, as with tombstones. By default the store limits the
+   * removed bytes instead.
    */
   readonly mostCleared?: number;
 }

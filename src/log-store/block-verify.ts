@@ -19,7 +19,7 @@ const DECODERS: Readonly<Record<RecordName, (bytes: Uint8Array) => unknown>> = {
   snapshot: decodeStoredSnapshot,
 };
 
-/** The kind under which damage to each record is reported. */
+/** The value of `CorruptionDetails.record` that reports damage to each record. */
 export const REPORTED_AS: Readonly<Record<RecordName, CorruptionDetails['record']>> = {
   identity: 'identity',
   metadata: 'metadata',

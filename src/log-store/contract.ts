@@ -22,14 +22,14 @@ export interface OpenOptions {
 export interface RecoveredLog {
   readonly storeId: string;
   readonly metadata: Metadata;
-  /** First index held; `lastIndex + 1` when there are no entries. */
+  /** The index of the first entry; `lastIndex + 1` if the log is empty. */
   readonly firstIndex: LogIndex;
-  /** Last index held, or the snapshot's index when there are no entries. */
+  /** The index of the last entry, or the snapshot's index if the log is empty. */
   readonly lastIndex: LogIndex;
   /** Cluster time of the last entry, or of the snapshot. */
   readonly lastTime: number;
   readonly snapshot: SnapshotMeta | undefined;
-  /** Runs of equal terms over the entries held. */
+  /** The terms of the stored entries, as runs of entries with the same term, oldest first. */
   readonly termRuns: readonly TermRun[];
   readonly membershipEntries: readonly Entry[];
   /**
@@ -59,11 +59,11 @@ export interface WriteBatch {
  */
 export interface SnapshotReader {
   readonly meta: SnapshotMeta;
-  /** In bytes. */
+  /** The size of the snapshot's data in bytes. */
   readonly size: number;
   /**
-   * Returns the bytes from `offset`: `length` of them, or fewer at the end. Rejects with the offset
-   * when they are damaged.
+   * Returns `length` bytes from `offset`, or fewer at the end of the snapshot. If they are damaged,
+   * rejects with an error that names the offset.
    */
   read(offset: number, length: number): Promise<Uint8Array>;
   close(): Promise<void>;

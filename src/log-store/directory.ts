@@ -81,7 +81,8 @@ function syncIfEmpty(path: string): void {
   try {
     if (readdirSync(path).length === 0) syncDirectory(dirname(path));
   } catch (error) {
-    // This process cannot have created a directory in a parent that it may not read or write.
+    // No sync is needed: this process cannot have created a directory in a parent that it may not
+    // read or write.
     if (!['EACCES', 'EPERM', 'EROFS'].includes(Object(error).code)) throw error;
   }
 }

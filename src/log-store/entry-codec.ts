@@ -49,7 +49,10 @@ function viewOf(bytes: Uint8Array): DataView {
   return new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
 }
 
-/** Computes a record's checksum in two parts, which is cheaper than creating another view. */
+/**
+ * Computes a record's checksum over its header and then over `data`, which is cheaper than creating
+ * a view of both.
+ */
 function checksumOf(bytes: Uint8Array, at: number, data: Uint8Array): number {
   const before = crc32(bytes, at + CHECKSUM_BYTES, at + RECORD_OVERHEAD_BYTES);
   return crc32(data, 0, data.length, before);
@@ -71,7 +74,10 @@ function writeRecord(entry: Entry, bytes: Uint8Array, view: DataView, at: number
   entry.recorded = data;
 }
 
-/** The entry's record: encoded by the first call, and a view of the same bytes afterwards. */
+/**
+ * Returns the entry's encoded record. Only the first call encodes; later calls return a view of the
+ * same bytes.
+ */
 export function encodeRecord(entry: Entry): Uint8Array {
   const length = recordLength(entry);
   if (!isRecorded(entry)) {
@@ -90,7 +96,7 @@ function isRecorded(entry: Entry): boolean {
   return entry.recorded === entry.data;
 }
 
-/** Where in the buffer of its data an encoded entry's record begins. */
+/** Returns the offset of an encoded entry's record in `entry.data.buffer`. */
 function offsetOf(entry: Entry): number {
   return entry.data.byteOffset - RECORD_OVERHEAD_BYTES;
 }
@@ -149,7 +155,10 @@ export function recordRuns(
   return runs;
 }
 
-/** The same records as one sequence of bytes: a view if they are adjacent, otherwise a copy. */
+/**
+ * Returns the records of entries `from` to `to` (exclusive) as one array: a view if they are
+ * adjacent in memory, otherwise a copy.
+ */
 export function joinRecords(
   entries: readonly Entry[],
   from = 0,

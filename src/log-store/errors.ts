@@ -28,7 +28,7 @@ export function driverFailure(driver: string, error: unknown): HoldfastError | u
   const isNotLoaded = error instanceof Error && 'code' in error && error.code === NOT_LOADED;
   if (!isNotLoaded && !NOT_BUILT.test(text)) return undefined;
   const what = `the driver ${driver} does not load in Node.js ${process.version}`;
-  // `npm rebuild` builds nothing in npm 12, unless the project allows it.
+  // Do not suggest `npm rebuild`: in npm 12 it builds nothing unless the project allows it.
   const remedy = `run: npm run install --prefix node_modules/${driver}`;
   return new HoldfastError('wrong-driver', `${what}: ${remedy} (${text.split('\n')[0]})`, {
     cause: error,
@@ -36,7 +36,10 @@ export function driverFailure(driver: string, error: unknown): HoldfastError | u
 }
 
 const NOT_LOADED = 'ERR_DLOPEN_FAILED';
-/** Anchored, since these messages continue with paths, which may contain any text. */
+/**
+ * Matches the messages of a driver that is not built. Anchored at the start of a line, since the
+ * messages continue with paths, which may contain any text.
+ */
 const NOT_BUILT =
   /^Could not locate the bindings file|^No native build was found|^NODE_MODULE_VERSION \d+\./m;
 
@@ -64,8 +67,8 @@ export function readFailure(kind: string, error: unknown): HoldfastError {
 }
 
 /**
- * Runs `read` and turns its errors into `corrupt-data` for this record. Only the format of a newer
- * release becomes `wrong-version`.
+ * Runs `read`, and converts a decoding error into `corrupt-data` for this record, or into
+ * `wrong-version` if a newer release wrote the record. A `HoldfastError` passes unchanged.
  */
 export function readingRecord<T>(
   record: CorruptionDetails['record'],

@@ -10,12 +10,12 @@ import type { Block, BlockChange, BlockMedium, RecordName } from './block-medium
 class MemoryMedium implements BlockMedium {
   readonly kind = 'memory';
   readonly syncsAtOpen = true;
-  /** Nothing is ever lost, so the head need not record where the log ends. */
+  /** Writes to memory are never lost, so appends need not update the `head` record. */
   readonly detectsLostTail = true;
   /** Removing blocks is cheap, so all are removed at once. */
   readonly mostCleared: number = Infinity;
   readonly #records = new Map<RecordName, Uint8Array>();
-  /** Ordered by their first index. */
+  /** The blocks, ordered by their first index. */
   #blocks: Block[] = [];
   readonly #chunks = new Map<number, Uint8Array[]>();
 

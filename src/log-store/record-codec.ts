@@ -17,7 +17,10 @@ const CHECKSUM_BYTES = 4;
 const KIND = { identity: 1, metadata: 2, snapshotMeta: 3, storedSnapshot: 4, chunk: 5, head: 6 };
 type Kind = keyof typeof KIND;
 
-/** Writes the record into `memory`, or into a larger buffer if it does not fit. */
+/**
+ * Encodes a record with its checksum, kind and version; `write` adds the payload. Uses `memory`, or
+ * a larger buffer if the record does not fit.
+ */
 function seal(
   kind: Kind,
   write: (writer: ByteWriter) => unknown,
@@ -126,9 +129,9 @@ export const CHUNK_BYTES: number = 256 * 1024;
 export const STORED_CHUNK_BYTES: number = CHUNK_HEADER_BYTES + CHUNK_BYTES;
 
 /**
- * A chunk contains its position, so that a misplaced one is detected like a damaged one.
- *
- * @param memory for the result, which is a view of it
+ * Encodes a snapshot chunk with its snapshot id and position, so that a misplaced chunk is detected
+ * like a damaged one.
+ * @param memory the buffer to encode into; the result is a view of it
  */
 export function encodeChunk(
   id: number,
@@ -159,7 +162,10 @@ export function decodeChunk(id: number, position: number, bytes: Uint8Array): Ui
  */
 export interface StoreHead {
   readonly first: number;
-  /** May lag behind entries that were appended since: see `BlockMedium.detectsLostTail`. */
+  /**
+   * The last index. The log may extend beyond it, since appends need not update this record: see
+   * `BlockMedium.detectsLostTail`.
+   */
   readonly last: number;
   readonly hasMetadata: boolean;
   readonly hasSnapshot: boolean;

@@ -41,10 +41,10 @@ export class LogSummary {
 /**
  * Returns why the log must be discarded in favour of the snapshot, or undefined if they agree.
  *
- * They agree when the log holds the snapshot's index with the snapshot's term, or begins right
- * after it. Otherwise the snapshot came from a leader with another log, and the node crashed after
- * saving it and before truncating the log (paper section 7). A log that begins later has lost
- * entries.
+ * They agree if the log holds the snapshot's index with the snapshot's term, or begins right after
+ * it. Otherwise the snapshot came from a leader with another log, and the node crashed between
+ * saving it and truncating the log (paper section 7). Throws `corrupt-data` if there is a gap
+ * between the snapshot and the log.
  */
 export function conflictWithSnapshot(
   log: LogSummary,

@@ -1,8 +1,8 @@
 /** Yields to the event loop at intervals while a store reads its whole log. */
 
-/** Test frameworks replace the global timers. */
+/** Captured at load time, since test frameworks replace the global timers with fakes. */
 const { setImmediate } = globalThis;
-/** Reading this much takes a few ms. */
+/** The bytes read between two pauses. Reading them takes a few ms. */
 const PAUSE_INTERVAL_BYTES = 8 * 1024 * 1024;
 
 export class ScanPauses {

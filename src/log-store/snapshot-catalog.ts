@@ -14,7 +14,8 @@ import { CHUNK_BYTES, type StoredSnapshot } from './record-codec.ts';
  * overwritten when the one after the next is requested.
  */
 async function* inChunks(source: AsyncIterable<Uint8Array>): AsyncGenerator<Uint8Array> {
-  // The buffers grow, since many snapshots are far smaller than a chunk.
+  // Start with small buffers that grow on demand, since many snapshots are far smaller than a
+  // chunk.
   let chunk = new ByteWriter();
   let other = new ByteWriter();
   for await (const bytes of source) {
@@ -41,7 +42,7 @@ export class SnapshotCatalog {
   readonly #backend: LogBackend;
   #current: StoredSnapshot | undefined;
   #nextId: number;
-  /** Snapshots that are no longer current. */
+  /** The ids of replaced snapshots, which are deleted once they have no readers. */
   readonly #superseded = new Set<number>();
   #open = true;
   /** The number of open readers of each snapshot. */

@@ -11,11 +11,11 @@ import { ReadBuffer } from './read-buffer.ts';
 import { STORED_CHUNK_BYTES } from './record-codec.ts';
 import { SYNCED_WRITES, writeAll } from './synced-writes.ts';
 
-/** Test frameworks replace the global timers. */
+/** Captured at load time, since test frameworks replace the global timers with fakes. */
 const { setTimeout } = globalThis;
 
 const NUMBER = /^\d+$/;
-/** Freeing this much takes a few ms. */
+/** The bytes of a deleted file that are freed in one step, which takes a few ms. */
 const FREED_AT_ONCE_BYTES = 8 * 1024 * 1024;
 const REST_MS = 20;
 
@@ -44,7 +44,10 @@ export class SnapshotFiles {
       .map(Number);
   }
 
-  /** Only the write is asynchronous: a busy event loop delays the end of each asynchronous call. */
+  /**
+   * Writes a chunk durably. The file is opened and closed synchronously, since a busy event loop
+   * would delay the completion of each asynchronous call.
+   */
   async putChunk(id: number, position: number, bytes: Uint8Array): Promise<void> {
     const isNew = position === 0;
     const flags = constants.O_WRONLY | SYNCED_WRITES;
@@ -84,7 +87,8 @@ export class SnapshotFiles {
     if (!existsSync(path)) return;
     const file = await open(path, 'r+');
     await rm(path, { force: true });
-    // Runs in the background. If the process exits first, the system frees the rest.
+    // Free the file's space in the background. If the process exits first, the system frees the
+    // rest.
     free(file).catch(() => undefined);
   }
 

@@ -42,7 +42,10 @@ function created({ kind, version }: StoreLayout): string {
   return `holdfast log store, ${kind}, layout ${version}\n`;
 }
 
-/** `unfinished`: nothing was ever acknowledged, so the content may be deleted. */
+/**
+ * What a directory holds. `unfinished` is a store whose creation was interrupted: it never
+ * acknowledged a write, so its content may be deleted.
+ */
 export type DirectoryState = 'absent' | 'unfinished' | 'store';
 
 function reject(path: string, found: string, advice: string): never {
@@ -99,8 +102,8 @@ function writeMarker(path: string, text: string): void {
 }
 
 /**
- * Marks the directory as a store, and creates it if necessary. Restricts access to its owner, since
- * LevelDB creates files that other users may read.
+ * Marks the directory as a store under creation, creating the directory if necessary. Makes it
+ * accessible to its user only, since LevelDB creates files that other users may read.
  */
 export function beginCreation(path: string, layout: StoreLayout): void {
   makeDirectory(path);
@@ -117,14 +120,16 @@ export function endCreation(path: string, layout: StoreLayout): void {
   writeMarker(path, created(layout));
 }
 
-/** Removes what the store has in its directory, by `removeFiles`, and then the directory itself. */
+/**
+ * Deletes a store: calls `removeFiles`, then removes the marker, and the directory if it is empty.
+ */
 export async function destroyContent(
   path: string,
   layout: StoreLayout,
   removeFiles: () => Promise<void>,
 ): Promise<void> {
   try {
-    // If the removal is interrupted, the next `open` then creates the store anew.
+    // Mark the store as unfinished, so that after an interrupted removal `open` creates it anew.
     beginCreation(path, layout);
   } catch {
     // A full disk has no space for the marker, but the store must still be deleted.

@@ -1,9 +1,9 @@
 import { constants, fdatasync, write } from 'node:fs';
 
 /**
- * The open flag for synchronous writes. With it a write returns once its bytes are on the disk, so
- * a pool thread is woken once, not twice. Only on Linux is it known to flush the drive's cache as
- * `fdatasync` does; elsewhere it is 0.
+ * The open flag that makes each write durable before it returns. This takes one call in the thread
+ * pool instead of two, for write and `fdatasync`. It is 0 outside Linux, where `O_DSYNC` is not
+ * known to flush the drive's cache.
  */
 export const SYNCED_WRITES: number = process.platform === 'linux' ? constants.O_DSYNC : 0;
 
@@ -19,7 +19,8 @@ export function writeAll(
 ): Promise<void> {
   return new Promise((resolve, reject) => {
     const synced = (error: Error | null): void => (error === null ? resolve() : reject(error));
-    // A full disk may silently write only part of the bytes, and fail at the next call.
+    // Continue after a short write: a nearly full disk may take only part of the bytes, and report
+    // the error at the next call.
     const writeFrom = (done: number): void => {
       write(file, bytes, done, bytes.length - done, at + done, (error, count) => {
         if (error !== null) reject(error);

@@ -55,8 +55,9 @@ function checkEntries(log: LogPosition, entries: readonly Entry[]): void {
 }
 
 /**
- * Converts the batch into a change of `log` without the parts that have no effect; undefined when
- * none is left. Throws `invalid-argument` when the batch does not fit.
+ * Validates a batch against `log`, and drops the parts that have no effect. Returns the remaining
+ * change and the log's new bounds, or undefined if nothing remains. Throws `invalid-argument` if
+ * the batch would leave a gap, or compact beyond the snapshot.
  */
 export function checkWrite(log: LogPosition, batch: WriteBatch): CheckedWrite | undefined {
   const entries = batch.entries ?? NO_ENTRIES;

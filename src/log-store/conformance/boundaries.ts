@@ -58,7 +58,10 @@ async function replacesEverywhere(rig: Rig): Promise<void> {
   }
 }
 
-/** Compacts through `through` in a log that the snapshot covers completely, then appends. */
+/**
+ * Appends `added` entries to a log that a snapshot covers, and compacts through `through` in the
+ * same write. Checks the log then, and again after another append and a reopen.
+ */
 async function compactTo(rig: Rig, through: number, added: number): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);
@@ -96,7 +99,10 @@ async function compactsInSteps(rig: Rig): Promise<void> {
   assert.equal(store.lastIndex(), LAST - 1);
 }
 
-/** Compacted blocks that are not yet removed are never visible, and cause no conflict. */
+/**
+ * Checks that compacted blocks that are still in storage never reappear in the log, nor conflict
+ * with later writes.
+ */
 async function forgetsLongLogs(rig: Rig): Promise<void> {
   const directory = rig.directory();
   let store = await rig.open(directory);
@@ -136,7 +142,7 @@ async function forgetsLongLogs(rig: Rig): Promise<void> {
   await reopen();
 }
 
-/** Uses every part of a batch at once, which trims one block at both ends. */
+/** Checks a write that truncates, appends and compacts at once, trimming one block at both ends. */
 async function doesAllAtOnce(rig: Rig): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);

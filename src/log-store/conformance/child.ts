@@ -11,7 +11,9 @@ export interface ChildTask {
   readonly module: string;
   readonly exportName: string;
   readonly directory: string;
-  /** The seed of the script, and the first operation to carry out. */
+  /**
+   * The arguments of `crashScript` are `seed` and `count`. The child starts at operation `from`.
+   */
   readonly seed: number;
   readonly count: number;
   readonly from: number;

@@ -7,7 +7,7 @@ import { crashScript } from './crash-script.ts';
 import { perform } from './model.ts';
 import { fillDisk, playFaults, playScripts, restart } from './recorded/recorded-child.ts';
 
-/** Synchronous, so that the line is written before anything else happens. */
+/** Prints a line for the parent. Synchronous, so that a kill in the next step cannot lose it. */
 function say(line: string): void {
   writeSync(1, `${line}\n`);
 }

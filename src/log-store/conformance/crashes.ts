@@ -62,7 +62,7 @@ async function survivesKills(
     // child kills itself.
     await child.said(`begin ${held + 2}`);
     await child.kill();
-    // The last reported progress counts: a fast store may have got further before the kill.
+    // Use the child's last report: a fast store may have run further operations before the kill.
     const { done, begun } = await child.progress();
     held = await operationsHeld(rig, directory, script, done, begun);
   }

@@ -22,7 +22,10 @@ import {
 import type { Define, Rig } from './rig.ts';
 import { Random } from './random.ts';
 
-/** Bytes that occur nowhere else, not even in part, so that the damage hits the right record. */
+/**
+ * Returns a needle: a marker to store in one record, so that the record can be found in the files
+ * and damaged. No other record contains it, not even as part of another needle.
+ */
 function needleOf(text: string): string {
   return `needle-${text}-elden`;
 }
@@ -95,7 +98,10 @@ async function detailsAfterDamage(
   return cause as CorruptionDetails;
 }
 
-/** Returns the file and the offsets of the bytes between two needles, or before the second. */
+/**
+ * Finds the bytes between the needles `one` and `other`, at most `MAX_FRAMING_BYTES` before
+ * `other`. Returns their file, and the offsets of the bytes to flip.
+ */
 function between(directory: string, one: string, other: string): [string, number[]] | undefined {
   for (const file of filesIn(directory)) {
     const bytes = readFileSync(file);
@@ -111,8 +117,8 @@ function between(directory: string, one: string, other: string): [string, number
 }
 
 /**
- * Flips bits in the lengths, keys and checksums around a write that is not the last. The store must
- * either fail with any error, or hold all of its data.
+ * Flips bits, one at a time, in the lengths, keys and checksums between two writes that are not the
+ * last. The store must either fail with any error, or still hold all of its data.
  */
 async function keepsItsFraming(rig: Rig): Promise<void> {
   const original = rig.directory();

@@ -33,7 +33,7 @@ const NAMES = optionNames<DurableStoreOptions>({
   systemCalls: true,
 });
 
-/** Uses the diagnostics of node:test. With other runners it emits a warning. */
+/** Reports what a case could not test: as a diagnostic under node:test, otherwise as a warning. */
 function report(context: unknown, text: string): void {
   const runner = context as { readonly diagnostic?: (text: string) => void } | null | undefined;
   if (typeof runner?.diagnostic === 'function') runner.diagnostic(text);

@@ -54,7 +54,10 @@ async function reopens(rig: Rig): Promise<void> {
   await assertLog(again, log.slice(1));
 }
 
-/** A store may read a long log in parts, reusing one buffer. */
+/**
+ * Checks that recovered membership entries stay intact, even if the store reads a long log in parts
+ * through one reused buffer.
+ */
 async function reopensLongLog(rig: Rig): Promise<void> {
   const directory = rig.directory();
   const store = await rig.open(directory);

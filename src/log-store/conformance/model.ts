@@ -49,7 +49,10 @@ export function afterRecovery(model: Model): Model {
   return model.entries[meta.index - first]?.term === meta.term ? model : { ...model, entries: [] };
 }
 
-/** Performs the operation. A snapshot awaits `midway` after half of its bytes. */
+/**
+ * Performs the operation on the store. Saving a snapshot pauses after half of its bytes, until
+ * `midway` has resolved.
+ */
 export async function perform(
   store: LogStore,
   operation: Operation,
@@ -137,7 +140,8 @@ function randomSnapshot(random: Random, model: Model, maxBytes: number): Operati
 }
 
 /**
- * Random operations that are valid for the model, with entries and snapshots of up to `maxBytes`.
+ * Returns a random operation that is valid for the model, with entries or a snapshot of up to
+ * `maxBytes` each.
  */
 export function randomOperation(random: Random, model: Model, maxBytes: number): Operation {
   if (random.chance(0.15)) {

@@ -21,7 +21,10 @@ interface CommonOptions {
 /** A store whose data survive its process. */
 export interface DurableStoreOptions extends CommonOptions {
   readonly durable?: true;
-  /** The module that exports `create`. Child processes import it and are killed. */
+  /**
+   * The URL of the module that exports `create`. The crash cases import it in child processes,
+   * which they kill.
+   */
   readonly module: URL;
   /** The name under which `create` is exported; `createStore` by default. */
   readonly exportName?: string;

@@ -17,7 +17,7 @@ export class Rig {
   readonly #stores: LogStore[] = [];
   readonly #volatile = new Map<string, LogStore>();
 
-  /** What the case could not test, although it has passed. */
+  /** Descriptions of the checks that the case had to skip. They are reported if it passes. */
   readonly gaps: string[] = [];
 
   constructor(options: ConformanceOptions) {

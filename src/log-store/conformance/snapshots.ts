@@ -141,7 +141,7 @@ async function rejectsOlder(rig: Rig): Promise<void> {
   assert.equal(await currentText(store), 'five');
   await store.saveSnapshot(snapshotMeta(5), chunksOf(bytesOf('five again')));
   assert.equal(await currentText(store), 'five again');
-  // The one that finishes later is compared with the other.
+  // Save two snapshots concurrently: the older must not replace the newer, whichever ends last.
   const both = await Promise.allSettled([
     store.saveSnapshot(snapshotMeta(7), chunksOf(bytesOf('seven'))),
     store.saveSnapshot(snapshotMeta(6), chunksOf(bytesOf('six'), bytesOf('!'))),

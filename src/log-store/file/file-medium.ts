@@ -33,7 +33,9 @@ export interface FileMediumOptions {
   readonly path: string;
   /** The size of a segment, unless a single frame is larger. 16 MiB by default. */
   readonly segmentBytes?: number;
-  /** false acknowledges writes before they are on the disk, which is only for tests. */
+  /**
+   * Whether a write is synced before it is acknowledged; true by default. False is only for tests.
+   */
   readonly sync?: boolean;
 }
 
@@ -49,7 +51,7 @@ export class FileMedium implements BlockMedium {
   readonly syncsAtOpen = true;
   /** Appends need no `head` record: the mark file records what was acknowledged. */
   readonly detectsLostTail = true;
-  /** Limited because a frame lists the key of each removed block. */
+  /** Limits the blocks removed in one commit, because its frame lists the key of each. */
   readonly mostCleared = 1024;
   readonly #path: string;
   readonly #segmentBytes: number;
@@ -58,7 +60,10 @@ export class FileMedium implements BlockMedium {
   readonly #writer = new FrameWriter();
   /** The segments from the oldest that is needed to the newest. */
   #segments: Segment[] = [];
-  /** The newest records. The first frame of each segment has all of them. */
+  /**
+   * The current value of each record. The first frame of every segment repeats all of them, so that
+   * older segments can be removed.
+   */
   readonly #records = new Map<RecordName, Uint8Array>();
   readonly #blocks = new Map<number, BlockLocation>();
   /** The number of the last frame. */
@@ -69,7 +74,7 @@ export class FileMedium implements BlockMedium {
   #removal: Promise<void> | undefined;
 
   constructor({ path, segmentBytes = SEGMENT_BYTES, sync = true }: FileMediumOptions) {
-    // Absolute, since a process may change its directory.
+    // Resolve the path now, since the working directory may change.
     this.#path = resolve(path);
     this.#segmentBytes = segmentBytes;
     this.#files = new SegmentFiles(this.#path, sync);
@@ -123,7 +128,8 @@ export class FileMedium implements BlockMedium {
       // Rewrite the last frame. It may exist only in the page cache, which treats it as written if
       // an earlier sync has failed.
       await segment.write(lastBytes, segment.end - lastBytes.length, this.#segmentBytes);
-      // The marker that completes the creation may be unsynced too. Without it the store is reset.
+      // Sync the directory: the marker file that declares the creation complete may not be durable
+      // yet. If a power cut lost it, the next `open` would erase the store.
       await syncNames(this.#path);
     } catch (error) {
       throw writeFailure(this.kind, error);
@@ -133,10 +139,10 @@ export class FileMedium implements BlockMedium {
   }
 
   /**
-   * Fences off a frozen former owner, which may still finish one step: writing a frame to its
-   * segment, or starting the next segment. So the log continues in the segment after that. Both new
-   * segments start with the number that the former owner's frame would have, and of frames with the
-   * same number the last one wins.
+   * Fences off the former owner of the store, which may only be paused. On resuming, it may finish
+   * one step: write a frame to its segment, or start the next segment. So this process adds two
+   * segments, and continues in the second. Both start with the frame number that the former owner
+   * would use next. Recovery keeps only the last of the frames with the same number.
    */
   async #leaveToFormerOwner(): Promise<void> {
     const before = this.#lastFrame;
@@ -159,7 +165,10 @@ export class FileMedium implements BlockMedium {
     const oldest = newest.frames.at(-1)?.oldestSegment ?? last;
     const present = new Set(this.#files.numbers());
     this.#segments = [newest.segment];
-    /** The last frame of the previous segment, held back since the next segment may replace it. */
+    /**
+     * The last frame of the previous segment. It is replayed only if the next segment does not
+     * start with the same frame number.
+     */
     let held: { readonly segment: Segment; readonly frame: Frame } | undefined;
     const finish = (): void => {
       if (held !== undefined) this.#repeat(held.segment, held.frame);
@@ -173,9 +182,11 @@ export class FileMedium implements BlockMedium {
       const { segment, frames, isDamaged } =
         number === last ? newest : await this.#read(number, buffer);
       const first = frames[0]?.number;
-      // A former owner may have started this segment. Lost frames would show up in the next one.
+      // Skip an empty segment, which a former owner may have started. If frames were lost instead,
+      // the next segment shows a gap in the frame numbers.
       if (first === undefined && !isDamaged) continue;
-      // A torn frame may have been written again at the beginning of the next segment.
+      // This segment starts with the number of the held frame, and so replaces that frame, which
+      // may have been torn.
       if (first === this.#lastFrame + 1) held = undefined;
       finish();
       const follows = this.#lastFrame === 0 || first === this.#lastFrame + 1;
@@ -206,7 +217,7 @@ export class FileMedium implements BlockMedium {
     for (const { first, at, length } of added) this.#place(first, { segment, at, length });
   }
 
-  /** Returns the error for damage that follows everything read so far. */
+  /** Returns a `corrupt-data` error that names the entry after the last one replayed so far. */
   #damaged(found: string): HoldfastError {
     if (this.#blocks.size === 0) return corruptData('entry', found);
     const first = [...this.#blocks.keys()].reduce((a, b) => Math.max(a, b));
@@ -261,7 +272,7 @@ export class FileMedium implements BlockMedium {
   }
 
   async commit(change: BlockChange): Promise<void> {
-    // After a failure the log may end in the middle of a frame.
+    // Reject writes after a failure, since the journal may end in the middle of a frame.
     if (this.#hasFailed) {
       throw new HoldfastError('disk-failed', `an earlier write to ${this.#path} failed`);
     }

@@ -28,10 +28,10 @@ const RECORD_BYTES = 8;
 const KEY_BYTES = 8;
 const BLOCK_BYTES = 12;
 const ALIGNMENT = 8;
-/** A buffer that grew beyond this is not kept for the next frame. */
+/** The largest encoding buffer, in bytes, that is kept for the next frame. */
 const KEPT_BYTES = 2 * 1024 * 1024;
 
-/** Frames store positions in this list, so only ever append to it. */
+/** A frame stores a record's name as its position in this list, so never reorder the list. */
 const RECORD_NAMES: readonly RecordName[] = ['identity', 'metadata', 'head', 'snapshot'];
 
 /** The position of a frame in the log. */
@@ -181,7 +181,7 @@ export function readFrame(bytes: Buffer, at: number, segment: number): Frame | u
   };
 }
 
-/** Whether the whole frame is there, as it was written. */
+/** Whether the frame's body is complete and matches its checksum. */
 export function isWhole(bytes: Buffer, { body, bodyChecksum }: Frame): boolean {
   const end = body.at + body.length;
   return end <= bytes.length && crc32(bytes.subarray(body.at, end)) === bodyChecksum;

@@ -9,15 +9,16 @@ export interface SegmentFrames {
   readonly frames: readonly Frame[];
   /** The bytes of the last frame. */
   readonly lastBytes: Buffer;
-  /** A frame at the end was incomplete. */
+  /** Whether the last frame was incomplete, and was dropped from `frames`. */
   readonly isTorn: boolean;
-  /** A later frame follows an unreadable range. */
+  /** Whether an unreadable range is followed by a later frame, and so is not a torn write. */
   readonly isDamaged: boolean;
 }
 
 /**
- * Each frame was durable before the next was written. So only the log's last frame can be torn. An
- * unreadable range that another frame follows must have been damaged later.
+ * Reads the frames of a segment, and sets its `end`. Each frame was durable before the next was
+ * written, so only the last frame of the newest segment can be torn. An unreadable range that
+ * another frame follows must have been damaged later.
  */
 export function readSegment(
   segment: Segment,

@@ -1,4 +1,4 @@
-/** The files of the log. Each is a segment of it, named by the segment's number. */
+/** The segment files of the file store's journal, each named by its segment number. */
 import { constants, fstatSync, readdirSync, readSync } from 'node:fs';
 import { open, rename, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
@@ -17,7 +17,10 @@ const MAX_SPARES = 16;
 /** A file is preallocated with zeros, in steps of its current size, within these limits. */
 const MIN_AHEAD_BYTES = 64 * 1024;
 const MAX_AHEAD_BYTES = 1024 * 1024;
-/** Longer writes do not preallocate: writing the zeros would take more time than it saves. */
+/**
+ * The longest write that triggers preallocation. For longer ones, writing the zeros would take more
+ * time than it saves.
+ */
 const MAX_PREPARED_BYTES = 64 * 1024;
 
 /** An open segment. */
@@ -64,8 +67,8 @@ export class Segment {
   }
 
   /**
-   * Resolves when the bytes are on the disk. A data sync is faster when the file's length does not
-   * change, so the file is preallocated in larger steps, up to `most` bytes.
+   * Writes the bytes at offset `at`, and resolves when they are durable. A data sync is faster when
+   * the file's length does not change, so the file is preallocated in steps, up to `most` bytes.
    */
   async write(bytes: Buffer, at: number, most: number): Promise<void> {
     const end = at + bytes.length;
@@ -137,7 +140,10 @@ export class SegmentFiles {
     return new Segment(number, handle, this.#syncs);
   }
 
-  /** Creates a segment. If it reuses a spare file, that still has its old content. */
+  /**
+   * Creates a segment, reusing a spare file if there is one. Such a file keeps its old frames,
+   * which readers ignore because they have another segment number.
+   */
   async create(number: number): Promise<Segment> {
     const spare = this.#spares.pop();
     if (spare !== undefined) await rename(this.#path(spare), this.#path(number));
@@ -156,8 +162,8 @@ export class SegmentFiles {
   }
 
   /**
-   * Records that a former owner may have opened the segment files up to this number. If it is only
-   * frozen, it may still write to them, so they must never be reused for a later segment.
+   * Excludes the segment files up to this number from reuse. A former owner of the store may have
+   * them open, and may still write to them if it is only paused.
    */
   leaveThrough(number: number): void {
     this.#leftThrough = number;

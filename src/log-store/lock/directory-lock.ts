@@ -14,9 +14,9 @@ export interface DirectoryLock {
 }
 
 /**
- * Locks an existing directory for one store of this process. While it is locked, it holds a file
- * `lock`, and one or more whose names begin with `lock.`. The system releases the lock when the
- * process ends for any reason.
+ * Locks an existing directory for one store of this process. While locked, the directory contains a
+ * file `lock`, and one or more files whose names begin with `lock.`. The system releases the lock
+ * when the process ends for any reason.
  *
  * @throws HoldfastError `data-in-use` when another store holds the lock, in any process.
  */

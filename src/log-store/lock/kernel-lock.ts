@@ -14,13 +14,13 @@ import { delimiter, join } from 'node:path';
 import { isFull } from '../errors.ts';
 
 export interface KernelLock {
-  /** Idempotent. */
+  /** Releases the lock. Idempotent. */
   release(): void;
 }
 
-/** open(2) of macOS and the BSDs: the file is locked for as long as it is open. */
+/** The open(2) flag of macOS and the BSDs that locks a file for as long as it is open. */
 const O_EXLOCK = 0x20;
-/** Where execvp(3) looks without the variable PATH. */
+/** The directories that execvp(3) searches if PATH is not set. */
 const USUAL_PATH = '/usr/bin:/bin';
 
 /**
@@ -68,7 +68,8 @@ async function lockByCommand(path: string): Promise<KernelLock | undefined> {
       if (outcome === 'taken') {
         throw Object.assign(new Error(`EAGAIN: ${path} is locked`), { code: 'EAGAIN' });
       }
-      // The previous owner may have removed the file after it was opened here.
+      // The previous owner may have deleted the file since it was opened here. A lock on a deleted
+      // file excludes no other process, so retry in that case.
       isLocked = isAt(path, file);
     } finally {
       if (!isLocked) closeSync(file);
@@ -79,7 +80,10 @@ async function lockByCommand(path: string): Promise<KernelLock | undefined> {
 
 let hasWarned = false;
 
-/** Warns once per process, since all of its stores usually fail for the same reason. */
+/**
+ * Warns that no kernel lock is available. Warns only once per process, since all of its stores
+ * usually fail for the same reason.
+ */
 function noLock(path: string, reason: string): undefined {
   if (hasWarned) return;
   hasWarned = true;
@@ -122,15 +126,17 @@ function isAt(path: string, file: number): boolean {
 }
 
 /**
- * `unavailable`: the command could not be run, or the file system has no locks, such as NFS without
- * its lock service. The command then prints a reason; for a locked file it exits silently.
+ * Runs `flock` on the open file. Returns `taken` if another process has the lock, in which case the
+ * command exits silently with 1. Returns `unavailable` if the command cannot run or prints an
+ * error, as on NFS without its lock service.
  */
 async function runFlock(
   command: string,
   file: number,
 ): Promise<'locked' | 'taken' | 'unavailable'> {
   try {
-    // An empty environment: this process's variables may be meant for Node.js or preload a library.
+    // Pass an empty environment: this process's variables may be meant for Node.js only, or may
+    // preload a library.
     const child = spawn(command, ['-xn', '3'], {
       env: {},
       stdio: ['ignore', 'ignore', 'pipe', file],

@@ -6,17 +6,20 @@ import { createServer } from 'node:net';
 
 /** The size of `sun_path` in the address of a Unix socket on Linux. */
 const ADDRESS_BYTES = 108;
-/** open(2) of Linux. Closing such a descriptor keeps the POSIX locks of the process on the file. */
+/**
+ * The open(2) flag of Linux that only references a file. Closing such a descriptor, unlike any
+ * other, does not release the process's POSIX locks on the file.
+ */
 const O_PATH = 0o10000000;
 
 export interface SystemName {
-  /** Idempotent. */
+  /** Frees the name. Idempotent. */
   release(): Promise<void>;
 }
 
 /**
- * Claims the name for `path`, whose device and inode are `pathId`. Systems other than Linux and
- * Windows need none, since every process can take the kernel's lock there.
+ * Binds a socket or pipe name derived from `pathId`, the device and inode of `path`. Does nothing
+ * on systems other than Linux and Windows, where the kernel lock is always available.
  *
  * @throws the system's error, with the code `EADDRINUSE` when the name is taken
  */
@@ -28,8 +31,8 @@ export async function claimName(path: string, pathId: string): Promise<SystemNam
 }
 
 /**
- * Keeps the inode in use while the name is claimed. Otherwise Linux could reuse the inode of a
- * deleted store for a new one, which would find its name taken.
+ * Claims the name, and keeps the inode of `path` open meanwhile. Otherwise Linux could reuse the
+ * inode of a deleted store for a new store, which would find its name taken.
  */
 async function claimWithInode(path: string, name: string): Promise<SystemName> {
   const inode = openSync(path, O_PATH);
@@ -44,9 +47,10 @@ async function claimWithInode(path: string, name: string): Promise<SystemName> {
 }
 
 /**
- * Node.js 20 pads the name of an abstract socket with zeros, and Node.js 22 does not (libuv pull
- * request 4266). Linux treats the two as different names. Every version can bind the padded one.
- * The short one is claimed too where possible, because releases before 0.4.0 use it on Node.js 22.
+ * Binds an abstract socket under both its zero-padded and its short name, which Linux treats as
+ * different. Node.js 20 always pads the name, and Node.js 22 does not (libuv pull request 4266).
+ * Every version can bind the padded name. The short name is bound too where possible, because
+ * Holdfast before 0.4.0 uses it on Node.js 22.
  */
 async function claimAbstractName(name: string): Promise<SystemName> {
   const padded = await claimSocket(pad(name)).catch((error: NodeJS.ErrnoException) => {
@@ -68,7 +72,10 @@ function pad(name: string): string {
   return name.padEnd(ADDRESS_BYTES, '\0');
 }
 
-/** Probes whether names are padded, since distributions link Node.js with other libuv versions. */
+/**
+ * Probes whether this runtime pads abstract socket names. Its version does not show that, since
+ * distributions link Node.js with other libuv versions.
+ */
 async function padsNames(): Promise<boolean> {
   const name = `\0holdfast-${randomUUID()}`;
   const [padded, short] = await Promise.allSettled([claimSocket(pad(name)), claimSocket(name)]);

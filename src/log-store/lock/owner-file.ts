@@ -26,7 +26,7 @@ import { dirname } from 'node:path';
 import { HoldfastError } from '../../base/index.ts';
 import { unusablePlace } from '../directory.ts';
 
-/** Test frameworks replace the global timers. */
+/** Captured at load time, since test frameworks replace the global timers with fakes. */
 const { clearInterval, setInterval, setTimeout } = globalThis;
 
 const TOUCH_MS = 250;
@@ -36,16 +36,18 @@ const LOOK_MS = 50;
 const COUNT_DIGITS = 12;
 
 /**
- * Identifies the namespace of this process's name locks, as far as the system shows: its network
- * namespace, and the form of the name. Releases before 0.4.0 record no form, and theirs depends on
- * the version of Node.js. So between them and later ones a free name never proves the owner dead.
+ * Returns an id for the scope in which this process's name lock is visible: the boot, the network
+ * namespace, and the form of the socket name (`padded`). If two processes have the same id, a free
+ * name proves that the other has ended. Releases before 0.4.0 record no form, since theirs depends
+ * on the version of Node.js, so their id never matches.
  */
 function ownNetwork(): string {
   try {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
   } catch {
-    // Elsewhere, all processes of a machine share the names. On Linux the namespace is unknown.
+    // Outside Linux, all processes of a machine share the names. On Linux the namespace is unknown
+    // here, so return an id that matches no other.
     return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;
   }
 }
@@ -74,7 +76,7 @@ export interface Claimant {
 
 const WITH_LOCK = 'locked by the kernel';
 
-/** The content of an owner file, without the line that changes. */
+/** Returns the content of an owner file, without the last line, which is the heartbeat counter. */
 function textOf({ pathId, hasLock }: Claimant): string {
   const says = `process ${process.pid} has the store beside this file open`;
   const lock = `${hasLock ? WITH_LOCK : 'not locked'}, ${pathId}`;
@@ -87,7 +89,10 @@ interface Look {
   readonly sign: string;
 }
 
-/** Reopens the file, so that a network file system fetches its current content. */
+/**
+ * Reads the owner file; undefined if it is missing. Opens it anew each time, so that a network file
+ * system fetches its current content.
+ */
 function look(path: string): Look | undefined {
   let file: number;
   try {
@@ -106,8 +111,8 @@ function look(path: string): Look | undefined {
 }
 
 /**
- * Whether the process that wrote the file must have ended, since `claimant` has acquired the name
- * lock or the kernel lock that it held.
+ * Whether the process that wrote the owner file `text` has certainly ended, because `claimant` has
+ * acquired a name lock or kernel lock that this process held.
  */
 function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): boolean {
   const [, network, , lock = ''] = text.split('\n');
@@ -117,9 +122,9 @@ function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): bool
 }
 
 /**
- * Waits until no other process uses the owner file. Resolves to false if there is certainly no
- * owner, to true if the owner is only presumed dead after a timeout, and to undefined if it is
- * alive.
+ * Watches the owner file for heartbeats, for up to `SILENT_MS`. Resolves to false if there is
+ * certainly no owner, to true if the owner is only presumed dead after that time, and to undefined
+ * if the owner is alive.
  */
 export async function becomesSilent(
   path: string,
@@ -144,7 +149,10 @@ export class OwnerFile {
   readonly #path: string;
   readonly #text: string;
   readonly #isLocal: boolean;
-  /** Kept open, so that no other file gets its inode. Undefined until the disk has space for it. */
+  /**
+   * The owner file, kept open so that no other file gets its inode. Undefined until the disk has
+   * space for it.
+   */
   #file: { readonly descriptor: number; readonly inode: bigint } | undefined;
   #count = 0;
   /** The content of the previous owner's file. */
@@ -153,7 +161,10 @@ export class OwnerFile {
   #loss: HoldfastError | undefined;
   readonly #takenBy: () => HoldfastError;
 
-  /** Takes the store over. `takenBy` makes the error for when another process has done the same. */
+  /**
+   * Takes the store over by replacing the owner file. `takenBy` creates the error to report if
+   * another process takes the store over later.
+   */
   constructor(path: string, claimant: Claimant, takenBy: () => HoldfastError) {
     this.#path = path;
     this.#text = textOf(claimant);
@@ -169,7 +180,10 @@ export class OwnerFile {
     return `${String(this.#count++).padStart(COUNT_DIGITS, '0')}\n`;
   }
 
-  /** On a full disk, each touch retries this: the store may have been opened to free space. */
+  /**
+   * Creates the owner file atomically. A full disk is tolerated, since the store may have been
+   * opened to free space; each heartbeat then retries.
+   */
   #write(): void {
     const next = `${this.#path}.new-${randomUUID().slice(0, 8)}`;
     let descriptor: number | undefined;
@@ -196,7 +210,8 @@ export class OwnerFile {
     const now = new Date();
     try {
       writeSync(this.#file.descriptor, this.#countLine(), this.#text.length);
-      // Earlier releases watch the mtime. Network file systems flush the content before setting it.
+      // Also set the mtime, which earlier releases watch. That makes a network file system flush
+      // the content too.
       futimesSync(this.#file.descriptor, now, now);
     } catch {
       // A failing disk is reported by the next write.

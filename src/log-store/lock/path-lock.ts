@@ -21,8 +21,8 @@ const TAKEN: ReadonlySet<unknown> = new Set(['EADDRINUSE', 'EAGAIN', 'EWOULDBLOC
 
 export interface PathLock {
   /**
-   * Whether a former owner may still be running: it was only presumed dead after a timeout. It may
-   * finish the one step that it had begun.
+   * Whether the former owner was only presumed dead after a timeout. If it is merely paused, it may
+   * resume and finish the one write that it had begun.
    */
   readonly mayHaveFormerOwner: boolean;
   /** Returns an error if this process no longer owns the path, otherwise undefined. */
@@ -32,8 +32,8 @@ export interface PathLock {
 }
 
 /**
- * Locks the existing file or directory `path`. From then on `ownerFile` names this process, so read
- * the store only afterwards.
+ * Locks the existing file or directory `path`, and writes `ownerFile`. Read the store only
+ * afterwards: until then, a former owner may still acknowledge writes.
  *
  * @throws HoldfastError `data-in-use` when another store holds the lock, in any process.
  */

@@ -47,7 +47,10 @@ function changeOfNames(
   return `${added.isDirectory ? 'mkdir' : 'creation'} of '${added.name}'`;
 }
 
-/** Returns the files whose last writes bypass the preloaded library. Their syncs may do so too. */
+/**
+ * Returns the ids of the files whose last writes bypassed the preloaded library, as through a
+ * memory map. Their syncs may bypass it too.
+ */
 function invisibleFiles(events: readonly TraceEvent[]): Set<number> {
   const ids = new Set<number>();
   for (const event of events) {
@@ -59,10 +62,13 @@ function invisibleFiles(events: readonly TraceEvent[]): Set<number> {
 
 export class DiskModel {
   readonly #inodes = new Map<number, Inode>();
-  /** The last change that each running sync covers. */
+  /** For each sync in progress, by its number: the last change that it will make durable. */
   readonly #syncs = new Map<number, Unsynced | undefined>();
   readonly #invisible: ReadonlySet<number>;
-  /** The files whose syncs cannot be observed. The model loses none of their data, and no names. */
+  /**
+   * The names of the files whose syncs cannot be observed. The model treats their data as always
+   * durable. If there are such files, it treats all directory changes as durable too.
+   */
   readonly invisibleNames: Set<string> = new Set();
   #call = '';
   #keys = 0;

@@ -1,4 +1,4 @@
-/** The files that a crash leaves. */
+/** A disk image: the files and directories that a crash leaves behind. */
 import { mkdirSync, symlinkSync, truncateSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { FileChange, Symlink } from './trace.ts';
@@ -7,21 +7,21 @@ import type { FileChange, Symlink } from './trace.ts';
 export interface Content {
   readonly previous: Content | undefined;
   readonly change: FileChange;
-  /** Equal keys mean equal bytes. */
+  /** Identifies this version of the content: equal keys mean equal bytes. */
   readonly key: number;
 }
 
 export interface Image {
-  /** Parents come before their subdirectories. */
+  /** The paths of the directories, parents before their subdirectories. */
   readonly directories: readonly string[];
-  /** An empty file has no content. */
+  /** The content of each file by its path; undefined for an empty file. */
   readonly files: ReadonlyMap<string, Content | undefined>;
   readonly links: ReadonlyMap<string, Symlink>;
   /** The calls whose effect is missing, as text, for each file or directory. */
   readonly lost: readonly string[];
 }
 
-/** Equal keys mean equal images. */
+/** Returns a key for deduplicating images: equal keys mean equal images. */
 export function keyOf({ directories, files, links }: Image): string {
   return [
     ...directories,
@@ -30,7 +30,7 @@ export function keyOf({ directories, files, links }: Image): string {
   ].join('\n');
 }
 
-/** Returns the bytes up to the last one that was ever written. A preallocated file has more. */
+/** Rebuilds a file's content up to the last byte ever written, without any preallocated zeros. */
 function writtenBytes(content: Content | undefined): Buffer {
   const changes: FileChange[] = [];
   for (let one = content; one !== undefined && one.change.size > 0; one = one.previous) {

@@ -13,9 +13,8 @@ function listings(events: readonly TraceEvent[]): Map<number, readonly Directory
 }
 
 /**
- * Returns the events of the second process, renumbered to continue those of the first.
- *
- * @param second begins with the files of the copy, up to its first mark
+ * Returns the events of the second process, with file ids renumbered to match the first trace.
+ * @param second the second trace. Its events before the first mark list the copied files.
  */
 export function continuation(
   first: readonly TraceEvent[],

@@ -11,7 +11,7 @@
  */
 export type Fault = 'error' | 'short' | 'torn' | 'full';
 
-/** The file gets the size `size`, and then `bytes` at the offset `at`. */
+/** A change to a file: it is resized to `size` bytes, and `bytes` are written at offset `at`. */
 export interface FileChange {
   readonly size: number;
   readonly at: number;
@@ -26,12 +26,15 @@ export interface DirectoryEntry {
 
 export interface Symlink {
   readonly target: string;
-  /** Whether the target was an absolute path in the watched directory, and is relative to that. */
+  /**
+   * Whether the link's target was an absolute path inside the watched directory. `target` is then
+   * relative to that directory.
+   */
   readonly isFromRoot: boolean;
 }
 
 export type TraceEvent =
-  /** A call begins. `id` is 0 for calls that take a path. */
+  /** A system call begins. `id` is its file, or 0 for calls that take a path. */
   | { readonly type: 'call'; readonly id: number; readonly name: string; readonly path: string }
   /** The last call has changed a file, with O_DSYNC in the case of `dsync`. */
   | { readonly type: 'data' | 'dsync'; readonly id: number; readonly change: FileChange }

@@ -1,7 +1,7 @@
 /**
- * The cases that need the preloaded library. A child process works on a store while the library
- * records its system calls. From that trace come the images of the directory after kills and power
- * cuts, and the store has to recover from each.
+ * The cases that need the preloaded library of `disk/shim-source.ts`. A child process works on a
+ * store while the library records its system calls. The trace yields disk images: the directory as
+ * a kill or a power cut would have left it. The store must recover from each image.
  */
 import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
@@ -22,7 +22,7 @@ import { inBatches, sample } from './sampling.ts';
 import { scripts } from './scripts.ts';
 import { goesOn, STORE_ID } from './steps.ts';
 
-/** How many images are tried in addition to the required ones. */
+/** How many disk images each case tries in addition to the required ones; `long` in a long run. */
 const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
 
 async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
@@ -63,7 +63,10 @@ async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
   rmSync(directory, { recursive: true, force: true });
 }
 
-/** Throws the first violation in the order of `groups`, or else one that the child has found. */
+/**
+ * Checks recovery from each group of crashes, and throws the first failure in their order. If all
+ * pass, throws any violation that the recorded child has reported.
+ */
 async function check(rig: Rig, runs: readonly CrashPoints[], groups: Crash[][]): Promise<void> {
   await inBatches(groups, (crashes) => recovers(rig, crashes));
   for (const { violation } of runs) if (violation !== undefined) throw new Error(violation);

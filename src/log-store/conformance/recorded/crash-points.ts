@@ -9,13 +9,13 @@ import type { Begun, Mark } from './history.ts';
 export interface Crash {
   readonly type: 'kill' | 'power';
   readonly image: Image;
-  /** The number of events of its run that came before it. */
+  /** The number of trace events before the crash. */
   readonly position: number;
   /** The moment, such as `before fsync of 'log'`. */
   readonly moment: string;
-  /** The call of the store at that moment; undefined for the first `open`. */
+  /** The store method that was running or had just finished; undefined for the first `open`. */
   readonly call: Begun | undefined;
-  /** Whether that call has just resolved or rejected. */
+  /** Whether the crash comes right after `call` has resolved or rejected, rather than during it. */
   readonly isAfterCall: boolean;
   /** Whether a power cut has kept some of the changes that were not synced. */
   readonly isPartial: boolean;
@@ -50,11 +50,12 @@ export function crashText({ type, image, moment, call, isAfterCall, fault }: Cra
 }
 
 /**
- * Returns the numbers of bytes after which a write is torn. A write that begins anywhere in a
- * sector could also be torn inside its header, or before its last byte.
+ * Returns the points at which to tear a write, as byte counts with a description. Every write is
+ * torn in the middle. A write that is not aligned to a sector is also torn inside its header, and
+ * before its last byte.
  */
 function tears({ at, bytes }: FileChange): (readonly [where: string, count: number])[] {
-  // Zeros at the end are often space for later writes.
+  // Ignore trailing zeros, which are often only space preallocated for later writes.
   const length = bytes.findLastIndex((byte) => byte !== 0) + 1;
   const counts: [string, number][] = [['in the middle', length >> 1]];
   if (at % SECTOR_BYTES !== 0) counts.push(['near the start', 3], ['near the end', length - 1]);
@@ -123,7 +124,8 @@ export class CrashPoints {
     } else if (mark.type === 'rejected') {
       this.#addAll(`after ${callText(call)} had rejected`, call, true);
     } else if (mark.type === 'closed' || (mark.type === 'begun' && mark.step === 'restart')) {
-      // The next `open` may find a failed write in the page cache, and need not sync it.
+      // Treat everything as flushed: the next `open` may find a failed write in the page cache, and
+      // this case does not require it to sync that write.
       this.#disk.flush();
     }
   }

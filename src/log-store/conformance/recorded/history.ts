@@ -1,6 +1,6 @@
 /**
- * The calls of a recorded process, and the contents that its store may have. The process and the
- * reader of its trace each keep a history, and make the same calls of these methods.
+ * Tracks the calls of a recorded process, and the contents that its store may have as a result. The
+ * process and the reader of its trace each keep a `History`, and feed it the same marks.
  */
 import { afterRecovery, applied, EMPTY_MODEL } from '../model.ts';
 import type { Model } from '../model.ts';
@@ -13,7 +13,7 @@ export interface Begun extends Call {
   readonly number: number;
 }
 
-/** What a recorded process reports. */
+/** A progress report that a recorded process writes into its trace. */
 export type Mark =
   | { readonly type: 'opened' }
   | { readonly type: 'begun'; readonly step: Step }
@@ -21,7 +21,7 @@ export type Mark =
   | { readonly type: 'rejected' }
   /** The store was closed after a fault. */
   | { readonly type: 'closed' }
-  /** The reopened store holds the content at this position of `allowed`. */
+  /** The reopened store holds the content `History.allowed()[position]`. */
   | { readonly type: 'holds'; readonly position: number }
   /** The process has found a violation, and ends. */
   | { readonly type: 'violation'; readonly message: string };
@@ -32,7 +32,10 @@ function after(model: Model, { operation }: Call): Model {
 
 export class History {
   readonly #random: Random;
-  /** The contents without pending calls: several if a rejected call may have taken effect. */
+  /**
+   * The possible contents of the store, leaving out pending calls. There are several if a rejected
+   * call may have taken effect.
+   */
   #settled: readonly Model[] = [EMPTY_MODEL];
   #pending: Begun[] = [];
   /** Every call so far. A call's number is its position. */

@@ -39,7 +39,10 @@ class Run {
     this.#history.follow(mark);
   }
 
-  /** Opens the store for `work`. Returns false if that has found a violation. */
+  /**
+   * Opens the store, runs `work`, and closes the store. If any of this throws, records a violation
+   * and returns false.
+   */
   async perform(work: () => Promise<void>): Promise<boolean> {
     try {
       await this.store.open({ newStoreId: STORE_ID });
@@ -53,7 +56,7 @@ class Run {
     }
   }
 
-  /** Sends a command to the library. */
+  /** Sends a command to the preloaded library: see `disk/shim-source.ts`. */
   control(command: `fault ${Fault} ${string}` | 'heal'): void {
     writeSync(this.#control, command);
   }
@@ -84,7 +87,7 @@ class Run {
     await Promise.all(calls);
   }
 
-  /** Returns the code of the error, or `none`. */
+  /** Runs a step, and returns the code of its error, or `none` if it succeeds. */
   async #attempt(step: Step): Promise<string> {
     const code = await codeOf(this.play(step));
     if (code !== 'none') this.mark({ type: 'rejected' });
@@ -92,8 +95,9 @@ class Run {
   }
 
   /**
-   * Makes a call with a fault, then a write without one, and reopens the store. Returns false if
-   * the fault was already injected into all of the call's system calls, under the same label.
+   * Runs a step with an injected fault, then a write without a fault. Then reopens the store and
+   * checks its content. Returns false if no fault was injected, because each system call of the
+   * step has already had one under this label.
    */
   async playWithFault(step: Step, fault: Fault, label: string): Promise<boolean> {
     this.control(`fault ${fault} ${label}`);
@@ -131,7 +135,9 @@ export async function playScripts(create: CreateStore, home: string, long: boole
   }
 }
 
-/** Injects each fault into each system call of each kind of call, one at a time. */
+/**
+ * Injects each type of fault into each system call of the steps in `FAULT_TARGETS`, one at a time.
+ */
 export async function playFaults(create: CreateStore, home: string, long: boolean): Promise<void> {
   const maxCalls = long ? 100 : 12;
   for (const [number, fault] of FAULTS.entries()) {
@@ -163,7 +169,8 @@ export async function restart(create: CreateStore, home: string): Promise<void> 
     const directory = join(home, String(number));
     const holds = async (after: string, content: () => Promise<Model>): Promise<Model> => {
       const file = `${directory} ${after}`;
-      // The mark comes first, since a sync could end while the content is read.
+      // Write the mark before reading: a sync that ends during the read must not count as having
+      // ended before the call resolved.
       mark({ type: 'holds', after, file });
       const model = await content();
       writeFileSync(file, serialize(model));
@@ -189,7 +196,10 @@ export interface FullDiskReport {
   readonly lastIndex: number;
 }
 
-/** Writes to a full disk, then to one with space again. The store is in the subdirectory `0`. */
+/**
+ * Writes to a store while the disk is full, and again after space is freed. Returns the error
+ * codes. The store is in the subdirectory `0`.
+ */
 export async function fillDisk(create: CreateStore, home: string): Promise<FullDiskReport> {
   const run = new Run(create, home, 0);
   const { store } = run;

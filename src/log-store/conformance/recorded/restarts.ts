@@ -22,7 +22,7 @@ import { startChild, traceOf } from './recording.ts';
 import { inBatches, sample } from './sampling.ts';
 
 interface Kill {
-  /** The power cut at the same moment, which shows what was not synced. */
+  /** A power cut at the moment of the kill. Its image shows which changes were not synced. */
   readonly crash: Crash;
   readonly run: CrashPoints;
 }

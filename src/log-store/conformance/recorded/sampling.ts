@@ -1,11 +1,14 @@
 /**
- * Chooses the crashes to try. A run has thousands, and most of them resemble others, so the
- * crashes of a new kind come first.
+ * Chooses the crashes to try. A run has thousands, and most of them resemble each other, so the
+ * first crash of each kind has priority.
  */
 import { keyOf } from '../disk/image.ts';
 import type { Crash } from './crash-points.ts';
 
-/** Images opened concurrently, since `open` may wait for a killed owner's lock to expire. */
+/**
+ * How many images are opened concurrently, since each `open` may wait for the lock of a killed
+ * process to expire.
+ */
 const AT_ONCE = 16;
 
 export interface RunCrashes {
@@ -19,7 +22,10 @@ function masked(text: string): string {
   return text.replaceAll(/[\da-f]*\d[\da-f-]*/g, '#');
 }
 
-/** The kind of a crash: first by the system call and the loss alone, then also by the method. */
+/**
+ * Returns two keys that classify a crash. The coarse key has the fault, the system call and the
+ * lost changes. The fine key adds the step that was running.
+ */
 function kindsOf({ moment, image, call, isAfterCall, fault = '' }: Crash): readonly string[] {
   const coarse = masked(`${fault} ${isAfterCall ? '' : moment} ${image.lost.join()}`);
   return [coarse, `${coarse} ${call?.step}`];

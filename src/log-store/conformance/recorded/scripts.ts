@@ -36,7 +36,10 @@ const EVERY_CALL: readonly Line[] = [
   { overlapping: BURST, pauseMs: 1 },
 ];
 
-/** The first call of a new store, and snapshots from a leader that replace the log. */
+/**
+ * Scripts that vary the first call on a new store, and save snapshots from a leader that replace
+ * the log.
+ */
 const BEGINNINGS: readonly (readonly Line[])[] = [
   steps('append receivedSnapshot truncateAll append receivedSnapshot reopen writeEntry'),
   steps('receivedSnapshot writeEntry receivedSnapshot compact voteAndEntries'),
@@ -48,8 +51,8 @@ const BEGINNINGS: readonly (readonly Line[])[] = [
 ];
 
 /**
- * Writes 1.8 MB in each round, and removes them again. Stores then begin new segments, rewrite
- * their journal, or flush a table.
+ * Returns steps that write 1.8 MB in each round and then compact it away. This makes stores start
+ * new segments, rewrite their journal, or flush a table.
  */
 function growth(rounds: number): Step[] {
   const round = [

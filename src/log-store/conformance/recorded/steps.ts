@@ -15,7 +15,9 @@ export interface Call {
   readonly text: string;
   /** The effect on the model. `reopen` has only the effect of recovery. */
   readonly operation: Operation | 'reopen';
-  /** A snapshot waits for `midway` after half of its bytes. */
+  /**
+   * Makes the call. Saving a snapshot pauses after half of its bytes, until `midway` has resolved.
+   */
   run(store: LogStore, midway?: () => Promise<void>): Promise<unknown>;
 }
 
@@ -98,7 +100,10 @@ function snapshot(model: Model, at: number, data: Uint8Array): Call {
   return callOf({ type: 'snapshot', meta, data });
 }
 
-/** The second last entry, so that compaction leaves one, unless a snapshot covers more already. */
+/**
+ * Returns the index for a snapshot: the second last entry, so that compaction leaves one entry, or
+ * the index of the current snapshot if that is higher.
+ */
 const nearEnd = (model: Model): number => Math.max(covered(model), last(model, -1));
 
 export type Step =
@@ -129,7 +134,10 @@ export type Step =
   | 'restart'
   | 'random';
 
-/** Each step builds a call for the current content. A removal needs entries that it may remove. */
+/**
+ * Builds the call of each step for the store's current content. A step that removes entries assumes
+ * that the script has written enough of them.
+ */
 export const STEPS: Readonly<Record<Step, (model: Model, random: Random) => Call>> = {
   term: (model) => storeMetadata(nextTerm(model)),
   vote: (model) => {
