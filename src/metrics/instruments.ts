@@ -5,7 +5,8 @@
 import type { Labels, Metric, Sample } from './metric.ts';
 
 /**
- * Bounds for latencies, in seconds: from a write in memory to a call that reaches its timeout.
+ * Histogram bucket bounds for latencies, in seconds. They range from an in-memory write to a call
+ * that times out.
  */
 export const LATENCY_BOUNDS: readonly number[] = [
   0.0001, 0.00025, 0.0005, 0.001, 0.0025, 0.005, 0.01, 0.025, 0.05, 0.1, 0.25, 0.5, 1, 2.5, 5, 10,
@@ -41,8 +42,8 @@ export class LabelledCounter implements Metric {
   readonly #counts = new Map<string, number>();
 
   /**
-   * `known`: label values whose series start at 0. A rate begins at the first sample, so without
-   * them it would miss the first event.
+   * `known` lists the label values whose series are exported as 0 from the start. Prometheus
+   * computes a rate from the first sample on, so it misses the event that creates a series.
    */
   constructor(name: string, help: string, label: string, known: readonly string[] = []) {
     this.name = name;
@@ -56,7 +57,7 @@ export class LabelledCounter implements Metric {
     this.#counts.set(value, (this.#counts.get(value) ?? 0) + count);
   }
 
-  /** Drops the series of all other values of the label. */
+  /** Drops every series whose label value is not in `values`. */
   retain(values: readonly string[]): void {
     retainKeys(this.#counts, values);
   }
@@ -73,7 +74,10 @@ export class Histogram implements Metric {
   readonly help: string;
   readonly #labels: Labels;
   readonly #bounds: Float64Array;
-  /** Observations of each bucket, of the bucket above the last bound, and the sum of all values. */
+  /**
+   * The count of each bucket (not cumulative), then the count above the last bound, then the sum of
+   * all observed values.
+   */
   readonly #numbers: Float64Array;
 
   constructor(name: string, help: string, bounds: readonly number[], labels: Labels = {}) {
@@ -84,7 +88,7 @@ export class Histogram implements Metric {
     this.#numbers = new Float64Array(bounds.length + 2);
   }
 
-  /** `times`: how often the value was seen. */
+  /** Records `times` observations of `value`. */
   observe(value: number, times = 1): void {
     const bounds = this.#bounds;
     const numbers = this.#numbers;
@@ -136,7 +140,7 @@ export class LabelledHistogram implements Metric {
     histogram.observe(value);
   }
 
-  /** Drops the series of all other values of the label. */
+  /** Drops every series whose label value is not in `values`. */
   retain(values: readonly string[]): void {
     retainKeys(this.#histograms, values);
   }

@@ -19,13 +19,16 @@ export interface Metric {
   readonly samples: readonly Sample[];
 }
 
-/** A metric that rises and falls, with its current value or samples. */
+/** Creates a gauge, a metric that rises and falls, from its current value or samples. */
 export function gauge(name: string, help: string, value: number | readonly Sample[]): Metric {
   const samples = typeof value === 'number' ? [{ value }] : value;
   return { name, help, type: 'gauge', samples };
 }
 
-/** A metric that only grows while its node runs, and is counted elsewhere. */
+/**
+ * Creates a counter metric from a total that the caller keeps, and that only grows while its node
+ * runs.
+ */
 export function counter(name: string, help: string, value: number): Metric {
   return { name, help, type: 'counter', samples: [{ value }] };
 }

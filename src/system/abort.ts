@@ -52,8 +52,9 @@ function forget(signal: Abortable, fire: () => void): void {
 }
 
 /**
- * Makes the signal call `check` before `aborted`, `reason` or `throwIfAborted` is used, so that
- * `check` can abort it first. After a blocked event loop, the timer that does so has not fired yet.
+ * Makes the signal call `check` whenever `aborted`, `reason` or `throwIfAborted` is used, so that
+ * `check` can abort it first. After the event loop was blocked, a deadline may have passed while
+ * the timer that aborts the signal has not fired yet.
  */
 export function checkOnRead(signal: AbortSignal, check: () => void): AbortSignal {
   const read = (name: 'aborted' | 'reason'): unknown => {

@@ -5,7 +5,7 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from './timers.t
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 /** While alarms are set, the clock is polled at this interval, to detect a suspend. */
 const LOOK_MS = 100;
-/** A longer gap between two polls means that the machine or the process was paused. */
+/** A gap between two polls above this many ms means that the machine or the process was paused. */
 const LONG_GAP_MS = 1_000;
 
 interface Alarm {
@@ -24,7 +24,7 @@ export class Alarms {
   readonly #listeners = new Set<() => void>();
   #lookout: NodeJS.Timeout | undefined = undefined;
   #lookedAtMs = 0;
-  /** The last stall: a poll that was late by more than its interval. */
+  /** The last stall of the event loop, detected by a poll that was more than `LOOK_MS` late. */
   #stall = { endMs: -Infinity, lengthMs: 0 };
 
   constructor(clock: Pick<MachineClock, 'now' | 'leaptAtMs'>) {
@@ -32,9 +32,9 @@ export class Alarms {
   }
 
   /**
-   * Calls `callback` once, and never early. Node's timers drop fractions of a ms and can fire
-   * early. This one then waits for the rest, because code that is called before its deadline would
-   * never check it again.
+   * Calls `callback` once after `delayMs`, and never early. Returns a function that cancels the
+   * alarm. Node's timers drop fractions of a ms and can fire early. The alarm then waits for the
+   * rest, because a callback that finds its deadline not yet reached would never check it again.
    */
   readonly set = (delayMs: number, callback: () => void): (() => void) => {
     const dueMs = this.#clock.now() + delayMs;

@@ -1,6 +1,6 @@
 /**
- * Calls functions of the user's program where no caller could receive their errors. Uncaught, such
- * an error would end the process, and often the same error would then end the next node.
+ * Guards calls of the user's callbacks where no caller could receive their errors. Uncaught, such
+ * an error would end the process, and the same callback would often crash the next node too.
  */
 import type { Channel } from 'node:diagnostics_channel';
 import { isPromise } from 'node:util/types';
@@ -14,8 +14,8 @@ const WARNING_INTERVAL_MS = 60_000;
 const warnedAtMs = new Map<string, number>();
 
 /**
- * Returns what `call` returns, or undefined if it throws or returns a promise. An exception or a
- * rejection becomes a warning of the process that contains `name`.
+ * Returns the result of `call`, or undefined if it throws or returns a promise. An exception or a
+ * rejection is emitted as a process warning that contains `name`.
  */
 export function callGuarded<T>(name: string, call: () => T): T | undefined {
   try {
@@ -28,8 +28,8 @@ export function callGuarded<T>(name: string, call: () => T): T | undefined {
 }
 
 /**
- * Returns `result`, which comes from a callback that is not awaited. If the callback was `async`
- * and rejects, the rejection becomes a warning of the process.
+ * Passes through the result of a callback that is not awaited. If it is a promise that rejects, the
+ * rejection is emitted as a process warning.
  */
 export function unawaited<T>(name: string, result: T): T {
   if (typeof result === 'object' && isPromise(result)) {
@@ -39,9 +39,9 @@ export function unawaited<T>(name: string, result: T): T {
 }
 
 /**
- * Publishes like `channel.publish`, which turns the error of a subscriber into an uncaught
- * exception and has no option against that. The list of subscribers is internal to Node.js, so a
- * version without it gets the plain call.
+ * Publishes to a diagnostics channel, and emits the errors of subscribers as warnings.
+ * `channel.publish` would turn them into uncaught exceptions. This uses Node.js's internal list of
+ * subscribers, and falls back to `channel.publish` where that list is missing.
  */
 export function publishGuarded(channel: Channel, message: unknown): void {
   const subscribers: unknown = Reflect.get(channel, '_subscribers');

@@ -2,7 +2,7 @@ import { performance } from 'node:perf_hooks';
 import { readUptimeMs } from './machine-moment.ts';
 import { dateNow } from './timers.ts';
 
-/** What a `MachineClock` reads. All are in ms. */
+/** The clocks that a `MachineClock` reads, all in ms. */
 export interface ClockSources {
   /** Never goes back. May stop while the machine is suspended. */
   readonly monotonic: () => number;
@@ -12,15 +12,21 @@ export interface ClockSources {
   readonly uptime: () => number;
 }
 
-/** The other clocks are compared at most this often, so that most readings cost one call. */
+/**
+ * The minimum interval between comparisons of the monotonic clock with the wall clock and the
+ * uptime. So most calls of `now` read only one clock.
+ */
 const COMPARE_MS = 1;
 /** The uptime is read at this interval even if the wall clock shows no jump. */
 const UPTIME_MS = 100;
-/** A smaller difference is the rounding of the uptime (10 ms on Linux, 16 ms on Windows). */
+/**
+ * The shortest suspend that is detected. A smaller jump may be due to the resolution of the uptime
+ * (10 ms on Linux, 16 ms on Windows).
+ */
 const LEAST_SLEEP_MS = 50;
 /** A wall clock jump above this triggers a reading of the uptime, which takes 30 µs. */
 const SUSPICIOUS_MS = 20;
-/** The smallest jump of a single clock that counts as a leap. */
+/** The smallest jump of only the wall clock or only the uptime that sets `leaptAtMs`. */
 const LEAST_LEAP_MS = 1_000;
 /** Readings of several clocks count as simultaneous if they are at most this far apart. */
 const TOGETHER_MS = 1;
@@ -53,12 +59,13 @@ export class MachineClock {
   #comparedAtMs = -Infinity;
   #uptimeReadAtMs = -Infinity;
   /**
-   * The offsets of the other clocks from the monotonic one. The uptime's excludes suspended time.
+   * How far the wall clock and the uptime were ahead of the monotonic clock at the last comparison.
+   * The uptime's offset excludes the suspended time detected so far.
    */
   #ahead: Readings;
   /**
-   * When a single clock last leapt ahead, by this clock. The machine may have been paused, so
-   * leases must be confirmed again from then on.
+   * The value of `now()` when only the wall clock or only the uptime last jumped ahead. The machine
+   * may have been paused, so a lease from before that time must be confirmed again.
    */
   leaptAtMs: number = -Infinity;
 
@@ -87,14 +94,15 @@ export class MachineClock {
     if (hasSlept) this.#asleepMs += sleptMs;
     const aloneMs = Math.max(uptimeStepMs, wallStepMs) - (hasSlept ? sleptMs : 0);
     if (aloneMs >= LEAST_LEAP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
-    // Rounding errors of the uptime must not accumulate.
+    // Keep the old uptime offset after a small step, so that rounding errors do not accumulate.
     const isSameUptime = Math.abs(uptimeStepMs) < LEAST_SLEEP_MS;
     this.#ahead = { uptimeMs: isSameUptime ? before.uptimeMs : uptimeMs - this.#asleepMs, wallMs };
   }
 
   /**
-   * Returns how far the other clocks are ahead of the monotonic one. If the process is interrupted
-   * between the readings, the result is too small, so the largest of several counts.
+   * Returns how far the uptime and the wall clock are ahead of the monotonic clock. If the process
+   * is preempted between the readings, the offsets come out too small. It then retries, and keeps
+   * the largest.
    */
   #read(): Readings {
     const { monotonic, uptime, wall } = this.#sources;

@@ -9,9 +9,9 @@ export interface MachineMoment {
 }
 
 /**
- * Returns the uptime. On macOS the monotonic clock counts suspended time, and the uptime follows
- * the wall clock, so it must not be used. On Windows both count it. Falls back to the monotonic
- * clock on macOS, and where the uptime cannot be read.
+ * Returns the machine's uptime in ms, or `monotonicMs` on macOS and where the uptime cannot be
+ * read. On macOS the uptime follows the wall clock, and so is unreliable, while the monotonic clock
+ * already counts suspended time. On Windows both count it.
  */
 export function readUptimeMs(monotonicMs: number): number {
   if (process.platform === 'darwin') return monotonicMs;

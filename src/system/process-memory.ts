@@ -24,15 +24,15 @@ export function processMemory(): ProcessMemory {
   };
 }
 
-/** Includes garbage that is not collected yet. */
+/** Returns the bytes in use on V8's heap, including garbage that is not collected yet. */
 export function usedHeapBytes(): number {
   return getHeapStatistics().used_heap_size;
 }
 
 /**
- * V8 reports one limit, which includes the young generation. That takes 48 MiB by default in
- * Node.js 20, 192 in 24 and 96 in 26, even with a small `--max-old-space-size`. On machines with
- * little memory, it takes less.
+ * Returns the size limit of V8's old space. V8 reports only a total limit, which includes the young
+ * generation. By default the young generation takes 48 MiB in Node.js 20, 192 in 24 and 96 in 26,
+ * even with a small `--max-old-space-size`. On machines with little memory, it takes less.
  */
 function oldSpaceBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;

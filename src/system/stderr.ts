@@ -12,11 +12,12 @@ export function printToStderr(line: string): void {
     try {
       writeSync(STDERR, `${line}\n`);
     } catch {
-      // The line is lost.
+      // Drop the line: standard error cannot be written.
     }
     return;
   }
-  // `console` ignores only the first error of the stream.
+  // `console` swallows only the stream's first error. Ignore later ones too, or they would end the
+  // process.
   if (!process.stderr.listeners('error').includes(ignore)) {
     process.stderr.on('error', ignore);
     setImmediate(() => process.stderr.off('error', ignore));

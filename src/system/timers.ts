@@ -17,7 +17,10 @@ export const nextTick: typeof process.nextTick = process.nextTick.bind(process);
 /** Ms since 1970. Captured at load time, like the timers. */
 export const dateNow: () => number = Date.now;
 
-/** Marks that fake timers carry: those of sinon, which vitest and Jest use, and Jest's old ones. */
+/**
+ * The properties that identify a fake timer function: one set by sinon, which vitest and Jest use,
+ * and one set by Jest's legacy timers.
+ */
 const MARKS = ['clock', '_isMockFunction'];
 
 /**

@@ -13,15 +13,17 @@ export interface DoubtfulPath {
   readonly description: string;
   /** The path as a shell would have expanded it; undefined if that is unknown. */
   readonly meant: string | undefined;
-  /** Whether a file or directory really has this name, at least up to its last suspicious part. */
+  /** Whether the path exists as written, at least through its last component with shell syntax. */
   readonly isLiteral: boolean;
 }
 
 interface Rule {
   readonly cause: string;
-  /** Has the flag `g`. */
+  /** Matches the suspicious text. Must have the flag `g`, which `replaceAll` requires. */
   readonly pattern: RegExp;
-  /** Returns undefined if the replacement is unknown. */
+  /**
+   * Returns the text that was probably meant instead of `match`, or undefined if that is unknown.
+   */
   readonly replace: (match: string) => string | undefined;
 }
 
@@ -29,7 +31,7 @@ const VARIABLE = /\$\{[^}]*\}|\$\(\w+\)|\$[A-Za-z_]\w*|%[A-Z_][A-Z_\d]{2,}%/g;
 const QUOTES = /(?<=^|[/\\])(?:"[^"]*"|'[^']*'|“[^”]*”|‘[^’]*’)(?=$|[/\\])/g;
 const unknown = (): undefined => undefined;
 
-/** In the order in which they are applied. */
+/** The kinds of suspicious syntax in a path, in the order in which they are replaced. */
 const RULES: readonly Rule[] = [
   { cause: 'has a line end', pattern: /[\r\n]+/g, replace: () => '' },
   { cause: 'has a comment', pattern: /\s#\s.*/g, replace: () => '' },
@@ -43,13 +45,16 @@ const RULES: readonly Rule[] = [
   { cause: 'has a variable', pattern: VARIABLE, replace: valueOf },
 ];
 
-/** An empty variable counts as one that is not set. */
+/** Returns the value of a variable reference such as `$HOME`; undefined if it is unset or empty. */
 function valueOf(reference: string): string | undefined {
   const name = reference.replace(/^\$[{(]?|[})]$|%/g, '');
   return process.env[name] === '' ? undefined : process.env[name];
 }
 
-/** Returns undefined for an ordinary path. */
+/**
+ * Describes the shell syntax in a path, and the path probably meant. Returns undefined for an
+ * ordinary path.
+ */
 export function doubtAbout(path: string): DoubtfulPath | undefined {
   const causes = new Set<string>();
   let isKnown = true;
@@ -79,10 +84,11 @@ function oddPartOf(path: string): string {
 }
 
 /**
- * Checks a path in the options of the library, which takes paths literally, as `node:fs` does.
- * Emits a warning if it was probably meant otherwise.
+ * Checks a path option of the library, which takes paths literally, as `node:fs` does. Emits a
+ * warning if the path seems to rely on shell expansion.
  *
- * @throws HoldfastError `invalid-argument` if it does not exist, and the path that was meant does
+ * @throws HoldfastError `invalid-argument` if the literal path is missing, and the expanded one
+ * exists
  */
 export function checkPath(option: string, path: unknown): void {
   const doubt = typeof path === 'string' ? doubtAbout(path) : undefined;

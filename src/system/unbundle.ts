@@ -1,7 +1,7 @@
 /**
- * The package has its code twice: as a bundle, which programs import, and as separate modules, in
- * which bugs can be planted. Test tools that run as modules and load a user's file must give it the
- * same copy, because `instanceof` fails between the two.
+ * The package ships its code twice: as a bundle, which programs import, and as separate modules,
+ * into which mutation tests can inject bugs. A test tool that runs from the modules must make a
+ * user's file import the modules too, because `instanceof` fails between the two copies.
  */
 import { existsSync, readFileSync } from 'node:fs';
 import Module from 'node:module';
@@ -20,7 +20,7 @@ let isRedirected = false;
  */
 export function unbundleImports(): void {
   const root = new URL('../../../', import.meta.url);
-  // Without a bundle, the entries re-export the modules.
+  // Without a bundle no redirect is needed: the entry points already re-export the modules.
   if (isRedirected || !existsSync(new URL('dist/bundle/main.js', root))) return;
   isRedirected = true;
   const redirects = redirectsOf(root);
@@ -47,7 +47,10 @@ function redirectsOf(root: URL): Redirects {
   );
 }
 
-/** Node.js 20 has only off-thread module hooks, which `require` does not call. */
+/**
+ * Redirects imports on Node.js 20, which has only off-thread module hooks. `require` does not call
+ * those, so its cache is filled instead.
+ */
 function redirectWithoutSyncHooks(redirects: Redirects): void {
   const hook = `const redirects = ${JSON.stringify(redirects)};
 export async function resolve(specifier, context, next) {
