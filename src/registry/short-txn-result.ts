@@ -6,9 +6,10 @@ export const SHORT_TXN_LEVEL = 4;
 const BARE_PUT: TxnOpResult = { type: 'put', view: { record: undefined, lock: undefined } };
 
 /**
- * Leaves out the record of each put by lease id. Only etcd's API sends those, and its responses do
- * not contain them. Otherwise each value would be copied into the result, and sent back to the
- * follower that has forwarded it. `result` must be the one that `txn` has just produced.
+ * Omits the record of each put by lease id from a transaction's result. Only etcd's API sends such
+ * puts, and its responses do not need the records. Otherwise each value would be copied into the
+ * result, and sent back to the follower that forwarded the command. `result` must be the one that
+ * `txn` has just produced.
  */
 export function shortTxnResult<Result extends TxnBranchResult>(
   txn: TxnCommand,

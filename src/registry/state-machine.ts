@@ -74,7 +74,7 @@ export class RegistryStateMachine {
   readonly #snapshots = new OpenSnapshots();
   #treeListener: (() => void) | undefined;
   #placeListener: (token: FencingToken | undefined) => void = () => undefined;
-  /** The last revision whose events were taken. */
+  /** The last revision that was handed to watches by `takeEvents` or `takeLarge`, or skipped. */
   #taken: Revision;
   #entries: EntryApplier;
 
@@ -92,8 +92,8 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Keeps compacted events until they were taken, so that a watch that keeps up misses none. If
-   * they are never taken, `historyRevisions` and the memory limit still bound them.
+   * Pins history until `takeEvents` has returned it, so that a watch that keeps up misses no event.
+   * `historyRevisions` and the memory limit still bound the pinned history.
    */
   #keepUntaken(state: RegistryState): void {
     const kept = (): Revision =>
@@ -125,7 +125,7 @@ export class RegistryStateMachine {
     return this.#state.store.time;
   }
 
-  /** Only the entries of hosted machines: keys are compared by their hash trees. */
+  /** The entries of hosted machines, for `verify`. Keys are compared by hash trees instead. */
   entriesToCompare(): Iterable<StateEntry> {
     return this.#state.machines.entries();
   }
@@ -138,14 +138,14 @@ export class RegistryStateMachine {
   }
 
   /**
-   * The approximate memory that all changes so far have taken. It grows with each change, until a
-   * restore.
+   * The approximate bytes of memory that all changes so far have allocated. The counter only grows,
+   * until a restore resets it.
    */
   get changedBytes(): number {
     return this.#state.compaction.changedBytes;
   }
 
-  /** Cleans up compacted history. Commands do so too, but all may be rejected, or none sent. */
+  /** Frees some compacted history. Commands do so too, but there may be none to apply. */
   freeMemory(): void {
     if (this.isWhole) this.#state.compaction.clean(CLEANED_TOGETHER);
   }
@@ -155,7 +155,7 @@ export class RegistryStateMachine {
     return this.#state.memory;
   }
 
-  /** What is left of the memory limit in the log; the same on every replica. */
+  /** The bytes left below the replicated memory limit; the same on every replica. */
   get freeBytes(): number {
     return this.#state.budget.freeBytes();
   }
@@ -170,7 +170,7 @@ export class RegistryStateMachine {
     return this.#state.compaction.takeover.revision;
   }
 
-  /** How much the registry holds now, for monitoring. `lockWaiters`: places that wait. */
+  /** The current numbers of keys, sessions, held locks and lock waiters, for monitoring. */
   get counts(): RegistryCounts {
     return this.#entries.counts;
   }
@@ -191,7 +191,7 @@ export class RegistryStateMachine {
     return this.#state.machines.versions;
   }
 
-  /** False for a machine that differs from the digests in the log. */
+  /** Whether this replica serves the machine: false once it has diverged from the leader. */
   serves(machine: ByteString): boolean {
     return !this.#state.machines.digests.diverged.has(machine);
   }
@@ -257,7 +257,7 @@ export class RegistryStateMachine {
     return this.#entries.apply(command, context, isNeeded);
   }
 
-  /** Sets the clock that gives the dates in responses about the past. */
+  /** Sets the wall clock that dates past revisions in query responses. */
   datedBy(clock: WallClock): void {
     this.#state.clock = clock;
   }
@@ -269,7 +269,7 @@ export class RegistryStateMachine {
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#state;
-    // After a restore the node reports the level again, only to this replica. Ignore that.
+    // After a restore the node repeats the current level, on this replica only. Ignore that.
     if (level <= state.level) return;
     state.store.time = Math.max(state.store.time, Math.floor(time));
     state.store.index = index;
@@ -283,9 +283,9 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Like `query`, if that takes one step. Otherwise returns steps that restart the query, so it
-   * takes no memory while it waits. Commands may be applied between the steps, but none may be
-   * unfinished during one. A caller that gives up has to call `return`.
+   * Like `query`, but for a query of several steps it returns a generator, which restarts the query
+   * so that it holds no memory while it waits. Steps must run between commands, never during an
+   * unfinished one. A caller that abandons the generator must call `return`.
    */
   queryInSteps(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array> {
     const response = runQuery(this.#state, this.leaderSide.leases, request, login);
@@ -317,7 +317,7 @@ export class RegistryStateMachine {
     return this.#state.store.sessions;
   }
 
-  /** An open session's label and metadata. They never change, so a command may be unfinished. */
+  /** An open session's label and metadata. Safe during an unfinished command: they never change. */
   openedWith(session: SessionId): Pick<Session, 'label' | 'metadata'> | undefined {
     return this.#state.store.sessions.get(session);
   }
@@ -328,9 +328,9 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Finds the key of a place in a lock's queue by its `queueKey`, for a watch that begins at
-   * revision `from`. Places that ended before the move to reserved keys have their old key in
-   * history.
+   * Maps the `queueKey` of a lock queue entry to its stored key, for a watch that begins at
+   * revision `from`. History from before level 2 moved the entries to reserved keys still has the
+   * old key.
    */
   keyOfPlace(name: ByteString, from: number): ByteString {
     const place = placeInKey(name);
@@ -340,7 +340,7 @@ export class RegistryStateMachine {
       : this.#state.store.locks.keyOf(place.name, place.session);
   }
 
-  /** Returns a rejection for a watch with too long bounds, or of a machine that is not served. */
+  /** Rejects a watch whose bounds are too long, or that watches a diverged machine's events. */
   checkRange(range: KeyRange): RegistryError | undefined {
     const machine = machineOfEvents(range.start);
     if (machine !== undefined && !this.serves(machine))
@@ -359,16 +359,16 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Whether a place in a lock's queue waits, holds the lock or is gone on this replica. It is
-   * `gone` also when this replica has not applied the entry that made it.
+   * Whether a lock queue entry waits, holds the lock or is gone on this replica. It is also `gone`
+   * if this replica has not yet applied the command that created it.
    */
   standingOf(place: LockPlaceRef): LockStanding {
     return standingOf(this.#state, place);
   }
 
   /**
-   * `listener` is called with the token of each place in a lock's queue that is granted or removed,
-   * and with undefined when a snapshot has replaced all places. The command may be unfinished then.
+   * Calls `listener` with the token of each lock queue entry that is granted or removed, possibly
+   * during an unfinished command, and with undefined after a snapshot restore.
    */
   onPlaceDecided(listener: (token: FencingToken | undefined) => void): void {
     this.#placeListener = listener;
@@ -419,7 +419,7 @@ export class RegistryStateMachine {
     return { revision, parts, end: () => compaction.unpin(pin) };
   }
 
-  /** Skips the events since the last call, when there is no watch. */
+  /** Discards the events that `takeEvents` would return. Used while there are no watches. */
   skipEvents(): void {
     this.#taken = this.#state.store.history.last;
   }

@@ -23,7 +23,7 @@ import type { CommandHeader } from './schema/types.ts';
  */
 export interface WallClock {
   steps(now: number): readonly ClockStep[];
-  /** The cluster time whose date is the present. */
+  /** Returns the cluster time that corresponds to the current wall-clock time. */
   present(now: number): number;
 }
 
@@ -48,7 +48,7 @@ export class RegistryState {
   #rights: Rights;
   /** Not part of the replicated state: each replica has its own tree, or none yet. */
   readonly tree: HashTree;
-  /** Not part of the replicated state either. */
+  /** Recently ended sessions, as this replica saw them. Not part of the replicated state. */
   readonly ended: EndedSessions = new EndedSessions();
   readonly loginEnds: LoginEnds = new LoginEnds(this);
   clock: WallClock = UNDATED;
@@ -56,7 +56,9 @@ export class RegistryState {
   readonly machines: HostedMachines;
   /** The term of the log entry that is being applied. */
   term = 0;
-  /** The parts of that entry, and which of them is the current command: see `skips.ts`. */
+  /**
+   * The current log entry's skip marks; `commandPart` is the part being applied. See `skips.ts`.
+   */
   parts: RegistryContext['parts'];
   commandPart = 0;
 
@@ -79,7 +81,7 @@ export class RegistryState {
     this.setLevel(level);
   }
 
-  /** Each change replaces the whole object. */
+  /** The users, roles, logins and quotas. Each change replaces the whole object. */
   get rights(): Rights {
     return this.#rights;
   }
@@ -90,7 +92,7 @@ export class RegistryState {
     this.store.quotas.follow(rights.records.quotas);
   }
 
-  /** The leader's clock at the last entry, in ms since 1970. It may go back. */
+  /** The leader's wall clock at the last log entry, in ms since 1970. It may move backwards. */
   get leaderClock(): number {
     return this.store.time + this.dates.origin;
   }
@@ -118,7 +120,7 @@ export class RegistryState {
     return this.#level;
   }
 
-  /** Changes the rules only; `raiseLevel` converts the stored state. */
+  /** Switches to the rules of a level, without converting the stored state as `raiseLevel` does. */
   setLevel(level: number): void {
     this.#level = level;
     this.store.sessions.level = level;
@@ -126,7 +128,9 @@ export class RegistryState {
     this.compaction.keepsNewest = level > FIRST_LEVEL;
   }
 
-  /** The approximate size of a snapshot taken now, history included: follows from the state. */
+  /**
+   * The approximate size of a snapshot taken now, history included. It depends only on the state.
+   */
   get snapshotBytes(): number {
     const { store, compaction, machines, rights } = this;
     const changes = store.revision - compaction.compactRevision;
@@ -154,7 +158,7 @@ export class RegistryState {
     return window?.classify(sequence, this.limits).type === 'answered';
   }
 
-  /** The lease id that a key of this session shows, also in history. */
+  /** Returns the lease id to report for a key that this session owns, or owned in history. */
   shownLease(id: SessionId): LeaseId {
     const { sessions } = this.store;
     const known = sessions.get(id) ?? this.ended.get(id);

@@ -109,7 +109,7 @@ export interface RightsRecords {
   readonly roles: ReadonlyMap<number, Role>;
   readonly users: ReadonlyMap<number, User>;
   readonly logins: ReadonlyMap<number, Login>;
-  /** By their prefixes, in the order in which they were made. */
+  /** The quotas by prefix, in order of creation. */
   readonly quotas: ReadonlyMap<ByteString, Quota>;
 }
 
@@ -123,21 +123,25 @@ export type RequiredPermission =
   | { readonly type: 'user'; readonly user: number };
 
 /**
- * Changes of permissions. Each replaces or removes one record, and is rejected if `at` is neither 0
- * nor the revision of the last change. A new record has the id 0, and gets one that was never used.
+ * A change of permissions, which replaces or removes one record. `at` makes it conditional: unless
+ * `at` is 0, it must be the revision of the last change. To create a record, pass the id 0; the
+ * record then gets an id that was never used.
  */
 export type RightsCommand = { readonly at: Revision } & (
   | { readonly type: 'putRole'; readonly role: Role }
   /** Also revokes the role from all users and from the guest. */
   | { readonly type: 'dropRole'; readonly id: number }
-  /** `ways` become logins of the user that never expire. They need level 4. */
+  /** `ways` are credentials that become the user's logins, without expiry. They need level 4. */
   | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginMethod[] }
   /** Also ends the user's logins. */
   | { readonly type: 'dropUser'; readonly id: number }
   /** Always creates a new login. If the id names an existing login, that one ends. */
   | { readonly type: 'putLogin'; readonly login: Login }
   | { readonly type: 'dropLogin'; readonly id: number }
-  /** The salts of unknown users are derived from `secret`. Only the first secret is stored. */
+  /**
+   * Sets the roles that every client has. The salts of unknown users are derived from `secret`;
+   * only the first secret is stored.
+   */
   | { readonly type: 'setGuest'; readonly roles: readonly number[]; readonly secret: Uint8Array }
   /** Removes the quota if both of its limits are 0. */
   | { readonly type: 'putQuota'; readonly quota: Quota }
@@ -165,7 +169,7 @@ export interface RightsResponse {
   readonly login: number;
   /** The id of the login's user. */
   readonly user: number;
-  /** Without the secret, and without the logins' verifiers. */
+  /** The access control records, without the secret and without the logins' verifiers. */
   readonly rights: RightsRecords;
   /** The current usage of each quota, in the order of `rights.quotas`. */
   readonly taken: readonly Taken[];

@@ -10,7 +10,7 @@ export interface SnapshotSummary {
   readonly compactRevision: number;
   /** Cluster time in ms. */
   readonly time: number;
-  /** Clients' keys only: the registry's own records are not counted. */
+  /** The number of client keys. The registry's own records are not counted. */
   readonly keys: number;
   readonly sessions: number;
 }
@@ -22,7 +22,7 @@ export interface RegistrySeed {
   chunks(): IterableIterator<Uint8Array>;
 }
 
-/** A snapshot that was read completely, from which a seed can be made. */
+/** A fully read snapshot, from which a seed (the initial state of a new cluster) can be made. */
 export interface ReadSnapshot {
   /**
    * Makes the seed; to be called once. `index` is the log index at which the snapshot was taken,
@@ -36,13 +36,13 @@ export interface ReadSnapshot {
 /** Data imported from another system, as the initial state of a cluster. */
 export interface ImportedState {
   readonly revision: Revision;
-  /** In any order. */
+  /** The keys, in any order. */
   readonly keys: readonly ImportedKey[];
   readonly leases: readonly ImportedLease[];
-  /** Without the built-in role. */
+  /** The roles, without the built-in role `root`. */
   readonly roles: readonly ImportedRole[];
   readonly users: readonly ImportedUser[];
-  /** The secret of a cluster whose clients have to log in; undefined while access is open. */
+  /** Set if authentication is enabled: the secret for `setGuest`. Undefined leaves access open. */
   readonly closedWith: Uint8Array | undefined;
 }
 

@@ -2,7 +2,7 @@
 import type { Brand } from '../../base/index.ts';
 import type { ByteString, KeyRecord, Revision, SessionId } from './basics.ts';
 
-/** The log index of the command that made the edge, so that each edge has its own. */
+/** The unique id of an edge: the log index of the command that made it. */
 export type ConnectionId = Brand<number, 'ConnectionId'>;
 
 /**
@@ -29,7 +29,7 @@ export type SessionEnd = 'closed' | 'expired' | 'exit' | 'unknown';
 export type DisconnectReason =
   /** The entry was erased because a session linked to it ended. */
   | { readonly type: 'exit'; readonly peer: SessionId; readonly why: SessionEnd }
-  /** The entry was erased by this session; by a command without a session if 0. */
+  /** The entry was erased by the session `by`, which is 0 for a command without a session. */
   | { readonly type: 'erased'; readonly by: SessionId }
   /** The entry did not exist when the edge was requested. */
   | { readonly type: 'noentry' }
@@ -49,7 +49,7 @@ export interface TableNotice {
 
 export interface EdgeRequest {
   readonly edge: EdgeType;
-  /** The session may have ended. One that cannot have been opened yet is rejected. */
+  /** The session to connect. It may have ended, but an id that was never issued yet is rejected. */
   readonly peer: SessionId;
 }
 

@@ -17,21 +17,21 @@ export interface ScheduleRule {
   readonly missed: MissedRuns;
 }
 
-/** Dates are ms since 1970. */
+/** The metadata of a dated timer, a schedule or a dead letter. Dates are ms since 1970. */
 export interface TimerHeader {
-  /** The name of the schedule that this is, or that this is a run of. */
+  /** The schedule's name, for a schedule or one of its failed runs. */
   readonly schedule?: ByteString;
   /** Set only for a schedule. */
   readonly rule?: ScheduleRule;
   /** The next run of a schedule is the first one after this date. */
   readonly after?: number;
-  /** The date for which it was set. A postponed timer keeps it. */
+  /** The date at which the timer was originally due. Postponing does not change it. */
   readonly due?: number;
   readonly isEffect?: true;
-  /** How often it has failed, and the last error. */
+  /** The number of failed attempts; `error` is the last one's error. */
   readonly attempts?: number;
   readonly error?: ByteString;
-  /** When it became a dead letter. */
+  /** The date at which the timer or effect became a dead letter. */
   readonly failedAt?: number;
 }
 
@@ -42,7 +42,7 @@ export interface TimerRecord {
 
 const NEWLINE = 0x0a;
 
-/** No other timer id begins with `@`. */
+/** Returns the timer id of a schedule. No other timer id begins with `@`. */
 export function scheduleId(name: ByteString): ByteString {
   return `@${name}`;
 }
@@ -55,7 +55,7 @@ export function encodeTimer({ header, body }: TimerRecord): Uint8Array {
   return value;
 }
 
-/** The body is a copy, since the store reuses the memory of values. */
+/** Decodes a timer's record. The body is a copy, since the store reuses the memory of values. */
 export function decodeTimer(value: Uint8Array): TimerRecord {
   const end = value.indexOf(NEWLINE);
   if (end === -1) throw new MalformedBytesError('a timer without a header');

@@ -28,7 +28,7 @@ export type TreeDifference =
 export class TreeNotComparable extends Error {
   /** `unequal_index`: the trees show the state at different log indexes. */
   readonly reason: Exclude<TreeState['type'], 'ready'> | 'unequal_index';
-  /** The replica whose tree cannot be compared; undefined if it is the pair that does not match. */
+  /** The replica whose tree is not ready or not locked; undefined for `unequal_index`. */
   readonly side: TreeSide | undefined;
 
   constructor(reason: TreeNotComparable['reason'], side: TreeSide | undefined, message: string) {
@@ -85,7 +85,7 @@ export function* compareTrees<Folded>(
   return yield* compareNode([], undefined, handler, initial);
 }
 
-/** `without`: the side that has no keys here, which was reported already. */
+/** Compares the subtrees at `path`. `without` is a side that was already reported to lack it. */
 function* compareNode<Folded>(
   path: TreePath,
   without: TreeSide | undefined,
@@ -163,7 +163,7 @@ function* askBoth(query: TreeQuery): Asking<ResponsePair> {
   return responses;
 }
 
-/** The state of a tree that can be compared; throws for any other. */
+/** Returns a tree's state if it is ready and locked. Otherwise throws `TreeNotComparable`. */
 function pointOf(state: TreeState, side: TreeSide): Extract<TreeState, { type: 'ready' }> {
   switch (state.type) {
     case 'ready':

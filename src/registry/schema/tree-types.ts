@@ -109,7 +109,7 @@ export type TreeState =
   /** The tree is ready, but this query needs a locked one. */
   | { readonly type: 'not_locked' };
 
-/** `hashes` is empty unless `state` is `ready`, and always after a reset. */
+/** The response to a tree query. `hashes` is empty after a reset, and unless `state` is `ready`. */
 export interface TreeResponse {
   readonly type: 'tree';
   readonly revision: Revision;

@@ -47,9 +47,9 @@ export type LockMode = 'exclusive' | 'shared' | 'semaphore';
 /** How a session wants to hold a lock. */
 export interface LockTerms {
   readonly mode: LockMode;
-  /** For a semaphore, the permits that this place takes, from 1 to `limit`; otherwise 0. */
+  /** For a semaphore, the permits that the session takes, from 1 to `limit`; otherwise 0. */
   readonly permits: number;
-  /** For a semaphore, the permits that exist; all places in the queue must agree. Otherwise 0. */
+  /** For a semaphore, the total permits, on which all queued sessions must agree. Otherwise 0. */
   readonly limit: number;
   /**
    * When the holder's session expires, the lock stays taken for this much cluster time. A release
@@ -88,7 +88,7 @@ export interface CommandHeader {
 export interface PutRequest {
   readonly key: ByteString;
   readonly value: Uint8Array;
-  /** 0: the key does not expire by itself. */
+  /** The key's time to live in ms; 0 if it does not expire by itself. */
   readonly ttlMs: number;
   /** Delete the key when the acting session ends. */
   readonly ephemeral: boolean;
@@ -125,8 +125,8 @@ export type RegistryCommand =
       /** Shown to clients that look at the lock. */
       readonly metadata: Uint8Array;
       /**
-       * Must agree with those of the session's place, if it is in the queue already; the delay of
-       * that place does not change.
+       * If the session is already in the queue, these must agree with the terms of its entry, whose
+       * lock-delay does not change.
        */
       readonly terms: LockTerms;
     }
@@ -239,7 +239,7 @@ export interface LeasePut {
   readonly key: ByteString;
   /** If undefined, the key keeps its value, and must exist. */
   readonly value: Uint8Array | undefined;
-  /** 0: the key does not expire by itself. */
+  /** The key's time to live in ms; 0 if it does not expire by itself. */
   readonly ttlMs: number;
   /** `NO_LEASE`: no session owns the key. If undefined, the key keeps its owner, and must exist. */
   readonly lease: LeaseId | undefined;
@@ -256,7 +256,7 @@ export type TxnOp =
    */
   | { readonly type: 'increment'; readonly key: ByteString; readonly by: number }
   | { readonly type: 'delete'; readonly key: ByteString }
-  /** Skips reserved keys and the keys of lock queues. */
+  /** Deletes a range, except for reserved keys and lock queue entries. */
   | ({ readonly type: 'deleteRange' } & KeyRange)
   | { readonly type: 'get'; readonly key: ByteString }
   | RangeQuery
@@ -359,9 +359,9 @@ export interface RangeQuery extends KeyRange {
   /** 0: no limit on the count. The response is also truncated by size, which sets `more`. */
   readonly limit: number;
   readonly keysOnly: boolean;
-  /** 0: the latest. */
+  /** The revision to read; 0 for the latest. */
   readonly revision: Revision;
-  /** Undefined: every key, in key order. */
+  /** Filters and sort order. If undefined, every key is returned, in key order. */
   readonly select?: RangeSelection;
 }
 
@@ -381,13 +381,13 @@ export interface RangeSelection {
   readonly maxCreateRevision: Revision;
 }
 
-/** A place in a lock's queue. Its token is unique. */
+/** Identifies a session's entry in a lock's queue. Its token is unique. */
 export interface LockPlaceRef extends LockHolder {
   readonly name: ByteString;
 }
 
 /**
- * `waits`: there are places before it. `held`: it holds the lock. `gone`: it is not in the queue.
+ * The status of a lock queue entry: it waits behind others, holds the lock, or is not in the queue.
  */
 export type LockStanding = 'waits' | 'held' | 'gone';
 
@@ -397,11 +397,11 @@ export interface LockQueueEntry extends LockHolder {
   readonly since: number;
   readonly terms: LockTerms;
   readonly held: boolean;
-  /** The session has expired, and the place remains only for its lock-delay. */
+  /** The session has expired, and the queue entry remains only for its lock-delay. */
   readonly delayed: boolean;
   /**
-   * Ms until the place is removed: when the session's lease ends unless renewed, or, for a delayed
-   * place, when the delay ends. Undefined on any node but the leader, which alone knows the leases.
+   * Ms until the queue entry is removed: when its lock-delay ends if `delayed`, otherwise when the
+   * session's lease ends unless renewed. Only the leader knows leases; elsewhere that is undefined.
    */
   readonly remainingMs: number | undefined;
 }
@@ -449,7 +449,7 @@ export type LeaseResponse =
     }
   | { readonly type: 'leases'; readonly leases: readonly LeaseState[] };
 
-/** Both numbers are 0 if no session has the lease id any more, or if the session is expiring. */
+/** A lease's TTL and remaining time. Both are 0 if its session has ended or is expiring. */
 export interface LeaseState {
   readonly ttlMs: number;
   /** Ms until the session ends unless it is renewed. */

@@ -17,14 +17,14 @@ import { ROOT } from '../store/rights.ts';
 const REMEDY = 'change that in etcd, and take another snapshot';
 
 /**
- * Returns the state, and the log index that it stands for: sessions have indexes as their ids.
- *
+ * Returns the state and its log index, which is at least the highest session, user or login id,
+ * because later ids are log indexes.
  * @throws RangeError for data that the registry cannot hold
  */
 export function importedState(data: ImportedState): { state: RegistryState; index: number } {
   const state = new RegistryState(limitsFor(data), data.revision);
   raiseLevel(state, NEWEST_LEVEL);
-  // Limits that differ from these stay active, like those that an operator has changed.
+  // Raised limits then count as an operator's changes, so nodes with default options keep them.
   state.configuredLimits = defaultLimits;
   const context: ExecutionContext = { state, session: NO_SESSION, node: '', index: 0 };
   const sessions = new Map<LeaseId | undefined, SessionId>();
@@ -36,7 +36,7 @@ export function importedState(data: ImportedState): { state: RegistryState; inde
   }
   for (const { lease, ...record } of data.keys.toSorted((a, b) => (a.key < b.key ? -1 : 1))) {
     check(`key ${show(record.key)}`, checkKey(record.key, state));
-    // etcd keeps a key whose lease it does not find.
+    // Like etcd, keep a key whose lease is missing.
     const session = sessions.get(lease) ?? NO_SESSION;
     state.store.load({ ...record, session, expiresAt: undefined, node: '', time: 0 });
   }
@@ -51,7 +51,7 @@ function limitsFor({ keys, leases }: ImportedState): RegistryLimits {
     maxKeyBytes = Math.min(Math.max(maxKeyBytes, key.length), LONGEST_KEY_BYTES);
     maxValueBytes = Math.max(maxValueBytes, value.length);
   }
-  // Clients open their new leases before the imported ones have expired.
+  // Allow twice the imported leases: clients open new ones before those have expired.
   const maxSessions = Math.max(defaultLimits.maxSessions, 2 * leases.length);
   return { ...defaultLimits, maxKeyBytes, maxValueBytes, maxSessions };
 }

@@ -39,7 +39,7 @@ export function readMarks(reader: ByteReader, machines: HostedMachines): void {
   machines.digests.diverged = diverged;
 }
 
-/** Reads the parts of machines in a snapshot. */
+/** Reads the states of users' machines from a snapshot. */
 export class MachinePartsReader {
   readonly machines: HostedMachines;
   readonly #readers = new Map<ByteString, MachineReader>();

@@ -55,7 +55,7 @@ export class SnapshotImage implements ReadSnapshot {
   }
 
   /**
-   * To be called after the last bytes.
+   * Ends the reading after the last chunk, and returns the snapshot's summary.
    * @throws MalformedBytesError with the location of the damage
    */
   finish(): SnapshotSummary {
@@ -63,7 +63,7 @@ export class SnapshotImage implements ReadSnapshot {
     return summaryOf(this.#state);
   }
 
-  /** Consumes the image. */
+  /** Makes the seed; see `ReadSnapshot.seed`. This consumes the image, so call it only once. */
   seed(index: number, raiseBy: number): RegistrySeed {
     const state = this.#state;
     if (state === undefined) throw new Error('a seed is made once, of a finished image');
@@ -77,8 +77,8 @@ export class SnapshotImage implements ReadSnapshot {
 }
 
 /**
- * Makes a seed for `StateMachine.beginAt` of a snapshot that was read completely. Yields an empty
- * chunk after each step until the state is made.
+ * Yields the chunks of a seed for `StateMachine.beginAt`, from a fully read snapshot. While the
+ * seed's state is being built, it yields an empty chunk after each step.
  */
 export function* beginningAt(index: number, reader: SnapshotReader): Generator<Uint8Array> {
   const state = reader.finish();
@@ -128,8 +128,8 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
 }
 
 /**
- * An empty state. From level 2 on it starts one revision lower, because every seed ends with a
- * revision that writes the level's record.
+ * Creates the seed's empty state at the raised revision. From level 2 on it starts one revision
+ * lower, because every seed ends with a revision that writes the level's record.
  */
 function raisedState(
   { limits, configuredLimits, level, dates, store, machines, rights }: RegistryState,

@@ -34,24 +34,24 @@ export const ItemTag = {
    * Format version, revision, compact revision, cluster time, the active limits. From version 6 on
    * also: the level, the revision up to which lock queue entries are stored among client keys, and
    * the limits that the nodes were started with. From level 3 on also: the dates that leaders have
-   * recorded, the index of the last machine command, and all permissions. From version 8 on also
-   * the memory limit.
+   * recorded, the index of the last machine command, and all permissions. From version 8 on also:
+   * the logins' end dates and parents, the memory limit, and the `MachineMarks`.
    */
   meta: 1,
   /**
-   * Id, TTL, label, metadata, opening time, trapping of exits, sequence number acknowledged. From
-   * the third level on also the lease id, if the client chose one, and the user who opened it.
+   * Id, TTL, label, metadata, opening time, `trapExits`, the acknowledged sequence number. From
+   * level 3 on also the lease id, if the client chose one, and the user who opened the session.
    */
   session: 2,
-  /** Sequence number and encoded result; belongs to the last session. */
+  /** A cached result of the preceding session: its sequence number and the encoded result. */
   result: 3,
-  /** A record. */
+  /** A key's record as of the compact revision. */
   key: 4,
-  /** Number of changes. */
+  /** Begins a revision of history: the number of changes that follow. */
   revision: 5,
-  /** A record; belongs to the last revision. */
+  /** A put in the preceding revision: the record. */
   put: 6,
-  /** Number of the cause, then a record; belongs to the last revision. */
+  /** A delete in the preceding revision: the number of its cause, then the record. */
   delete: 7,
   /** Number of blocks before this one, and the CRC-32 over their CRCs. */
   end: 8,
@@ -59,6 +59,6 @@ export const ItemTag = {
   machine: 9,
   /** From version 8 on: a session, its lease id, and the revision that removed its last key. */
   endedLease: 10,
-  /** From version 8 on, right after `meta`: the last takeover, and the compacted deletes. */
+  /** From version 8 on, right after `meta`: the last `Takeover`, and the `CompactedDeletes`. */
   compaction: 11,
 } as const;

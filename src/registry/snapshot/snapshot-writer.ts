@@ -44,8 +44,8 @@ const EMPTY_HEADER = new Uint8Array(BLOCK_HEADER_BYTES);
 /** The empty chunk that is yielded after a step of work that produced no output. */
 export const PAUSE: Uint8Array = new Uint8Array(0);
 /**
- * The writer pauses after this many keys, even if they have not filled a block. All changes of a
- * key may be in history, and then there is nothing to write for the key itself.
+ * The writer pauses after this many keys, even if they have not filled a block. Keys created after
+ * the compact revision produce no output, so filling a block could take too long.
  */
 const KEYS_PER_PAUSE = 4096;
 
@@ -147,7 +147,7 @@ export function* writeInPlace(view: SnapshotView): Generator<Uint8Array, void, u
   }
 }
 
-/** Yields whenever there are enough items for a block, or when it took long to find any. */
+/** Writes all items but `end`. Yields whenever a block is full, and after `KEYS_PER_PAUSE` keys. */
 function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined> {
   writeMeta(items, view);
   if (view.level >= TAKEOVER_LEVEL) writeCompaction(items.u8(ItemTag.compaction), view.compaction);

@@ -8,17 +8,21 @@ export interface DeletedSpan {
   readonly revision: number;
 }
 
-/** At this many spans, the most similar half of all neighbouring pairs is merged. */
+/**
+ * At this many spans, the neighbours with the longest common prefixes are merged, halving the
+ * count.
+ */
 const MAX_SPANS = 2048;
 /** Longer keys are truncated to this length. */
 const MAX_KEY_BYTES = 128;
 
 /**
- * A bounded summary of the deletes in compacted history. It may report a delete in a range that had
- * none, but never misses one. A put needs no summary, because its key shows its revision.
+ * A bounded summary of the deletes in compacted history, which shows whether a watch has missed
+ * one. It may report a delete in a range that had none, but never misses one. Puts need no summary,
+ * because a key's `modRevision` shows them.
  */
 export class CompactedDeletes {
-  /** In key order, without overlaps. */
+  /** The key ranges with deletes, in key order and without overlaps. */
   #spans: DeletedSpan[];
   #knownAfter: number;
 
@@ -27,7 +31,7 @@ export class CompactedDeletes {
     this.#spans = spans;
   }
 
-  /** Nothing is known about the revisions up to this one. */
+  /** Deletes up to this revision are not covered by the summary. */
   get knownAfter(): number {
     return this.#knownAfter;
   }
@@ -36,7 +40,7 @@ export class CompactedDeletes {
     return this.#spans;
   }
 
-  /** Deletes are added in the order of their revisions. */
+  /** Records a delete. Calls must come in revision order. */
   add(key: ByteString, revision: number): void {
     const short = shortened(key);
     const at = this.#firstReaching(short);
@@ -75,13 +79,17 @@ export class CompactedDeletes {
   }
 }
 
-/** Copies the beginning, because a slice would keep the whole key in memory. */
+/**
+ * Truncates a key to `MAX_KEY_BYTES`. It copies, because a slice would keep the whole key in
+ * memory.
+ */
 function shortened(key: ByteString): ByteString {
   return key.length <= MAX_KEY_BYTES ? key : key.slice(0, MAX_KEY_BYTES).split('').join('');
 }
 
 /**
- * Merges the neighbours with the longest common prefixes, so that other prefixes stay uncovered.
+ * Halves the number of spans. It merges the neighbours with the longest common prefixes, so that
+ * the merged spans rarely cover unrelated prefixes.
  */
 function merged(spans: readonly DeletedSpan[]): DeletedSpan[] {
   const shared = spans.map(({ first }, i) =>

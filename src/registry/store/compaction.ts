@@ -8,11 +8,13 @@ import { isReserved } from '../schema/reserved-keys.ts';
 import type { Revision } from '../schema/basics.ts';
 
 /**
- * With each applied command this many changes are cleaned up, plus twice the number that the
- * command made, so that cleaning keeps up ...
+ * Each applied command cleans up this many compacted changes, plus twice the number that it made,
+ * so that cleanup keeps up.
  */
 const EVENTS_PER_STEP = 64;
-/** ... but at most this many more. The rest is left to the next commands. */
+/**
+ * The most changes that one command cleans up beyond `EVENTS_PER_STEP`. Later commands do the rest.
+ */
 const MAX_EXTRA_PER_STEP = 1024;
 /** Revisions that are compacted at a time. */
 const REVISIONS_PER_STEP = 256;
@@ -30,7 +32,9 @@ export interface Takeover {
   readonly until: number;
 }
 
-/** A reader of an old revision. Cleaning stops before the revision that it reads. */
+/**
+ * A reader of an old revision. While it is pinned, history from `compactRevision` on is not freed.
+ */
 export interface HistoryPin {
   readonly compactRevision: Revision;
 }
@@ -50,7 +54,9 @@ export class Compaction {
   keepsNewest = false;
   /** Whether compacted deletes are recorded in `deletes`. True from level 4 on. */
   notesDeletes = false;
-  /** Part of the replicated state, as is `takeover`. */
+  /**
+   * The summary of deletes in compacted history. Part of the replicated state, as is `takeover`.
+   */
   deletes: CompactedDeletes;
   takeover: Takeover = { revision: 0, until: 0 };
   #compactRevision: Revision;
@@ -58,14 +64,14 @@ export class Compaction {
   /** See `historyBytes`. */
   #bytes = 0;
   #changedBytes = 0;
-  /** What compacting the changes up to this revision would free; see `holdsMoreThan`. */
+  /** The bytes that compacting up to revision `#heldThrough` would free; see `holdsMoreThan`. */
   #heldBytes = 0;
   #heldThrough = 0;
   /** All revisions up to this one have been removed from history for cleanup. */
   #taken: number;
-  /** The changes of the last revision that was taken, while some are still to be cleaned up ... */
+  /** The changes of revision `#taken`, while its cleanup is unfinished. */
   #cleaning: Changes | undefined;
-  /** ... and how many of them are cleaned up. */
+  /** The number of changes in `#cleaning` that are already cleaned up. */
   #cleanedOfIt = 0;
   /** The backlog of changes to clean up in addition to `EVENTS_PER_STEP`. */
   #owed = 0;
@@ -115,7 +121,7 @@ export class Compaction {
     return this.#heldBytes > bytes;
   }
 
-  /** To be called for every revision, in order. */
+  /** Accounts for a new revision's changes. Call it for every revision, in order. */
   added(changes: Changes): void {
     const bytes = bytesOf(changes);
     const count = changeCount(changes);
@@ -169,7 +175,10 @@ export class Compaction {
     this.#pins.delete(pin);
   }
 
-  /** Cleans up a little of what is compacted and not pinned: `atLeast` changes, or a few more. */
+  /**
+   * Frees some history that is compacted and not pinned: `atLeast` changes, plus part of the
+   * backlog.
+   */
   clean(atLeast: number = EVENTS_PER_STEP): void {
     const extra = Math.min(this.#owed, MAX_EXTRA_PER_STEP);
     let budget = atLeast + extra;
@@ -192,8 +201,8 @@ export class Compaction {
   }
 
   /**
-   * A revision leaves history before its first version is cleaned up, because its events could no
-   * longer show the previous versions.
+   * Removes the oldest revision from history and starts its cleanup. It must be removed first,
+   * because cleanup discards the previous versions that its events would show.
    */
   #takeNext(): Changes {
     this.#cleaning = this.#store.history.takeFirst();
@@ -202,9 +211,7 @@ export class Compaction {
     return this.#cleaning;
   }
 
-  /**
-   * The oldest readable revision has this version or a newer one, so older versions are removed.
-   */
+  /** Frees the predecessor of a compacted version, which no readable revision can see any more. */
   #cleanVersion(version: KeyVersion): void {
     const { previous, isLatest } = version;
     const { values, versions, memory, liveKeys } = this.#store;
@@ -246,8 +253,8 @@ function bytesOf(changes: Changes): number {
 }
 
 /**
- * What changes keep in memory. Each keeps the version that it replaced or deleted, even one that
- * was written before all history.
+ * Returns the bytes of memory that compacting these changes would free. Each change retains the
+ * version that it replaced or deleted, even one that is older than all history.
  */
 function heldBytesOf(changes: Changes): number {
   let bytes = 0;

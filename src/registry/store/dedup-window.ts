@@ -14,7 +14,7 @@ const FIRST_CAPACITY = 8;
 const RESULT_BYTES = 96;
 /** The assumed size of a lock holder in a result, or of the result of one operation. */
 const PART_BYTES = 16;
-/** A larger ring is replaced once it is mostly empty. */
+/** A ring with more slots than this is shrunk once it is mostly empty. */
 const IDLE_CAPACITY = 64;
 /** The heap for each sequence number above the floor, including the ring's spare slots. */
 const SLOT_HEAP_BYTES = 64;
@@ -54,7 +54,7 @@ export class DedupWindow {
   #bytes = 0;
   /** The number of results, including the parts of transaction results; see `countKept`. */
   #parts = 0;
-  /** A snapshot reads this window, so the next change must be made to a copy. */
+  /** True if a snapshot reads this window, so that the next change must be made to a copy. */
   shared = false;
 
   get floor(): number {
@@ -66,7 +66,7 @@ export class DedupWindow {
     return this.#bytes;
   }
 
-  /** What the window takes of the heap. It is the same on a replica that restored it. */
+  /** The window's estimated heap size in bytes. It is the same on a replica that restored it. */
   get heapBytes(): number {
     return (
       heapOfResults(this.#bytes, this.#parts) + SLOT_HEAP_BYTES * (this.#highest - this.#floor)
@@ -83,8 +83,8 @@ export class DedupWindow {
     copy.#highest = this.#highest;
     copy.#bytes = this.#bytes;
     copy.#parts = this.#parts;
-    // These references are counted again and never released, because this window does not report
-    // when the snapshot is done with the results.
+    // Count the copy's references too. The original's are never released, because nothing reports
+    // when the snapshot is done with its results.
     for (const [, result] of this.results()) countKept(result, 1);
     return copy;
   }
@@ -107,7 +107,11 @@ export class DedupWindow {
     if (this.#ring.length > 4 * used) this.#resize(acknowledged + used);
   }
 
-  /** Clients recognize a full window by its limits; older ones read them from these messages. */
+  /**
+   * Returns whether a sequence number is new, has a cached result, or is rejected. Clients
+   * recognize a full window by the limit in the error's fields, and older clients by the message
+   * text.
+   */
   classify(sequence: number, limits: RegistryLimits): Verdict {
     if (sequence <= this.#floor) {
       const message = `sequence ${sequence} was acknowledged (all up to ${this.#floor} are)`;
@@ -221,8 +225,8 @@ function count(record: KeyRecord | undefined, by: 1 | -1): void {
 }
 
 /**
- * The size depends only on the contents, so that it is the same on a replica that restored the
- * result from a snapshot.
+ * Returns a result's size for `maxWindowBytes`. It depends only on the contents, so that it is the
+ * same on a replica that restored the result from a snapshot.
  */
 function costOf(result: RegistryResult): number {
   switch (result.type) {

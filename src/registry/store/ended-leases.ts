@@ -11,8 +11,9 @@ export interface EndedLease {
 const SLACK = 1024;
 
 /**
- * The ids of ended leases whose keys are still in history. A record names only its session, so this
- * table gives it its lease id. Entries above the compact revision are replicated state.
+ * The lease ids of ended sessions whose keys are still in history. A record stores only a session
+ * id, so reads of history look up its lease id here. Entries above the compact revision are
+ * replicated state.
  */
 export class EndedLeases {
   readonly #ids = new Map<SessionId, LeaseId>();

@@ -17,7 +17,7 @@ interface EndedSession extends Pick<
 > {
   readonly endedAt: number;
   readonly why: SessionEnd;
-  /** See `EndedSessions.add`. */
+  /** The revision that the session's end created, or the latest one if it changed no key. */
   readonly revision: Revision;
 }
 
@@ -37,7 +37,10 @@ export class EndedSessions {
   /** Sessions that ended up to this revision may be missing. */
   knownAfter = 0 as Revision;
 
-  /** `revision` is the revision that the session's end made, or the latest if it changed no key. */
+  /**
+   * Remembers an ended session. `revision` is the one that its end created, or the latest one if it
+   * changed no key.
+   */
   add(session: Session, why: SessionEnd, revision: Revision, time: number): void {
     const { id, ttlMs, label, metadata, openedAt, openedAfter, trapExits, lease, owner } = session;
     const fields = { id, ttlMs, label, metadata, openedAt, openedAfter, trapExits, lease, owner };

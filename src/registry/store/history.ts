@@ -5,12 +5,14 @@ import type { ByteString, Revision } from '../schema/basics.ts';
 
 /** How many removed revisions may stay at the front of the array before it is shifted. */
 const SLACK = 1024;
-/** Sending a revision with this many changes to watches takes a while. */
+/**
+ * `slice` stops after a revision with this many changes, since sending it to watches takes a while.
+ */
 const MANY_CHANGES = 512;
 /** Revisions with more changes than this are sent to watches in parts. */
 const MAX_CHANGES = 4096;
 const CHANGES_PER_PART = 2048;
-/** One call of `since` looks at no further revision once it has looked at this many changes. */
+/** One call of `since` starts no further revision once it has scanned this many changes. */
 const MAX_SCANNED = 16_384;
 
 export type EventsSince =
@@ -23,7 +25,9 @@ export type EventsSince =
       readonly events: readonly RevisionEvents[];
       readonly next: Revision;
       readonly scanned: number;
-      /** Revision `next` was read up to this change, and `events` has a part of it. */
+      /**
+       * Set if `events` holds only part of revision `next`: the index of its first unread change.
+       */
       readonly resumeAt?: number;
     }
   /** History begins after `compactRevision`. */
@@ -39,7 +43,7 @@ export function changeCount(changes: Changes): number {
   return 'version' in changes ? 1 : changes.length;
 }
 
-/** `position` is from 0 to below the count. */
+/** Returns the change at `position`, which must be below `changeCount(changes)`. */
 export function changeAt(changes: Changes, position: number): KeyVersion {
   return 'version' in changes ? changes : changes[position]!;
 }
@@ -81,7 +85,7 @@ export class History {
     this.#last = revision;
   }
 
-  /** Undefined when the revision was removed or is in the future. */
+  /** Returns a revision's changes; undefined if it was removed or is in the future. */
   at(revision: number): Changes | undefined {
     const position = this.#items.length - 1 - (this.#last - revision);
     return position < this.#head ? undefined : this.#items[position];
@@ -115,7 +119,9 @@ export class History {
     return events;
   }
 
-  /** A kept revision in parts, if it has too many changes for `slice`. */
+  /**
+   * Returns a revision's events in parts, if it has too many changes for `slice`; else undefined.
+   */
   large(revision: number): Iterator<RevisionEvents> | undefined {
     const changes = this.at(revision);
     if (changes === undefined || 'version' in changes) return undefined;

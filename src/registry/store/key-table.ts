@@ -9,8 +9,8 @@ const BUCKET_BITS = 3;
 const BUCKET = 1 << BUCKET_BITS;
 
 /**
- * Restored keys wait until their shard has this many, or until it is searched. Adding them together
- * takes half the time, since the shard then fits into the processor's cache.
+ * During a restore, keys are buffered until their shard has this many, or until it is searched.
+ * Adding them in one batch takes half the time, since the shard then stays in the CPU cache.
  */
 const LOADED_TOGETHER = 1024;
 
@@ -18,16 +18,17 @@ type Item = KeyEntry | PackedKey;
 type Packed = Pick<PackedKeys, 'keyAt' | 'unpack'>;
 
 /**
- * Finds entries by their keys. Each key belongs to one small bucket, chosen by its hash.
+ * A hash table from keys to entries. Each key belongs to one small bucket, chosen by its hash.
  * Entries that do not fit into their bucket go to a `Map`. These are few, unless a client chooses
  * keys by their hashes.
  *
- * With `Map`s alone, a snapshot of a million keys took 30% longer to restore: each key then needs a
- * string.
+ * With `Map`s alone, a snapshot of a million keys took 30% longer to restore, because every key
+ * then needs a string.
  */
 export class KeyTable {
   /**
-   * Many small tables grow one at a time. A single large one would delay heartbeats while it grows.
+   * The table is sharded so that each resize is short. Resizing one large table would delay
+   * heartbeats.
    */
   readonly #shards: readonly Shard[];
   #size = 0;
@@ -36,7 +37,7 @@ export class KeyTable {
     this.#shards = Array.from({ length: SHARDS }, () => new Shard(packed));
   }
 
-  /** Counts also deleted keys that history still holds. */
+  /** The number of keys, including deleted keys that history still holds. */
   get size(): number {
     return this.#size;
   }
@@ -155,7 +156,7 @@ class Shard {
     return (typeof item === 'number' ? this.#packed.keyAt(item) : item.key) === key;
   }
 
-  /** Returns false when the bucket is full. */
+  /** Stores an item in a free slot of its bucket. Returns false if the bucket is full. */
   #put(hash: number, item: Item): boolean {
     const hashes = this.#hashes;
     let slot = this.#bucketOf(hash);

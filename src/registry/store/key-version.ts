@@ -21,7 +21,7 @@ const MAX_STRING_VALUE = 256;
 
 /** A piece of memory that many values share. */
 export interface Slab {
-  /** Empty once a new slab has taken over the memory. */
+  /** The slab's memory. Set to an empty array once a new slab reuses that memory. */
   bytes: Uint8Array;
   used: number;
   /** Bytes of values that a read of a retained revision may still need. */
@@ -31,8 +31,7 @@ export interface Slab {
   /** The number of values whose change is still in history. */
   inHistory: number;
   /**
-   * Versions that have their values here, and are still the latest although their change has left
-   * history.
+   * The versions with values in this slab that were still current when their change left history.
    */
   readonly settled: KeyVersion[];
   /** Creates versions for the keys that are packed here; see `PackedKeys`. */
@@ -41,7 +40,7 @@ export interface Slab {
 
 /** A piece of memory with slots of one size; see `ValuePages`. */
 export class Page {
-  /** Empty once the page has no values. */
+  /** The page's memory. Set to an empty array once the page has no values. */
   bytes: Uint8Array;
   /** The version of each slot in use. */
   readonly versions: KeyVersion[] = [];
@@ -84,7 +83,7 @@ export function storeValue(value: Uint8Array): StoredValue {
   return copy;
 }
 
-/** Returns a view if the value has bytes in memory; it must not be changed. */
+/** Returns a stored value as bytes. The result may be a view of the store: do not change it. */
 export function bytesOf(stored: StoredValue): Uint8Array {
   if (typeof stored === 'string') return byteStringToBytes(stored);
   if (stored instanceof Uint8Array) return stored;
@@ -105,7 +104,8 @@ function writeStored(writer: ByteWriter, stored: StoredValue): void {
 }
 
 /**
- * Compares byte by byte in place. Making strings of many large values at once could fill the heap.
+ * Compares two values byte by byte, in place. Converting many large values to strings for a sort
+ * could fill the heap.
  */
 export function compareStored(a: StoredValue, b: StoredValue): number {
   if (typeof a === 'string' && typeof b === 'string') return a < b ? -1 : Number(a > b);
@@ -144,18 +144,18 @@ export function sessionOf(actor: Actor): SessionId {
 }
 
 /**
- * One version of one key, linked to the previous one. `version` 0 marks a deletion. There is a
- * version for every change in history, which holds nothing else of the change.
+ * One version of one key, linked to the previous one. `version` 0 marks a deletion. History
+ * consists of these objects, one for each change.
  */
 export class KeyVersion implements ValueWritingRecord {
   key: ByteString = '';
   /**
-   * The value, or the slab or page that holds it from `#from` on. This avoids an object for each
-   * such value.
+   * The value itself, or the slab or page that holds it at offset `#from`. This saves a `SlabValue`
+   * object per version.
    */
   #held: ByteString | Uint8Array | Slab | Page = '';
   #from = 0;
-  /** In bytes. */
+  /** The value's length in bytes. */
   valueLength = 0;
   createRevision: Revision = 0 as Revision;
   modRevision: Revision = 0 as Revision;

@@ -4,7 +4,9 @@ import type { ClockStep } from '../schema/clock-steps.ts';
 /** The first level whose log records dates, and whose snapshots keep them. */
 export const DATED_LEVEL = 3;
 
-/** A smaller difference, in ms, between the clocks of two leaders changes no date. */
+/**
+ * A leader's clock offset that differs from the last one by at most this many ms is not recorded.
+ */
 const TOLERANCE_MS = 50;
 /** If the clock is set back, earlier spans that were more than this far ahead are discarded. */
 const FAR_AHEAD_MS = 24 * 3_600_000;
@@ -40,7 +42,7 @@ export class LeaderDates {
     return this.#spans.at(-1)?.origin ?? 0;
   }
 
-  /** To be called at the same log position on every replica. */
+  /** Records a leader's clock offset. Every replica must call this at the same log position. */
   note({ from, origin }: DatedSpan): void {
     const right = this.#spans.findLastIndex((span) => span.origin <= origin + FAR_AHEAD_MS);
     const kept = right === -1 ? this.#spans : this.#spans.slice(0, right + 1);

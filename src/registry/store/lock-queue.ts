@@ -3,7 +3,7 @@ import { SmallMap } from './small-map.ts';
 import type { FencingToken, LockHolder, LockTerms } from '../schema/types.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
-/** One session's place in a lock's queue. */
+/** One session's entry in a lock's queue (its "place"), as a holder or a waiter. */
 export interface QueuePlace extends LockHolder {
   readonly entry: KeyEntry;
   readonly terms: LockTerms;
@@ -14,19 +14,19 @@ export function placeOf(entry: KeyEntry, session: SessionId, terms: LockTerms): 
 }
 
 /**
- * The queue of one lock, strictly first come, first served. A place is granted when all places
+ * The queue of one lock, strictly first come, first served. An entry is granted when all entries
  * before it are granted and it is compatible with them. So tokens grow from grant to grant, a
  * waiting writer blocks later readers, and a request for many permits is not overtaken by later,
- * smaller ones. A granted place stays granted until it leaves.
+ * smaller ones. A granted entry stays granted until it leaves.
  */
 export class LockQueue {
   /** The lock's name. It is called `key` because `OrderedIndex` sorts by that. */
   readonly key: ByteString;
-  /** The store entries of all places, including past ones while history holds them. */
+  /** The stored keys of all queue entries, including removed ones while history holds them. */
   readonly entries: Set<KeyEntry> = new Set();
   /**
-   * Places that hold the lock and places that wait. Both are in the order of `createRevision`,
-   * because a new place always has the highest.
+   * The lock's holders and its waiters. Both are in the order of `createRevision`, because a new
+   * entry always has the highest.
    */
   readonly granted: SmallMap<SessionId, QueuePlace> = new SmallMap();
   readonly waiting: Map<SessionId, QueuePlace> = new Map();
@@ -37,7 +37,7 @@ export class LockQueue {
     this.key = name;
   }
 
-  /** The oldest granted place. */
+  /** The holder that has been in the queue longest. */
   get first(): QueuePlace | undefined {
     return this.granted.oldest;
   }
@@ -54,18 +54,18 @@ export class LockQueue {
     return this.granted.get(session) ?? this.waiting.get(session);
   }
 
-  /** All places in order. */
+  /** Yields all queue entries in order: holders, then waiters. */
   *places(): Generator<QueuePlace> {
     yield* this.granted.values();
     yield* this.waiting.values();
   }
 
-  /** Whether a new place with these terms would be granted at once. */
+  /** Whether a new request with these terms would be granted at once. */
   admits(terms: LockTerms): boolean {
     return this.waiting.size === 0 && this.#goesWithHolders(terms);
   }
 
-  /** Returns whether the place is granted at once. */
+  /** Appends an entry to the queue, and returns whether it gets the lock at once. */
   join(place: QueuePlace): boolean {
     const isGranted = this.admits(place.terms);
     if (isGranted) this.#grant(place);
@@ -73,7 +73,9 @@ export class LockQueue {
     return isGranted;
   }
 
-  /** Removes a session's place. Calls `decided` with it, and with each newly granted place. */
+  /**
+   * Removes a session's queue entry. Calls `decided` with it, and with each newly granted entry.
+   */
   leave(session: SessionId, decided: (place: QueuePlace) => void): void {
     const place = this.find(session);
     if (place === undefined) return;
@@ -83,7 +85,9 @@ export class LockQueue {
     this.#grantMore(decided);
   }
 
-  /** Sorts the queue after places were loaded in another order than that of joining. */
+  /**
+   * Sorts the queue by token and recomputes its holders, after entries were loaded out of order.
+   */
   restoreOrder(): void {
     const places = [...this.places()].toSorted((a, b) => a.token - b.token);
     this.granted.clear();
@@ -103,7 +107,7 @@ export class LockQueue {
     this.permits += place.terms.permits;
   }
 
-  /** Grants waiting places in order, up to the first that must keep waiting. */
+  /** Grants the lock to waiters in order, up to the first that must keep waiting. */
   #grantMore(decided: (place: QueuePlace) => void): void {
     for (const place of this.waiting.values()) {
       if (!this.#goesWithHolders(place.terms)) return;

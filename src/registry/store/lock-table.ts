@@ -16,29 +16,30 @@ import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
 
 /**
  * Finds the queue of each lock, so that a write can look up the holder in constant time. This index
- * is derived from the keys of places and is never stored.
+ * is derived from the keys of lock queue entries, and is never stored.
  */
 export class LockTable {
   /**
-   * Up to this revision, client keys that look like a `queueKey` are places. Level 2 moved places
-   * to reserved keys, and since then clients may use all other keys.
+   * The revision at which level 2 moved lock queue entries to reserved keys; `Infinity` at level 1.
+   * Up to it, client keys that look like a `queueKey` are queue entries. After it, they are
+   * ordinary keys.
    */
   movedAt: number = Infinity;
   /** The number of locks with at least one holder. */
   held = 0;
-  /** The number of waiting places, over all locks. */
+  /** The number of waiters, over all locks. */
   waiting = 0;
-  /** Called with each place that is granted or removed. */
+  /** Called with each queue entry that is granted or removed. */
   onDecided: (place: QueuePlace) => void = () => undefined;
   readonly #queues: Map<ByteString, LockQueue> = new Map();
   readonly #byName = new OrderedIndex<LockQueue>();
 
-  /** The key of a session's place in the queue of the lock `name`. */
+  /** The stored key of a session's entry in the queue of the lock `name`. */
   keyOf(name: ByteString, session: SessionId): ByteString {
     return this.movedAt === Infinity ? queueKey(name, session) : placeKey(name, session);
   }
 
-  /** Whether a version belongs to a place in a queue. It may be the deletion of one. */
+  /** Whether a version belongs to a lock queue entry. It may be that entry's tombstone. */
   isPlace({ key, modRevision }: KeyVersion): boolean {
     return isPlaceKey(key) || (modRevision <= this.movedAt && hasQueueShape(key));
   }
@@ -66,7 +67,7 @@ export class LockTable {
     return oldest?.mode === 'exclusive' ? oldest.holder : undefined;
   }
 
-  /** The granted place that a store entry represents; undefined for any other entry. */
+  /** Returns the queue entry that a stored key represents, if that entry holds its lock. */
   heldPlace(entry: KeyEntry): QueuePlace | undefined {
     if (!this.isPlace(entry.latest)) return undefined;
     return this.queue(lockOfPlace(entry.key))?.granted.get(sessionOfPlace(entry.key));
@@ -80,12 +81,14 @@ export class LockTable {
     this.#byName.scan(start, visit);
   }
 
-  /** All places, granted or waiting. */
+  /** Yields the holders and waiters of all locks. */
   *places(): Generator<QueuePlace> {
     for (const queue of this.#queues.values()) yield* queue.places();
   }
 
-  /** To be called when the store gets an entry for the key of a place. */
+  /**
+   * Registers a lock queue entry's key with its queue. The store calls this when it adds the key.
+   */
   track(entry: KeyEntry): void {
     const name = lockOfPlace(entry.key);
     let queue = this.#queues.get(name);
@@ -97,7 +100,9 @@ export class LockTable {
     queue.entries.add(entry);
   }
 
-  /** To be called when the store discards a deleted key. Returns whether the key was a place. */
+  /**
+   * Unregisters a deleted key that the store discards. Returns whether it was a lock queue entry.
+   */
   untrack(entry: KeyEntry): boolean {
     if (!mayBePlace(entry.key)) return false;
     const name = lockOfPlace(entry.key);
@@ -132,7 +137,7 @@ export class LockTable {
     this.waiting += sign * waiting.size;
   }
 
-  /** Sorts the queues after places were loaded in another order than that of joining. */
+  /** Sorts all queues by token, after their entries were loaded out of order. */
   restoreOrder(): void {
     for (const queue of this.#queues.values()) {
       this.#count(queue, -1);

@@ -6,7 +6,7 @@ import type { LockTerms } from '../schema/types.ts';
 /** Exclusive, without lock-delay: the terms of a put with `lock`. */
 export const EXCLUSIVE: LockTerms = { mode: 'exclusive', permits: 0, limit: 0, delayMs: 0 };
 
-/** The value of a place's record: its terms, then the metadata. */
+/** Encodes the stored value of a lock queue entry: its terms, then the metadata. */
 export function storeTerms(terms: LockTerms, metadata: Uint8Array): StoredValue {
   const { mode, permits, limit, delayMs } = terms;
   const isPlain = mode === 'exclusive' && permits === 0 && limit === 0 && delayMs === 0;

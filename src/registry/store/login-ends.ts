@@ -16,7 +16,7 @@ interface DatedRights {
 
 export interface LoginEnd {
   readonly id: number;
-  /** Ms since 1970; `Infinity` while the log has no dates. */
+  /** The expiry date in ms since 1970; `Infinity` while the log has no dates. */
   readonly date: number;
   /** The cluster time at which the login expires, according to the latest recorded date. */
   readonly time: number;
@@ -29,9 +29,9 @@ interface SortedEnds {
 }
 
 /**
- * The end date of a login that was created at the cluster time `createdAt`. A later `createdAt`
- * gives a date that is later by the outages in between. Undefined if the login has no end, or no
- * dates are recorded.
+ * Converts a login's end from cluster time to a date, by the clock offset at the cluster time
+ * `createdAt`. If `createdAt` is too late, the date is too late by the leaderless time in between.
+ * Undefined if the login has no end, or no dates are recorded.
  */
 export function endDateOf(
   { endsAt }: Login,
@@ -44,8 +44,9 @@ export function endDateOf(
 }
 
 /**
- * Not part of the replicated state, so `apply` must never depend on it. Level 3 has no format for
- * end dates, so there a replica knows a login's exact date only if it applied the login's creation.
+ * This replica's view of when logins expire. It is not part of the replicated state, so `apply`
+ * must never depend on it. Level 3 cannot store end dates, so there a replica knows a login's exact
+ * date only if it applied the login's creation.
  */
 export class LoginEnds {
   readonly #state: DatedRights;
@@ -57,7 +58,9 @@ export class LoginEnds {
     this.#state = state;
   }
 
-  /** Ms since 1970; `Infinity` for a login that has no end or does not exist. */
+  /**
+   * Returns a login's expiry date in ms since 1970; `Infinity` if it has none or does not exist.
+   */
   dateOf(id: number): number {
     const { rights, dates } = this.#state;
     const login = rights.records.logins.get(id);
@@ -100,7 +103,10 @@ export class LoginEnds {
     this.#sorted = undefined;
   }
 
-  /** Takes over the dates of `before`, whose state a snapshot has replaced. No end moves later. */
+  /**
+   * Keeps the dates that were known before a snapshot restore, where they are earlier, so that a
+   * restore never extends a login.
+   */
   inherit(before: LoginEnds): void {
     for (const [id, date] of this.#unstored) {
       this.#unstored.set(id, Math.min(date, before.dateOf(id)));

@@ -31,14 +31,14 @@ export const RECORD_OVERHEAD_BYTES = 24;
 export interface KeyDraft {
   readonly key: ByteString;
   readonly stored: StoredValue;
-  /** The owner; 0 for none. */
+  /** The session that owns the key; 0 for none. */
   readonly session: SessionId;
   readonly expiresAt: number | undefined;
   readonly node: ByteString;
 }
 
 interface ChangeListener {
-  /** `version` is now the latest of `entry`; its revision is still pending. */
+  /** Called when `version` has become the latest of `entry`; its revision is still pending. */
   changed(entry: KeyEntry, version: KeyVersion): void;
 }
 
@@ -157,7 +157,7 @@ export class MvccStore {
     this.#index.scanCounted(start, end, visit);
   }
 
-  /** Passes the entries of a range to `visit` from the last; `isLive` as in `scanLive`. */
+  /** Passes a range's entries to `visit` in reverse order. `isLive` skips most deleted entries. */
   scanBackwards(range: KeyRange, isLive: boolean, visit: (entry: KeyEntry) => boolean): void {
     this.#index.scanBackwards(range.start, range.end, isLive, visit);
   }
@@ -277,7 +277,7 @@ export class MvccStore {
     const { key, value } = record;
     this.#table.load(key, packed);
     this.#index.appendPacked(key, packed);
-    // Counted like an entry, since any use of the key creates one.
+    // A packed key's memory is counted as if it had an entry, since any use of it creates one.
     for (const usage of [this.memory, this.memory.live]) {
       usage.version({ key, valueLength: value.length }, 1);
       usage.entry(1);
@@ -295,14 +295,15 @@ export class MvccStore {
   /** Adds a change from a snapshot's history as part of the pending revision. */
   replay(record: KeyRecord, cause: KeyEvent['cause']): void {
     const entry = this.#table.get(record.key);
-    // As in `remove`, the reason of a deletion has its own memory: `forget` drops no value.
+    // As in `remove`, a tombstone's value (the reason) is kept outside the slabs, because `forget`
+    // frees no slab memory.
     const stored = record.version === 0 ? undefined : this.values.store(record.value);
     this.#install(entry, copyVersion(record, this.nodeNames, stored, entry?.latest, cause));
   }
 
   /** Removes the entry of a deleted key that no read can find any more. */
   forget(entry: KeyEntry): void {
-    // The index first: it may have to look up the entry in the table.
+    // Remove from the index first, because it may have to look up the entry in the table.
     this.#index.remove(entry.key);
     this.#table.delete(entry.key);
     this.memory.version(entry.latest, -1);

@@ -4,7 +4,7 @@ import type { ByteString } from '../schema/basics.ts';
 /** Ranges of names, merged and in order, so that a look-up is one binary search. */
 export class NameRanges {
   readonly #starts: ByteString[] = [];
-  /** Undefined for a range without an end, which is the last one. */
+  /** The exclusive end of each range. Only the last may be undefined, which means unbounded. */
   readonly #ends: (ByteString | undefined)[] = [];
 
   /** `ranges` may overlap, and be in any order. */

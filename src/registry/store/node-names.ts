@@ -1,6 +1,6 @@
 import type { ByteString } from '../schema/basics.ts';
 
-/** Clusters have few nodes. The collected names are dropped when there are more than this. */
+/** The table of interned names is cleared at this size, which real clusters rarely reach. */
 const MAX_NAMES = 256;
 
 /** Interns node names, so that all records written through one node share a string. */

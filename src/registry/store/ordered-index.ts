@@ -12,8 +12,8 @@ const MERGE_BELOW = MAX_CHUNK / 2;
 export interface PackedItems<T> {
   keyAt(packed: number): ByteString;
   /**
-   * False once the item was made, even if the index still has its number. A packed item is always
-   * counted.
+   * Whether the item is still only a placeholder. False once it was created, even if the index
+   * still holds its number. `count` always includes packed items.
    */
   isPacked(packed: number): boolean;
   itemAt(packed: number): T;
@@ -40,7 +40,7 @@ interface Keyed {
  * of items.
  */
 export class OrderedIndex<T extends Keyed> {
-  /** No chunk is empty. */
+  /** The items or their placeholders, in sorted chunks. No chunk is empty. */
   readonly #chunks: (T | number)[][] = [];
   /** For each chunk a key that is at most its first, and above the last key of the chunk before. */
   readonly #lows: ByteString[] = [];
@@ -193,7 +193,7 @@ export class OrderedIndex<T extends Keyed> {
     }
   }
 
-  /** To be called when an item begins (1) or ceases (-1) to be counted. */
+  /** Updates the counts after `counted` has become true (1) or false (-1) for an item. */
   recount(key: ByteString, by: 1 | -1): void {
     this.#counts[this.#chunkOf(key)]! += by;
   }
@@ -233,7 +233,9 @@ export class OrderedIndex<T extends Keyed> {
     return this.#counted(item) ? 1 : 0;
   }
 
-  /** The index of the last chunk whose low is not above `key`; -1 when there is none. */
+  /**
+   * The index of the last chunk whose bound in `#lows` is not above `key`; -1 when there is none.
+   */
   #chunkOf(key: ByteString): number {
     const lows = this.#lows;
     let from = 0;

@@ -19,7 +19,7 @@ const MAX_RECORD_BYTES = 2 * MAX_SLAB_VALUE;
 /** The most keys in a slab: a command may have to wait while all of them are unpacked. */
 const MAX_KEYS = 1024;
 
-/** The byte before each record. */
+/** The values of the flag byte before each record, which shows whether the key is still packed. */
 const UNPACKED = 0;
 const PACKED = 1;
 
@@ -129,8 +129,9 @@ export class PackedKeys {
 }
 
 /**
- * Whether only the table and the index of keys refer to the record. Slabs are emptied when their
- * values are gone, so they must have some.
+ * Whether a record can stay packed: only `KeyTable` and `OrderedIndex` may refer to it, so it has
+ * no session, TTL or special key. Its value must not be empty, because slabs are freed by counting
+ * their value bytes.
  */
 function mayBePacked({ key, value, session, expiresAt }: KeyRecord): boolean {
   const isPlain = session === 0 && expiresAt === undefined && !isReserved(key) && !mayBePlace(key);

@@ -101,8 +101,8 @@ export class QuotaTallies {
 }
 
 /**
- * The tally with the longest prefix of `key`. `before` has the last prefix that does not sort after
- * the key, so it begins with every prefix of the key.
+ * Returns the tally with the longest prefix of `key`. `before` is the last tally whose prefix does
+ * not sort after the key, so the result is `before` or a tally that encloses it.
  */
 function covering(before: Tally | undefined, key: ByteString): Tally | undefined {
   let tally = before;

@@ -9,8 +9,8 @@ export interface MapTally {
 const NONE: MapTally = { entries: 0, openers: 0 };
 
 /**
- * Counts the entries and openers of each map, so that neither the limit nor the end of a session
- * has to count them. Derived from the keys, never stored.
+ * Counts each map's entries and the sessions that have it open, so that checking `maxMapEntries` or
+ * ending a session needs no scan. Derived from the keys, never stored.
  */
 export class MapTallies {
   readonly #tallies = new Map<ByteString, MapTally>();
@@ -19,7 +19,7 @@ export class MapTallies {
     return this.#tallies.get(map) ?? NONE;
   }
 
-  /** To be called when a reserved key was added (1) or deleted (-1). */
+  /** Updates the counts after a reserved key was added (1) or deleted (-1). */
   changed(key: ByteString, by: 1 | -1): void {
     const kind = reservedKind(key);
     if (kind !== 'mapEntry' && kind !== 'opener') return;
@@ -48,7 +48,7 @@ export class RecordCounts {
     return this.#counts.get(name) ?? 0;
   }
 
-  /** To be called when a reserved key was added (1) or deleted (-1). */
+  /** Updates the counts after a reserved key was added (1) or deleted (-1). */
   changed(key: ByteString, by: 1 | -1): void {
     const kind = reservedKind(key);
     if (kind === undefined || !this.#kinds.includes(kind)) return;

@@ -47,16 +47,19 @@ type OwnerOf = (session: SessionId) => number | undefined;
  */
 export class Rights {
   readonly records: RightsRecords;
-  /** Guests have all permissions, so nothing is denied. */
+  /** Whether access is open: anonymous clients have the role `root`, so nothing is denied. */
   readonly isOpen: boolean;
   readonly #ownerOf: OwnerOf;
-  /** A cache by user id, filled on first use. */
+  /** Each user's combined permissions by user id, cached on first use. */
   readonly #accesses: Map<number, Access>;
-  /** The next three are computed on first use. */
+  /** This index, `#certificates` and `#known` are computed on first use. */
   #usersByName: NameIndex<User> | undefined;
   #certificates: NameIndex<Login> | undefined;
   #known: Size | undefined;
-  /** A cache: a command makes several checks, and usually has the login of the previous command. */
+  /**
+   * Caches the last login lookup: a command makes several checks, and usually has the same login as
+   * the previous command.
+   */
   #lastHolder: Holder | undefined = undefined;
 
   constructor(ownerOf: OwnerOf, records: RightsRecords = INITIAL, accesses?: Map<number, Access>) {
@@ -98,22 +101,28 @@ export class Rights {
     }
   }
 
-  /** A quota shows how many keys are under its prefix, so it needs permission to read them all. */
+  /**
+   * Whether a login may see a quota. Its usage reveals how many keys are under the prefix, so the
+   * login must be allowed to read them all.
+   */
   seesQuota(login: number, prefix: ByteString): boolean {
     const [start, end] = [prefix === '' ? FIRST_CLIENT_KEY : prefix, prefixEnd(prefix)];
     return this.may(login, { type: 'names', kind: 'keys', verb: 'read', start, end });
   }
 
   /**
-   * Like `may` for one client key, with authentication enabled. Puts and gets try this first:
-   * listing their required permissions made puts a fifth slower in the state machine, and gets a
-   * third.
+   * A fast path of `may` for one client key, with authentication enabled. Puts and gets try this
+   * first: building their lists of required permissions made puts a fifth slower in the state
+   * machine, and gets a third.
    */
   mayUseKey(login: number, verb: 'read' | 'write', key: ByteString): boolean {
     return this.#holderOf(login)?.access.allowsKey(verb, key) === true;
   }
 
-  /** A session that is not open passes, so that the command itself reports it as ended. */
+  /**
+   * Whether the user owns the session. Also true if it is not open, so that the command itself
+   * reports it as ended.
+   */
   #isOwn(user: number, session: SessionId): boolean {
     const owner = this.#ownerOf(session);
     return owner === undefined || owner === user;
@@ -147,7 +156,7 @@ export class Rights {
     return id === ROOT.id ? ROOT : this.records.roles.get(id);
   }
 
-  /** Accepts both Unicode forms of a name, so `apply` must not use it. */
+  /** Finds a user by name. It accepts both Unicode forms of a name, so `apply` must not use it. */
   userNamed(name: ByteString): User | undefined {
     this.#usersByName ??= new NameIndex(
       Array.from(this.records.users.values(), (one) => [one.name, one] as const),
@@ -167,7 +176,10 @@ export class Rights {
     return this.#certificates.find(name);
   }
 
-  /** Whether guests, or a login that never expires, are admins. Prevents a permanent lockout. */
+  /**
+   * Whether permissions can still be changed: guests or a login without expiry have `admin`.
+   * Checked to prevent a permanent lockout.
+   */
   get canChange(): boolean {
     const { guest, logins, users } = this.records;
     const isAdmin = (role: number): boolean => this.role(role)!.powers.includes('admin');

@@ -58,7 +58,10 @@ export class Session implements SessionFields {
   readonly keys: KeyEntry[] = [];
   /** How many of these keys are edges or notices. */
   edges = 0;
-  /** The last revision in which it lost a key. Replicas agree on it above the compact revision. */
+  /**
+   * The last revision in which the session lost a key. Replicas agree on it only if it is above the
+   * compact revision.
+   */
   releasedAt = 0;
 
   constructor(fields: SessionFields) {
@@ -159,7 +162,9 @@ export class SessionTable {
     else this.#owned.set(user, count);
   }
 
-  /** The session with this lease id. A chosen id takes precedence over another's derived id. */
+  /**
+   * The session with this lease id. A client-chosen id takes precedence over an equal derived id.
+   */
   withLease(lease: LeaseId): Session | undefined {
     const chosen = this.#byLease.get(lease);
     if (chosen !== undefined) return chosen;
@@ -173,8 +178,8 @@ export class SessionTable {
   }
 
   /**
-   * The lease id of a session. `NO_LEASE` for none, for one that has ended, and while another
-   * session has chosen its id.
+   * The lease id of a session. `NO_LEASE` if the session is not open, or while another session has
+   * chosen the id that would be derived for this one.
    */
   leaseOf(id: SessionId): LeaseId {
     const session = this.#sessions.get(id);

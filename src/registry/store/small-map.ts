@@ -1,7 +1,7 @@
 /**
- * A map that mostly holds one entry or none, such as the holders of a lock. It makes a `Map` only
- * for further entries, because a `Map` that is emptied again and again builds new tables: see
- * `IdTable`.
+ * A map that mostly holds one entry or none, such as the holders of a lock. It creates a `Map` only
+ * for further entries, because V8 keeps allocating new tables for a `Map` that is repeatedly
+ * emptied; see `IdTable`.
  */
 export class SmallMap<K, V> {
   /** The oldest entry, unless that is in `#more`. */

@@ -46,14 +46,14 @@ class Usage {
  * `apply` depends on them. So changing the figures in this file needs a new level.
  */
 export class StateMemory extends Usage {
-  /** The keys that exist, and the sessions. */
+  /** The memory of the live keys and the open sessions. */
   readonly live: Usage = new Usage();
   /** Replaced and deleted versions that are not compacted, and the records of their deletion. */
   readonly history: Usage = new Usage();
   /** The heap of the results that sessions cache for retries. */
   resultBytes = 0;
 
-  /** `version` is the latest of its key now. `before` was live until then. */
+  /** Accounts for a new latest `version`, which replaces the live version `before`, if any. */
   replaced(before: KeyVersion | undefined, version: KeyVersion): void {
     this.version(version, 1);
     if (before !== undefined) this.live.version(before, -1);
@@ -61,7 +61,7 @@ export class StateMemory extends Usage {
     this.#inHistory(before, version, 1);
   }
 
-  /** The change that made this version has left the readable history. */
+  /** Subtracts a change from `history`, once the change that made `version` is compacted. */
   compacted(version: KeyVersion): void {
     const { previous } = version;
     this.#inHistory(previous?.deleted === false ? previous : undefined, version, -1);

@@ -8,8 +8,9 @@ export const MAX_PAGE_VALUE: number = 16 * 1024;
 /** Slot sizes are multiples of this. A separate array for a value would have more overhead. */
 const SLOT_STEP = 256;
 /**
- * The first pages of a state are ordinary arrays. V8 counts those towards a major collection, which
- * frees the pages of states that restores have replaced. It may take several restores to start one.
+ * This many pages are ordinary `ArrayBuffer`s; later ones are `SharedArrayBuffer`s. V8 counts only
+ * ordinary ones towards a major garbage collection, which is needed to free the pages of a state
+ * that a restore has replaced. It may take several restores to trigger one.
  */
 const ORDINARY_PAGES = (80 * MIB) / PAGE_BYTES;
 
@@ -71,7 +72,7 @@ export class ValuePages {
     if (lastPage.versions.length > 0) return;
     pages.pop();
     this.#spare.push(new WeakRef(lastPage.bytes));
-    // A leftover reference to the page must not find other values there.
+    // Detach the memory, so that a stale reference to the page cannot read other values.
     lastPage.bytes = NOTHING;
   }
 

@@ -49,7 +49,9 @@ export class ValueSlabs {
   #old = newSlab(NOTHING);
   #packing = newSlab(NOTHING);
 
-  /** Call `added` with the value's version before the next value is stored. */
+  /**
+   * Copies a value into a slab or page. Call `added` with its version before storing another value.
+   */
   store(value: Uint8Array): StoredValue {
     if (!fitsSlab(value)) return this.#storeApart(value);
     if (this.#recent.used + value.length > this.#recent.bytes.length) {
@@ -61,7 +63,9 @@ export class ValueSlabs {
     return copyInto(this.#recent, value);
   }
 
-  /** Copies the value of a version whose change is not in history. */
+  /**
+   * Moves the value of a version whose change has left history to the memory for long-lived values.
+   */
   settle(version: KeyVersion): void {
     const { value } = version;
     if (fitsSlab(value)) {
@@ -72,13 +76,15 @@ export class ValueSlabs {
     }
   }
 
-  /** To be called once for each new version, after `store` or `settle`. */
+  /** Registers a new version with its value's page. Call it once, after `store` or `settle`. */
   added(version: KeyVersion): void {
     const { slab } = version;
     if (slab instanceof Page) slab.versions.push(version);
   }
 
-  /** To be called when the change that made this version has left history. */
+  /**
+   * Records that the change that made this version has left history, so its slab may be emptied.
+   */
   passed(version: KeyVersion): void {
     const { slab } = version;
     if (slab === undefined || slab instanceof Page) return;
@@ -87,7 +93,7 @@ export class ValueSlabs {
     this.#tidy(slab);
   }
 
-  /** To be called once, when no read can need this version any more. */
+  /** Frees a version's value. Call it once, when no read can need the version any more. */
   dropped(version: KeyVersion): void {
     const { slab } = version;
     if (slab === undefined) return;
@@ -139,7 +145,7 @@ export class ValueSlabs {
   }
 
   #storeOld(value: Uint8Array): SlabValue {
-    // Values that move out of the full slab may fill the next one.
+    // A loop, because the values that `#tidy` moves out of the full slab may fill the next one.
     while (this.#old.used + value.length > this.#old.bytes.length) {
       const full = this.#old;
       this.#old = this.#emptySlab();
@@ -153,7 +159,7 @@ export class ValueSlabs {
     const spare = this.#spare.pop();
     if (spare === undefined) return newSlab(this.#newMemory());
     const { bytes } = spare;
-    // A leftover reference to the old slab must not find other values there.
+    // Detach the memory, so that a stale reference to the old slab cannot read other values.
     spare.bytes = NOTHING;
     return newSlab(bytes);
   }
@@ -166,7 +172,7 @@ export class ValueSlabs {
   }
 }
 
-/** Empty values would never fill a slab. */
+/** Whether a value belongs in a slab. Empty values do not, because they would never fill one. */
 export function fitsSlab({ length }: Uint8Array): boolean {
   return length > 0 && length <= MAX_SLAB_VALUE;
 }

@@ -4,9 +4,9 @@ import { MAX_SLAB_VALUE } from './value-slabs.ts';
 /** The pool may always keep this many versions, enough for a burst of compaction. */
 const MIN_SPARE = 16_384;
 /**
- * With many keys it may keep one version for every four keys. While a snapshot is saved, replaced
- * versions cannot be reused. Afterwards they come back all at once, and the next snapshot needs as
- * many new ones.
+ * With many keys, the pool may keep one version for this many keys. Replaced versions cannot be
+ * reused while a snapshot is saved. They are freed all at once afterwards, and the pool must hold
+ * them for the puts during the next snapshot.
  */
 const KEYS_PER_SPARE = 4;
 
@@ -32,7 +32,7 @@ export class VersionPool {
    * `keys` is the number of live keys.
    */
   give(version: KeyVersion, keys: number): void {
-    // A spare version keeps its value, and a long one has memory of its own.
+    // Pool fewer versions with long values: a pooled version still references its value's memory.
     const isLong = version.valueLength > MAX_SLAB_VALUE;
     const most = isLong ? MIN_SPARE : Math.max(MIN_SPARE, keys / KEYS_PER_SPARE);
     if (!version.isKept && this.#spare.length < most) this.#spare.push(version);
