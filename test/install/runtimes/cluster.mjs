@@ -64,4 +64,5 @@ const alone = await Holdfast.start({
 });
 await assert.rejects(alone.machine(deep).propose(0), { outcome: 'unknown' });
 assert.match((await alone.stopped).message, /call stack/);
+await alone.stop();
 console.log('ok');
