@@ -86,7 +86,10 @@ export class SnapshotFiles {
     const path = this.#path(id);
     if (!existsSync(path)) return;
     const file = await open(path, 'r+');
-    await rm(path, { force: true });
+    await rm(path, { force: true }).catch(async (error: unknown) => {
+      await file.close();
+      throw error;
+    });
     // Free the file's space in the background. If the process exits first, the system frees the
     // rest.
     free(file).catch(() => undefined);

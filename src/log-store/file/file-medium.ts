@@ -324,10 +324,9 @@ export class FileMedium implements BlockMedium {
     const before = this.#removal;
     const remove = async (): Promise<void> => {
       await before;
-      for (const segment of released) {
-        await segment.close();
-        await this.#files.release(segment.number);
-      }
+      // All are closed first, so that a failed removal leaks no file handle.
+      for (const segment of released) await segment.close();
+      for (const segment of released) await this.#files.release(segment.number);
     };
     // A file that cannot be removed takes space, but does no harm.
     this.#removal = remove().catch(() => undefined);

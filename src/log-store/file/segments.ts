@@ -148,17 +148,24 @@ export class SegmentFiles {
     const spare = this.#spares.pop();
     if (spare !== undefined) await rename(this.#path(spare), this.#path(number));
     const creation = spare === undefined ? constants.O_CREAT | constants.O_TRUNC : 0;
-    const segment = await this.#segment(number, creation);
-    await syncNames(this.#directory);
-    return segment;
+    return this.#withSyncedName(await this.#segment(number, creation));
   }
 
   /** Creates an empty segment in a file that no other process has open. */
   async createAnew(number: number): Promise<Segment> {
     await rm(this.#path(number), { force: true });
-    const segment = await this.#segment(number, constants.O_CREAT | constants.O_EXCL);
-    await syncNames(this.#directory);
-    return segment;
+    return this.#withSyncedName(await this.#segment(number, constants.O_CREAT | constants.O_EXCL));
+  }
+
+  /** Closes the segment on failure: newer Node.js ends a process that leaks a file handle. */
+  async #withSyncedName(segment: Segment): Promise<Segment> {
+    try {
+      await syncNames(this.#directory);
+      return segment;
+    } catch (error) {
+      await segment.close();
+      throw error;
+    }
   }
 
   /**
