@@ -153,6 +153,8 @@ cases.set(
     const { commitIndex } = service.leader!.status();
     await until('the put on this node', () => first!.status().appliedIndex >= commitIndex);
     await service.stop(others, { handOver: 0 });
+    // A leader that has not noticed the loss would still admit the next replica.
+    await until('no leader', () => service.leader === undefined);
     const starting = service.start();
     assert.ok(await isPending(starting, 9_000));
     await logged(service, /^warn not ready.*a cluster exists at/);
