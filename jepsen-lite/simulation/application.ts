@@ -182,7 +182,7 @@ export function registryApplication(
         maintain: (action, options) => maintenance.maintain(action, options),
       });
       const endTreeWork = runTreeWork(registry, life);
-      const maintained = { node, service, registry, endChores: endTreeWork };
+      const maintained = { node, service, registry, stopBackgroundTasks: endTreeWork };
       const maintenance = new Maintenance({ life: maintained, environment: life, beginAnew });
       maintenance.watch();
       return {

@@ -37,71 +37,66 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
   const { electionTimeoutMs = 1_000 } = settings;
   const clocksMayPart = workload.trustsClocks !== true;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs, clocksMayPart };
+  const random = (purpose: string): RandomSource => new RandomSource(randomFor(seed, purpose));
   const mayBeAlone = extras.some((extra) => !REPEATS.includes(extra));
-  const areAlone = mayBeAlone && new RandomSource(randomFor(seed, 'alone')).chance(EXTRAS_ALONE);
-  const faults = areAlone ? [] : drawFaults(new RandomSource(randomFor(seed, 'faults')), targets);
+  const areAlone = mayBeAlone && random('alone').chance(EXTRAS_ALONE);
+  const faults = areAlone ? [] : drawFaults(random('faults'), targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
-    const dice = new RandomSource(randomFor(seed, 'upgrades'));
-    faults.push(...drawUpgrades(dice, { nodes: older, faultsMs, electionTimeoutMs }));
+    faults.push(...drawUpgrades(random('upgrades'), { nodes: older, faultsMs, electionTimeoutMs }));
   }
   if (extras.includes('founding')) {
-    faults.push(...drawBootstrapFaults(new RandomSource(randomFor(seed, 'founding')), targets));
+    faults.push(...drawBootstrapFaults(random('founding'), targets));
   }
   if (extras.includes('neighbour')) {
-    const dice = new RandomSource(randomFor(seed, 'neighbour'));
-    faults.push(...drawNeighbourFaults(dice, targets, neighbourNames));
+    faults.push(...drawNeighbourFaults(random('neighbour'), targets, neighbourNames));
   }
   if (extras.includes('copies')) {
-    faults.push(...drawCopies(new RandomSource(randomFor(seed, 'copies')), targets));
+    faults.push(...drawCopies(random('copies'), targets));
   }
   if (extras.includes('apply')) {
-    faults.push(...drawApplyFaults(new RandomSource(randomFor(seed, 'apply')), targets));
+    faults.push(...drawApplyFaults(random('apply'), targets));
   }
   if (extras.includes('restores')) {
-    faults.push(...drawBackups(new RandomSource(randomFor(seed, 'restores')), targets));
+    faults.push(...drawBackups(random('restores'), targets));
   }
   if (extras.includes('reinstall')) {
-    faults.push(...drawReinstalls(new RandomSource(randomFor(seed, 'reinstall')), targets));
+    faults.push(...drawReinstalls(random('reinstall'), targets));
   }
   if (extras.includes('addresses')) {
-    faults.push(...drawAddressChanges(new RandomSource(randomFor(seed, 'addresses')), targets));
+    faults.push(...drawAddressChanges(random('addresses'), targets));
   }
   if (extras.includes('olderCopies')) {
-    faults.push(...drawOlderCopies(new RandomSource(randomFor(seed, 'olderCopies')), targets));
+    faults.push(...drawOlderCopies(random('olderCopies'), targets));
   }
   if (extras.includes('journals')) {
-    faults.push(...drawLostJournals(new RandomSource(randomFor(seed, 'journals')), targets));
+    faults.push(...drawLostJournals(random('journals'), targets));
   }
   if (extras.includes('memory')) {
-    faults.push(...drawFullMemory(new RandomSource(randomFor(seed, 'memory')), targets));
+    faults.push(...drawFullMemory(random('memory'), targets));
   }
   if (extras.includes('certificates')) {
-    faults.push(
-      ...drawCertificateFaults(new RandomSource(randomFor(seed, 'certificates')), targets),
-    );
+    faults.push(...drawCertificateFaults(random('certificates'), targets));
   }
   if (extras.includes('frozenOwners')) {
-    faults.push(...drawFrozenOwners(new RandomSource(randomFor(seed, 'frozenOwners')), targets));
+    faults.push(...drawFrozenOwners(random('frozenOwners'), targets));
   }
   if (extras.includes('frozenLeaders')) {
-    faults.push(...drawFrozenLeaders(new RandomSource(randomFor(seed, 'frozenLeaders')), targets));
+    faults.push(...drawFrozenLeaders(random('frozenLeaders'), targets));
   }
   if (extras.includes('slowLinks')) {
-    faults.push(...drawSlowLinks(new RandomSource(randomFor(seed, 'slowLinks')), targets));
+    faults.push(...drawSlowLinks(random('slowLinks'), targets));
   }
   if (extras.some((extra) => REPEATS.includes(extra))) {
-    faults.push(...drawLeaderChanges(new RandomSource(randomFor(seed, 'leader changes')), targets));
+    faults.push(...drawLeaderChanges(random('leader changes'), targets));
   }
   if (extras.includes('lateMessages')) {
-    faults.push(...drawReturns(new RandomSource(randomFor(seed, 'returns')), targets));
+    faults.push(...drawReturns(random('returns'), targets));
   }
   if (extras.includes('settings')) {
     const { heartbeatMs = electionTimeoutMs / 5, tickMs = electionTimeoutMs / 10 } = settings;
     const initial = { electionTimeoutMs, heartbeatMs, tickMs };
-    faults.push(
-      ...drawSettingChanges(new RandomSource(randomFor(seed, 'settings')), targets, initial),
-    );
+    faults.push(...drawSettingChanges(random('settings'), targets, initial));
   }
   return faults.toSorted((a, b) => a.atMs - b.atMs);
 }

@@ -103,9 +103,10 @@ test('[CHECK-461] a history whose numbers would be rounded in a sum does not pas
   assert.throws(() => verdictOf('fence', fenced), /not 9007199254740993: a number beyond 2\^53/);
 });
 
+const line = (call: number, fields: string, end = `${call + 1}`) =>
+  `{"process":${call},"type":"ok","call":${call},"return":${end},${fields}}`;
+
 test('[CHECK-461] large numbers hide no violation on other keys, and fail no sound history', () => {
-  const line = (call: number, fields: string, end = `${call + 1}`) =>
-    `{"process":${call},"type":"ok","call":${call},"return":${end},${fields}}`;
   const put = line(0, '"f":"put","key":"a","value":"1234e567"');
   const get = (output: string) => line(4, `"f":"get","key":"a","output":"${output}"`);
   const overflow = line(6, `"f":"increment","key":"b","value":${2 ** 53 - 1},"output":null`);

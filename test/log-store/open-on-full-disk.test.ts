@@ -8,6 +8,8 @@ import { entries } from '../../src/log-store/conformance/rig.ts';
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
 import { ReferenceMedium } from './mutants/reference-store.ts';
 
+const failWith = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }));
+
 test('[LOG-35] a store opens on a full disk, but not on one that fails to sync', async (t) => {
   const directory = mkdtempSync(join(tmpdir(), 'holdfast-full-'));
   t.after(() => rmSync(directory, { recursive: true }));
@@ -16,7 +18,6 @@ test('[LOG-35] a store opens on a full disk, but not on one that fails to sync',
   await store.open({ newStoreId: 's' });
   await store.storeEntries(entries(1, 3));
   await store.close();
-  const failWith = (code: string) => () => Promise.reject(Object.assign(new Error(code), { code }));
   medium.commit = failWith('ENOSPC');
   assert.equal((await store.open({ newStoreId: 's' })).lastIndex, 3);
   await store.close();

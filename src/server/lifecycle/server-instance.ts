@@ -61,7 +61,7 @@ export interface ServerInstance {
   readonly service: RegistryService;
   readonly registry: RegistryStateMachine;
   /** Stops the node's background tasks. */
-  readonly endChores: () => void;
+  readonly stopBackgroundTasks: () => void;
   /**
    * Resolves to the reason why this node could not reconnect to these voters with an empty store,
    * or to undefined. See `TcpTransport`.
@@ -90,8 +90,8 @@ export interface InstanceOptions {
  * Creates and connects the node, its registry, its transport and its client service. Nothing is
  * opened before the node is started.
  */
-export function assembleInstance(instanceOptions: InstanceOptions): ServerInstance {
-  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = instanceOptions;
+export function assembleInstance(setup: InstanceOptions): ServerInstance {
+  const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
   const { id, clusterName, address, settings, limits } = resolved;
   const machines = hostedMachinesOf(resolved.machines);
   const isLeader = (): boolean => registry.leaderSide.isLeading;
@@ -99,12 +99,8 @@ export function assembleInstance(instanceOptions: InstanceOptions): ServerInstan
   const registry = new RegistryStateMachine({ limits, machines, observer: activity });
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
-  const connections = trackerOf(instanceOptions);
-  const transport = transportOf(
-    instanceOptions,
-    { ...secured, connections },
-    (): RegistryService => service,
-  );
+  const connections = trackerOf(setup);
+  const transport = transportOf(setup, { ...secured, connections }, (): RegistryService => service);
   const nodeOptions: NodeOptions = {
     id,
     clusterName,
@@ -151,24 +147,18 @@ export function assembleInstance(instanceOptions: InstanceOptions): ServerInstan
     diagnose: hooks.diagnose,
     replica: hooks.replica?.status,
     peerRule: ruleOf(secured.tls, id),
-    previousLevel: instanceOptions.previousLevel,
+    previousLevel: setup.previousLevel,
     tls: secured.tls,
-    audit: instanceOptions.audit,
+    audit: setup.audit,
     activity,
     unhandled,
   });
-  const endTreeWork = runTreeWork(registry, environment);
+  const tasks = [{ stop: runTreeWork(registry, environment) }, notice, unhandled];
   const stopBackgroundTasks = (): void => {
-    endTreeWork();
-    for (const chore of [notice, unhandled]) chore.stop();
+    for (const task of tasks) task.stop();
   };
-  return {
-    node,
-    service,
-    registry,
-    endChores: stopBackgroundTasks,
-    whyCannotRejoin: transport.whyCannotRejoin.bind(transport),
-  };
+  const whyCannotRejoin = transport.whyCannotRejoin.bind(transport);
+  return { node, service, registry, stopBackgroundTasks, whyCannotRejoin };
 }
 
 function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): ConnectionTracker {
@@ -214,7 +204,7 @@ function datesOf(registry: RegistryStateMachine, environment: Environment): Wall
 export async function stopInstance({
   node,
   service,
-  endChores: stopBackgroundTasks,
+  stopBackgroundTasks,
 }: ServerInstance): Promise<void> {
   service.stopAccepting();
   await node.stop();
