@@ -15,7 +15,7 @@ import { loadMachines, startMachines } from '../machines-file.ts';
 import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { createStore, checkHasData } from '../store-choice.ts';
-import { tuneCollector } from '../v8-options.ts';
+import { tuneCollector, tuneCompiler } from '../v8-options.ts';
 
 const SERVE_HELP = `
 Each flag can be a variable instead, or a line of the --config file: --log-level warn is
@@ -131,6 +131,7 @@ async function startNode(
   const { Holdfast } = await import('../../index.ts');
   const start = async (): Promise<HoldfastNode> => {
     const store = await createStore(kind, data ?? '');
+    tuneCompiler();
     return await Holdfast.start({
       ...options,
       store,
