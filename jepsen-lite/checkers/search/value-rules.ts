@@ -168,7 +168,7 @@ export class ValueRules implements Rules {
     return this.#wantedAt[to] === this.#look ? Math.min(end, this.#urgency[to]!) : end;
   }
 
-  /** Of equivalent operations, keeps only the one that ends first. */
+  /** Removes equivalent operations, except for the one that ends first. */
   #dropEqual(): void {
     const list = this.#list;
     let kept = 0;

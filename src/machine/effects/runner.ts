@@ -216,8 +216,8 @@ export class EffectRunner<E> {
     const { settings, source, failed } = this.#parts;
     const { pending, attempts, error } = job;
     const isLast = !this.#hasAttemptsLeft(job);
-    // Of an effect without an `EffectNote`, report only the last failure. It was requested below
-    // level 4, so the cluster may still reject failure reports.
+    // An effect without an `EffectNote` was requested below level 4, so the cluster may still
+    // reject failure reports. Report only its last failure.
     if (isLast || source.noteOf(pending.id) !== undefined) {
       failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
     }
