@@ -179,8 +179,8 @@ print(said.decode())
 test('[CLI-180] the log goes to the terminal to which the output was sent', async () => {
   const log = new URL('../../src/cli/nonblocking-terminal.js', import.meta.url).href;
   const script = `
-    import { patientTerminal } from '${log}';
-    patientTerminal(process.stdout).write('a line ');`;
+    import { nonblockingTerminal } from '${log}';
+    nonblockingTerminal(process.stdout).write('a line ');`;
   const program = [process.execPath, '--input-type=module', '-e', script];
   const child = spawn('python3', ['-c', ON_OTHER_TERMINAL, ...program], { stdio: 'pipe' });
   const [[said]] = await Promise.all([once(child.stdout, 'data'), once(child, 'exit')]);
