@@ -62,10 +62,10 @@ test('[API-171] no timer keeps a process from ending once all is stopped', async
     await client.registry.withLock('x', { ttl: '60s' }, async () => undefined);
     await client.registry.put('k', 'v', { timeout: '60s' });
     await Promise.all([nodes[1].stop(), nodes[2].stop()]);
-    // No majority is left to answer it.
+    // No majority is left to commit this put.
     await client.registry.put('k', 'v', { timeout: '4s' }).catch(() => undefined);
-    // The client ends its session, which nobody can answer. So it is connected until the node has
-    // stopped, and the node gives it time to read the last answers.
+    // The client tries to close its session, which cannot commit. So it stays connected until the
+    // node has stopped, and the node gives it time to read the last responses.
     await Promise.all([client.close(), nodes[0].stop()]);
     const { length } = fired;
     process.on('exit', () => console.log('fired: ' + fired.slice(length).join()));`);

@@ -46,12 +46,12 @@ static int is_ours(const char *path) {
   const char *progress = setting("HOLDFAST_DISK_PROGRESS");
   size_t length = directory ? strlen(directory) : 0;
   if (progress && strcmp(path, progress) == 0) return 1;
-  /* The directory itself is synced after changes of the names in it. */
+  /* The directory itself counts too, since it is synced after a file is created or renamed. */
   if (!length || strncmp(path, directory, length) != 0) return 0;
   return path[length] == '/' || path[length] == 0;
 }
 
-/* The path of a descriptor; 0 when it is none of ours. */
+/* Finds the path of a descriptor. Returns 0 if it is outside the intercepted directory. */
 static int path_of(int fd, char *path) {
   char link[64];
   snprintf(link, sizeof link, "/proc/self/fd/%d", fd);
@@ -61,7 +61,7 @@ static int path_of(int fd, char *path) {
   return is_ours(path);
 }
 
-/* Trouble. */
+/* Fault injection. */
 
 enum trouble { FINE, SLOW, STUCK, SYNC_STUCK, WRITE_FAILS, SYNC_FAILS, FULL };
 
@@ -95,7 +95,7 @@ static void sleep_ms(long ms) {
   nanosleep(&time, NULL);
 }
 
-/* Waits as long as the disk has it; what the call has to fail with, or 0. */
+/* Blocks while the disk is stuck or slow. Returns the errno that the call must fail with, or 0. */
 static int meet_trouble(int syncs) {
   long ms = 0;
   int hits = 0;
@@ -122,7 +122,7 @@ static int journal_fd = -1;
 
 static int has_journal(void) { return setting("HOLDFAST_DISK_JOURNAL") != NULL; }
 
-/* Called with the lock held: a line is whole, and stands where the call came. */
+/* The caller holds the mutex, so that lines are not interleaved and are in call order. */
 static void journal(const char *line, size_t length) {
   int flags = O_WRONLY | O_CREAT | O_APPEND | O_CLOEXEC;
   if (journal_fd < 0) journal_fd = REAL(open)(setting("HOLDFAST_DISK_JOURNAL"), flags, 0644);
@@ -166,7 +166,7 @@ static void journal_path(const char *name, const char *path, const char *more) {
   free(hex);
 }
 
-/* The calls. */
+/* The intercepted calls. */
 
 #define FAIL_IF_TROUBLED(syncs)                                                            \
   do {                                                                                     \
@@ -236,7 +236,7 @@ ON_WRITE(pwritev64, (int fd, const struct iovec *v, int n, off64_t o), (fd, v, n
 ON_FILE(int, ftruncate, (int fd, off_t n), (fd, n), CUT)
 ON_FILE(int, ftruncate64, (int fd, off64_t n), (fd, n), CUT)
 
-/* Others may write meanwhile: a sync has a line for its beginning and one for its end. */
+/* Other threads may write during a sync, so its start and its end are journaled separately. */
 static void journal_sync(const char *path, int begins) {
   pthread_mutex_lock(&mutex);
   int thread = (int)(size_t)pthread_self() & 0x7fffffff;

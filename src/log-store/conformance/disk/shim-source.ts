@@ -35,10 +35,10 @@ export const SOURCE: string = String.raw`
   real ? real : (real = (__typeof__(&name))dlsym(RTLD_NEXT, #name));                     \
 })
 
-/* The owner file of Holdfast's lock changes by a timer, and holds no data. It is left out. */
+/* The owner file of Holdfast's store lock is ignored: a timer updates it, and it holds no data. */
 #define OWNER_TEXT " has the store beside this file open\n"
 
-/* The descriptor stays open, so that no other file gets the inode. */
+/* A tracked file. Its descriptor stays open, so that no other file can reuse the inode. */
 struct file {
   struct file *next;
   ino_t inode;
@@ -48,7 +48,7 @@ struct file {
   struct timespec changed;
 };
 
-/* The calls of one function on files with similar names. */
+/* Counts the calls of one function on files with similar names. */
 struct call_kind {
   struct call_kind *next;
   char *key;
@@ -56,7 +56,7 @@ struct call_kind {
 };
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
-static __thread int inside; /* The library's own calls pass through. */
+static __thread int inside; /* Set during the library's own calls, which are not recorded. */
 static char trace_path[PATH_MAX], root[PATH_MAX], fault[16], label[32];
 static int trace, file_count, sync_count, is_armed, writes_to_fail;
 static struct file *files;
@@ -108,7 +108,7 @@ static void record_link(struct file *f) {
   emit("symlink", f->id, is_ours(target), 0, text, strlen(text));
 }
 
-/* The status is that of the path, and is brought up to date if the file is new. */
+/* Finds or starts tracking a file, given the status of its path. A new file refreshes status. */
 static struct file *file_at(const char *path, struct stat *status) {
   for (struct file *f = files; f; f = f->next)
     if (f->inode == status->st_ino) return f;
@@ -138,7 +138,7 @@ static void resize(struct file *f) {
   f->changed = status.st_mtim;
 }
 
-/* Records how the file differs from its last known content, at the offset start or behind it. */
+/* Records how the file differs from its last known content, from the offset start onwards. */
 static void compare(struct file *f, const char *type, size_t start) {
   static char part[65536];
   size_t before = f->size, from = 0, to = 0;
@@ -158,7 +158,7 @@ static void compare(struct file *f, const char *type, size_t start) {
   if (to || f->size != before) emit(type, f->id, f->size, from, f->bytes + from, to - from);
 }
 
-/* A write through a memory map may keep size and time, so only a thorough scan finds it. */
+/* A write through a memory map may not change size or time, so only a thorough scan finds it. */
 static void scan(const char *path, int is_thorough) {
   struct stat status;
   struct dirent **items;
@@ -205,7 +205,7 @@ static void control(const char *bytes, size_t n) {
   } else if (!strcmp(text, "heal")) {
     is_armed = writes_to_fail = 0;
   } else {
-    /* No crash is tried where a call begins, so a change may be found at its end. */
+    /* No crash is simulated at the mark that starts a store call, so a quick scan is enough. */
     scan(root, !strstr(text, "\"begun\""));
     emit("mark", 0, 0, 0, text, strlen(text));
   }
@@ -231,7 +231,10 @@ static void let_main_thread_run(int microseconds) {
   }
 }
 
-/* Each of the first calls of a kind is due once. Numbers in names make no new kind. */
+/*
+ * Returns whether this call gets the fault. The first three calls of each kind get it once each,
+ * one per fault command. File names that differ only in hex digits count as the same kind.
+ */
 static int is_due(const char *name, const char *path) {
   char key[PATH_MAX + 128], *end = key + sprintf(key, "%s %s %s ", fault, label, name);
   for (; *path; path++)
@@ -251,7 +254,7 @@ static int is_due(const char *name, const char *path) {
 enum effect { WRITE, OTHER };
 enum { CUT_SHORT = -1 };
 
-/* Records the call. Returns 0 to carry it out, CUT_SHORT, or the error that it fails with. */
+/* Records the call. Returns 0 to execute it, CUT_SHORT, or the errno that it must fail with. */
 static int begin_call(const char *name, struct file *f, const char *path, enum effect effect) {
   char text[PATH_MAX + 64];
   scan(root, 0);
@@ -343,7 +346,7 @@ ON_WRITEV(writev, (int fd, const struct iovec *v, int n), -1)
 ON_WRITEV(pwritev, (int fd, const struct iovec *v, int n, off_t o), o)
 ON_WRITEV(pwritev64, (int fd, const struct iovec *v, int n, off64_t o), o)
 
-/* A sync covers what was written before it began. The real disk need not take part. */
+/* A sync covers the writes before its start. It is recorded, and need not reach the real disk. */
 static int on_sync(const char *name, int fd, int (*real)(int)) {
   char path[PATH_MAX];
   struct stat status;
@@ -370,7 +373,7 @@ static size_t start_of(const char *name, int fd) {
   return lseek64(fd, 0, SEEK_CUR);
 }
 
-/* The effect of these calls is found by comparison. */
+/* The effect of these calls is found by comparing the file with its last known content. */
 #define CHANGE(type, name, call, fd, effect, failed)                                     \
   char path[PATH_MAX];                                                                   \
   struct file *f = enter_file(fd, path, 300);                                            \
@@ -403,7 +406,7 @@ ON_FILE(int, fflush, (FILE *s), (s), WRITTEN, WRITE, EOF)
 ON_FILE(int, fflush_unlocked, (FILE *s), (s), WRITTEN, WRITE, EOF)
 ON_FILE(int, fclose, (FILE *s), (s), WRITTEN, WRITE, EOF)
 
-/* Node.js copies files by this way. */
+/* Node.js copies files through syscall(), so that is intercepted too. */
 long syscall(long number, ...) {
   long a[6];
   va_list list;
