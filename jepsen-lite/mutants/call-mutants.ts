@@ -4,7 +4,7 @@ import type { Mutant } from './mutant.ts';
 export const callMutants: readonly Mutant[] = [
   {
     id: 'ended-owner',
-    breaks: 'a put for an owner that has ended makes the client give up its own session',
+    breaks: 'a put for another session that has ended makes the client abandon its own session',
     file: 'src/client/calls/other-sessions.js',
     text: "command.type === 'leasePut' || ",
     replacement: '',
@@ -28,7 +28,8 @@ export const callMutants: readonly Mutant[] = [
   },
   {
     id: 'late-read-index',
-    breaks: 'a follower gives up a read index after an election timeout, and asks for a new one',
+    breaks:
+      'a follower abandons a read index request after an election timeout, and sends a new one',
     file: 'src/raft/reads.js',
     text: 'forwardRead(core, role, leader, context);\n}',
     replacement: 'rejectForwardedReads(core, role);\n}',
@@ -37,7 +38,8 @@ export const callMutants: readonly Mutant[] = [
   },
   {
     id: 'frozen-resend',
-    breaks: 'a follower sends a command to the new leader although the frozen one appended it',
+    breaks:
+      'a follower resends a command to the new leader although the frozen old leader appended it',
     file: 'src/node/calls/forward-sender.js',
     text: '!mayBeCommitted(command, afterIndex)',
     replacement: 'true',

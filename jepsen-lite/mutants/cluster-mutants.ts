@@ -29,7 +29,8 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '81',
     breaks:
-      'a node founds a cluster once it has met all others, even if they agreed to another one',
+      'a node bootstraps a cluster once it has met all peers, even if they agreed on another ' +
+      'cluster',
     file: 'src/node/bootstrap/bootstrap.js',
     text: 'some(({ start }) => start === undefined)',
     replacement: 'some(() => true)',
@@ -45,8 +46,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '83',
-    breaks:
-      'nodes have the election timeouts of their own settings, and not the one in the membership',
+    breaks: 'nodes use the election timeout from their own settings, not the one in the membership',
     file: 'src/node/runtime/raft-options.js',
     text: 'paces(following(settings, electionTimeoutMs))',
     replacement: 'paces(settings)',
@@ -55,7 +55,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '84',
-    breaks: 'a replica skips a command that it lacks memory for',
+    breaks: 'a replica skips a command when it runs out of memory to apply it',
     file: 'src/node/disk/machine-calls.js',
     text: 'throw applyFailure(entry.index, error, this.#skips.withPresentPart());',
     replacement: '{ }',
@@ -63,7 +63,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '88',
-    breaks: 'reads are answered while a command is only partly applied',
+    breaks: 'reads are served while a command is only partly applied',
     file: 'src/node/disk/applier.js',
     text: 'return !this.#restoring && !this.#calls.isUnfinished;',
     replacement: 'return !this.#restoring;',
@@ -71,7 +71,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '85',
-    breaks: 'two processes on copies of one store take part at once',
+    breaks: 'two processes with copies of one store are in the cluster at the same time',
     file: 'src/transport/duplicate-node.js',
     text: 'if (a.id !== b.id || a.storeId !== b.storeId)',
     replacement: 'if (true)',
@@ -79,7 +79,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '400',
-    breaks: 'a node takes part with an older copy of its store',
+    breaks: 'a node rejoins the cluster with an older copy of its store',
     file: 'src/node/members/known-positions.js',
     text: 'if (!isOlder || known.startId === start.startId)',
     replacement: 'if (true)',
@@ -87,7 +87,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '310',
-    breaks: 'a store opens without its journal, and lacks what it had acknowledged',
+    breaks: 'a store opens without its journal, and loses acknowledged writes',
     file: 'jepsen-lite/simulation/medium.js',
     text: 'if (this.#disk.lacksJournal)',
     replacement: 'if (false)',
@@ -95,7 +95,8 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '311',
-    breaks: 'a process that was frozen acknowledges a write though another one has its store',
+    breaks:
+      'a process that was frozen acknowledges a write although another process now owns its store',
     file: 'src/log-store/block-backend.js',
     text: 'pending.then(() => this.#checkNotLost())',
     replacement: 'pending',
@@ -112,7 +113,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '86',
-    breaks: 'a node looks for members where they were, not where its peer list has them',
+    breaks: 'a node looks for members at their old addresses, not at those in its peer list',
     file: 'src/node/members/peer-addresses.js',
     text:
       'const known = [' +
@@ -125,7 +126,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '410',
-    breaks: 'a node with an empty disk believes nobody once it has chosen its cluster',
+    breaks: 'a node with an empty disk trusts no peer once it has chosen its cluster',
     file: 'src/node/members/known-members.js',
     text: 'if (!this.#isNamedBy(membership))',
     replacement: 'if (membership === undefined)',
@@ -142,7 +143,7 @@ export const clusterMutants: readonly Mutant[] = [
   },
   {
     id: '87',
-    breaks: 'a leader takes writes for which there is no memory',
+    breaks: 'a leader accepts writes that exceed the memory limit',
     file: 'src/node/members/state-capacity.js',
     text: 'if (growth === undefined) {',
     replacement: 'if (growth < 0) {',

@@ -16,7 +16,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '2',
-    breaks: 'a vote is answered before term and vote are durable',
+    breaks: 'a vote is granted before term and vote are durable',
     file: ELECTIONS,
     text: "core.out.sendAfterPersist.push({\n        type: 'voteResponse',",
     replacement: "core.out.sendNow.push({\n        type: 'voteResponse',",
@@ -24,7 +24,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '3',
-    breaks: 'the longer log counts as the newer one, whatever its terms',
+    breaks: 'the longer log counts as more up to date, regardless of its last term',
     file: 'src/raft/core.js',
     text: 'return lastTerm > log.lastTerm ||',
     replacement: 'return lastIndex >= log.lastIndex ||',
@@ -32,7 +32,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '4',
-    breaks: 'a candidate whose log is equal gets no vote',
+    breaks: "a candidate whose log equals the voter's gets no vote",
     file: 'src/raft/core.js',
     text: '(lastTerm === log.lastTerm && lastIndex >= log.lastIndex)',
     replacement: '(lastTerm === log.lastTerm && lastIndex > log.lastIndex)',
@@ -69,7 +69,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '15',
-    breaks: 'votes are counted, not voters: one that comes twice counts twice',
+    breaks: 'a duplicated vote counts twice',
     file: ELECTIONS,
     text: '(granted ? role.votes.granted : role.votes.rejected).add(from);',
     replacement:
@@ -81,7 +81,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '16',
-    breaks: 'a leader does not begin its term with an entry',
+    breaks: 'a new leader does not append a no-op entry',
     file: 'src/raft/leading.js',
     text: "appendOwn(core, role, 'noop', core.options.openingNote?.(time) ?? NO_BYTES, time);",
     replacement: '',
@@ -123,7 +123,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '32',
-    breaks: 'both sets of a joint membership elect together, as one set',
+    breaks: 'a joint membership elects by a majority of the union of both sets',
     file: QUORUM,
     text: 'const incoming = majorityOutcome(voters, votes);',
     replacement:
@@ -134,7 +134,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '33',
-    breaks: 'a membership stays in force though its entry was cut off the log',
+    breaks: 'a membership stays active although its entry was truncated from the log',
     file: 'src/raft/following.js',
     text: 'if (core.memberships.truncateFrom(first))\n            core.announceMembership();',
     replacement: '',
@@ -142,7 +142,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '38',
-    breaks: 'what learners hold counts towards the majority that commits',
+    breaks: 'learners count towards the quorum that commits an entry',
     file: 'src/raft/commit.js',
     text: 'const { voters, outgoing } = core.membership;',
     replacement:
@@ -152,7 +152,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '90',
-    breaks: 'a node that still applies its log is elected like any other',
+    breaks: 'a node that is still applying its log is elected like any other',
     file: 'src/raft/raft.js',
     text: 'this.#core.machineIndex = index;',
     replacement: '',
@@ -161,7 +161,7 @@ export const electionMutants: readonly Mutant[] = [
   },
   {
     id: '54',
-    breaks: 'a node votes, and is counted, though the cluster knows it with another disk',
+    breaks: "a node's vote counts although the membership records another store for it",
     file: 'src/raft/core.js',
     text: 'hasPart(membership) && memberOf(membership, this.id)?.storeId === this.options.storeId',
     replacement: 'hasPart(membership)',

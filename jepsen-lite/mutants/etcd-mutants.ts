@@ -4,7 +4,8 @@ import type { Mutant } from './mutant.ts';
 export const etcdMutants: readonly Mutant[] = [
   {
     id: 'etcd-read',
-    breaks: 'clients of etcd read what one node has, without asking the leader',
+    breaks:
+      "linearizable reads of etcd clients use one node's local state, without asking the leader",
     file: 'src/gateways/etcd/kv/read-range.js',
     text: "const consistency = request.serializable ? 'local' : 'linearizable';",
     replacement: "const consistency = 'local';",
@@ -12,7 +13,7 @@ export const etcdMutants: readonly Mutant[] = [
   },
   {
     id: 'etcd-outcome',
-    breaks: 'a client of etcd is told that a write has failed, though that is unknown',
+    breaks: 'an etcd client gets a definite failure for a write whose outcome is unknown',
     file: 'src/gateways/etcd/api/errors.js',
     text: "error.outcome === 'unknown' ? 'timeout' : FAULTS[error.code]",
     replacement: "error.outcome === 'unknown' ? 'noLeader' : FAULTS[error.code]",
@@ -20,7 +21,7 @@ export const etcdMutants: readonly Mutant[] = [
   },
   {
     id: 'etcd-lock',
-    breaks: 'a client of etcd that waits for a lock does not see the key right before its own',
+    breaks: 'an etcd client that waits for a lock does not see the key right before its own',
     file: 'src/gateways/etcd/kv/range-queries.js',
     text: 'maxCreateRevision: bound(maxCreate),',
     replacement: 'maxCreateRevision: bound(maxCreate && Math.max(1, maxCreate - 2)),',

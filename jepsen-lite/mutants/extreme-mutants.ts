@@ -7,7 +7,8 @@ export const extremeMutants: readonly Mutant[] = [
   {
     id: 'extreme-nested',
     breaks:
-      'the permissions of a nested transaction are put on the stack before its size is checked',
+      'the permissions of a nested transaction are pushed onto the call stack before its size ' +
+      'is checked',
     file: 'src/registry/authorization/command-permissions.js',
     text: 'permissionsForTxn(op, now, all);',
     replacement: 'all.push(...permissionsForTxn(op, now));',
@@ -22,7 +23,9 @@ export const extremeMutants: readonly Mutant[] = [
   },
   {
     id: 'extreme-burst',
-    breaks: 'only a later entry of the leader stops a machine that grows beyond the memory',
+    breaks:
+      'a state machine can grow beyond the memory limit until a later entry from the leader ' +
+      'stops it',
     file: 'src/registry/commands/machines.js',
     text: 'growth <= 0 ||',
     replacement: 'true ||',

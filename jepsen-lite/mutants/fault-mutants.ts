@@ -16,7 +16,7 @@ function idleFault(name: string, mutant: Omit<Mutant, 'noticedBy'>): Mutant {
 export const faultMutants: readonly Mutant[] = [
   idleFault('messageCut', {
     id: 'partition',
-    breaks: 'a partition cuts nothing',
+    breaks: 'a partition blocks no message',
     file: NETWORK,
     text: 'this.#cuts.set(link, (this.#cuts.get(link) ?? 0) + 1);',
     replacement: 'void link;',
@@ -30,7 +30,7 @@ export const faultMutants: readonly Mutant[] = [
   }),
   idleFault('messageRepeated', {
     id: 'duplicate',
-    breaks: 'no message comes twice',
+    breaks: 'no message is duplicated',
     file: NETWORK,
     text: 'if (duplicate > 0 && random() < duplicate) {',
     replacement: 'if (duplicate > 1) {',
@@ -51,14 +51,14 @@ export const faultMutants: readonly Mutant[] = [
   }),
   idleFault('writeFailed', {
     id: 'disk-error',
-    breaks: 'a failing disk takes every write',
+    breaks: 'a failing disk accepts every write',
     file: 'jepsen-lite/simulation/medium.js',
     text: 'const { trouble } = this.#disk;',
     replacement: 'const trouble = undefined;',
   }),
   idleFault('damageFound', {
     id: 'bit-flip',
-    breaks: 'nothing stored is damaged',
+    breaks: 'no stored data is damaged',
     file: DISK,
     text: 'value.put(flipped);',
     replacement: '',
@@ -79,14 +79,14 @@ export const faultMutants: readonly Mutant[] = [
   }),
   idleFault('processPaused', {
     id: 'pause',
-    breaks: 'no process stands still',
+    breaks: 'no process is paused',
     file: INJECTOR,
     text: 'node.life.pause(untilMs, fault.asleep === true);',
     replacement: '',
   }),
   idleFault('clientCut', {
     id: 'client-cut',
-    breaks: 'no connection of a client breaks',
+    breaks: 'no client connection breaks',
     file: 'jepsen-lite/simulation/client-network.js',
     text: 'for (const connection of target.connections) {',
     replacement: 'for (const connection of []) {',
@@ -123,21 +123,21 @@ export const faultMutants: readonly Mutant[] = [
   }),
   idleFault('leadershipTransferred', {
     id: 'transfer',
-    breaks: 'leadership is never handed over',
+    breaks: 'leadership is never transferred',
     file: INJECTOR,
     text: 'return this.#operator.members.transfer(fault.to);',
     replacement: 'return { targets: [] };',
   }),
   idleFault('levelRaisedByHand', {
     id: 'raise-level',
-    breaks: 'no operator raises the level',
+    breaks: 'no operator raises the cluster level',
     file: INJECTOR,
     text: 'return this.#operator.releases.raiseLevel();',
     replacement: 'return { targets: [] };',
   }),
   idleFault('leaderLostWhileApplying', {
     id: 'slow-applying',
-    breaks: 'no node needs long to apply its log',
+    breaks: 'no node is slow to apply its log',
     file: 'jepsen-lite/simulation/process-clock.js',
     text: 'return this.#world.now < this.#slowApplying.untilMs;',
     replacement: 'return false;',

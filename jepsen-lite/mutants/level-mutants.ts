@@ -4,7 +4,8 @@ import type { Mutant } from './mutant.ts';
 export const levelMutants: readonly Mutant[] = [
   {
     id: '55',
-    breaks: 'a command of the second level is let into the log and carried out before it rose',
+    breaks:
+      'a command that requires level 2 is appended and applied before the cluster has that level',
     file: 'src/server/requests/command-rules.js',
     text: 'if (needed > registry.level)',
     replacement: 'if (false)',
@@ -19,14 +20,14 @@ export const levelMutants: readonly Mutant[] = [
   },
   {
     id: '56',
-    breaks: 'a restored state counts as one of the first level',
+    breaks: 'a state restored from a snapshot is treated as level 1',
     file: 'src/registry/snapshot/snapshot-reader.js',
     text: 'state.setLevel(level);',
     replacement: '',
   },
   {
     id: '57',
-    breaks: 'the leader raises the level though a member does not know it',
+    breaks: 'the leader raises the cluster level although a member does not support it',
     file: 'src/node/members/cluster-level.js',
     text: 'if (newestLevel <= level)',
     replacement: 'if (true)',
@@ -40,7 +41,8 @@ export const levelMutants: readonly Mutant[] = [
   },
   {
     id: '57b',
-    breaks: 'the level rises while a member is away, which may run an older release',
+    breaks:
+      'the cluster level is raised while a member, which may run an older release, is unreachable',
     file: 'src/node/members/cluster-level.js',
     text: 'return missing(members) ?? this.#silent(members);',
     replacement: 'return undefined;',
@@ -54,7 +56,7 @@ export const levelMutants: readonly Mutant[] = [
   },
   {
     id: '58',
-    breaks: 'lock queues get new tokens when the level rises',
+    breaks: 'lock queue entries get new fencing tokens when the cluster level is raised',
     file: 'src/registry/store/mvcc-store.js',
     text: '.become(key, stored, createRevision, this.nextRevision,',
     replacement: '.become(key, stored, this.nextRevision, this.nextRevision,',
@@ -62,7 +64,7 @@ export const levelMutants: readonly Mutant[] = [
   },
   {
     id: '59',
-    breaks: 'the places of those that wait for a lock are not moved when the level rises',
+    breaks: 'the queue entries of lock waiters are not migrated when the cluster level is raised',
     file: 'src/registry/level-upgrade.js',
     text: 'for (const entry of entries) {',
     replacement:

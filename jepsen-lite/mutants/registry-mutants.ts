@@ -9,7 +9,7 @@ const OWN_KEYS = 'own-keys';
 export const registryMutants: readonly Mutant[] = [
   {
     id: '42',
-    breaks: 'the vote of a term is forgotten when its holder steps down in that term',
+    breaks: 'a node forgets its vote when it steps down within the same term',
     file: 'src/raft/transitions.js',
     text: 'if (!sameTerm)\n        core.adoptTerm(term);',
     replacement:
@@ -27,14 +27,14 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '44',
-    breaks: 'a repeated command is applied again',
+    breaks: 'a retried command is applied twice',
     file: 'src/registry/apply.js',
     text: "if (verdict.type === 'answered')\n        return verdict.result;",
     replacement: '',
   },
   {
     id: 'late-command',
-    breaks: 'the last acknowledged command is carried out again when it comes once more',
+    breaks: 'the last acknowledged command is applied again when a duplicate arrives',
     file: 'src/registry/store/dedup-window.js',
     text: 'if (sequence <= this.#floor) {',
     replacement: 'if (sequence < this.#floor) {',
@@ -42,21 +42,21 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '45',
-    breaks: 'a new leader gives sessions half of their time',
+    breaks: 'a new leader gives sessions only half of their TTL',
     file: 'src/registry/leader/leases.js',
     text: 'this.opened(session.id, session.ttlMs, time);',
     replacement: 'this.opened(session.id, session.ttlMs / 2, time);',
   },
   {
     id: '46',
-    breaks: 'readers overtake a writer that waits',
+    breaks: 'readers overtake a waiting writer',
     file: 'src/registry/store/lock-queue.js',
     text: 'return this.waiting.size === 0 && this.#goesWithHolders(terms);',
     replacement: 'return this.#goesWithHolders(terms);',
   },
   {
     id: '47',
-    breaks: 'a semaphore gives one permit too many',
+    breaks: 'a semaphore grants one permit too many',
     file: 'src/registry/store/lock-queue.js',
     text: 'this.permits + terms.permits <= terms.limit',
     replacement: 'this.permits + terms.permits <= terms.limit + 1',
@@ -70,7 +70,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '49',
-    breaks: 'a monitor gets no notice of an end',
+    breaks: 'a monitor is not notified when its entry ends',
     file: 'src/registry/commands/table-cleanup.js',
     text: "const type = edge.edge === 'monitor' ? 'down' : 'exit';",
     replacement: "if (edge.edge === 'monitor') return;\n    const type = 'exit';",
@@ -91,7 +91,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '65',
-    breaks: 'an increment takes the TTL away',
+    breaks: "an increment removes the key's TTL",
     file: 'src/registry/commands/transactions.js',
     text: 'expiresAt: before?.expiresAt,',
     replacement: 'expiresAt: undefined,',
@@ -99,7 +99,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '66',
-    breaks: 'a put leaves a key with the session it had',
+    breaks: 'a non-ephemeral put leaves the key attached to its previous session',
     file: 'src/registry/commands/keys.js',
     text: 'session: ephemeral ? session : NO_SESSION,',
     replacement: 'session: ephemeral ? session : (store.find(key)?.live?.session ?? 0),',
@@ -107,7 +107,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '67',
-    breaks: 'keys expire before their time',
+    breaks: 'keys expire before their TTL has passed',
     file: 'src/registry/store/expiry-queue.js',
     text: 'top.latest.expiresAt <= time',
     replacement: 'top.latest.expiresAt <= time + 200',
@@ -115,7 +115,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '68',
-    breaks: 'a changed key counts as made anew',
+    breaks: 'an updated key gets a new create revision',
     file: 'src/registry/store/mvcc-store.js',
     text: 'before === undefined ? revision : before.createRevision',
     replacement: 'revision',
@@ -123,7 +123,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: '69',
-    breaks: 'history is cleaned up though a snapshot still reads it',
+    breaks: 'history is compacted while a snapshot still reads it',
     file: 'src/registry/store/compaction.js',
     text: 'target = Math.min(target, pin.compactRevision);',
     replacement: 'void pin;',
@@ -131,7 +131,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: 'machine-repeated',
-    breaks: 'a repeated command of a machine beside the registry is applied again',
+    breaks: "a retried command of a user's state machine is applied twice",
     file: 'src/registry/apply.js',
     text: "if (verdict.type === 'answered')\n        return verdict.result;",
     replacement:
@@ -141,7 +141,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: 'machine-refused',
-    breaks: 'a machine keeps the changes of a command that the registry refuses',
+    breaks: 'a state machine keeps the changes of a command that the registry rejects',
     file: 'src/registry/commands/machines.js',
     text: 'open.rollBack();\n        return result;',
     replacement: 'return result;',
@@ -149,7 +149,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: 'machine-early',
-    breaks: 'the machines of a transaction keep their changes before it is accepted',
+    breaks: 'state machines keep their changes from a transaction that is rejected',
     file: 'src/registry/commands/transactions.js',
     text: 'machines?.rollBack();',
     replacement: 'machines?.keep();',
@@ -157,7 +157,7 @@ export const registryMutants: readonly Mutant[] = [
   },
   {
     id: 'timer-cancelled',
-    breaks: 'a timer fires though it was cancelled',
+    breaks: 'a timer fires although it was cancelled',
     file: 'src/registry/commands/machine-records.js',
     text: "store.remove(store.find(key), 'request', node);",
     replacement: 'void key;',

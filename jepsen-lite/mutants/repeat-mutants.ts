@@ -21,14 +21,14 @@ export const repeatMutants: readonly Mutant[] = [
   },
   {
     id: 'again-transfer',
-    breaks: 'a follower campaigns when a transfer of an earlier term arrives',
+    breaks: 'a follower campaigns when a leadership transfer from an earlier term arrives',
     file: DISPATCH,
     text: 'timeoutNowRequest: ofOldTerm,',
     replacement: 'timeoutNowRequest: (core, m) => handleTimeoutNow(core, { from: core.leader }),',
   },
   {
     id: 'again-vote',
-    breaks: 'a vote request that arrives again is granted before the vote is durable',
+    breaks: 'a duplicate vote request is granted before the vote is durable',
     file: 'src/raft/elections.js',
     text: 'const free = ',
     replacement:
@@ -41,7 +41,7 @@ export const repeatMutants: readonly Mutant[] = [
   },
   {
     id: 'again-read-response',
-    breaks: 'a read index that arrives again serves the reads that began since',
+    breaks: 'a duplicate read index response serves reads that began later',
     file: 'src/raft/reads.js',
     text: ' || !forwardedReads.has(message.context)',
     replacement: '',
@@ -55,7 +55,7 @@ export const repeatMutants: readonly Mutant[] = [
   },
   {
     id: 'again-snapshot',
-    breaks: 'a snapshot that arrives again replaces a newer state',
+    breaks: 'a duplicate snapshot replaces a newer state',
     file: SNAPSHOT_RECEIVING,
     text: 'if (message.snapshot.index <= core.commitIndex) {',
     replacement: 'if (message.snapshot.index === core.commitIndex) {',
@@ -90,14 +90,14 @@ export const repeatMutants: readonly Mutant[] = [
   },
   {
     id: 'again-forward-id',
-    breaks: 'a restarted follower uses the ids of its forwarded requests again',
+    breaks: 'a restarted follower reuses the ids of its forwarded requests',
     file: FORWARD_SENDER,
     text: 'firstIdOfIncarnation(runtime.environment.random())',
     replacement: '0',
   },
   {
     id: 'again-renewal',
-    breaks: 'the response to a forwarded renewal that arrives again counts for the next renewal',
+    breaks: 'a duplicate response to a forwarded session renewal counts for the next renewal',
     file: FORWARD_SENDER,
     text: 'const { requestId, result } = response;',
     replacement:
@@ -111,21 +111,21 @@ export const repeatMutants: readonly Mutant[] = [
   },
   {
     id: 'again-unlock',
-    breaks: 'an unlock that is sent again runs again, and fails',
+    breaks: 'a retried unlock runs again, and fails',
     file: 'src/registry/apply.js',
     text: "if (verdict.type === 'answered')",
     replacement: "if (verdict.type === 'answered' && command.type !== 'unlock')",
   },
   {
     id: 'again-rejection',
-    breaks: 'a command that the registry has rejected runs when it is sent again',
+    breaks: 'a command that the registry has rejected runs when it is retried',
     file: 'src/registry/apply.js',
     text: 'session.window.record(sequence,',
     replacement: "if (result.type !== 'error') session.window.record(sequence,",
   },
   {
     id: 'again-trimmed',
-    breaks: 'the registry drops one kept result more than the client has acknowledged',
+    breaks: 'the registry drops one cached result more than the client has acknowledged',
     file: 'src/registry/apply.js',
     text: 'window.acknowledge(header.acknowledged);',
     replacement: 'window.acknowledge(Math.min(header.acknowledged + 1, header.sequence - 1));',

@@ -7,7 +7,7 @@ const COMMIT = 'src/raft/commit.js';
 export const replicationMutants: readonly Mutant[] = [
   {
     id: '6',
-    breaks: 'entries of earlier terms are committed by counting who holds them',
+    breaks: 'entries of earlier terms are committed by counting replicas',
     file: COMMIT,
     text: 'if (log.termAt(index) !== core.term)',
     replacement: 'if (log.termAt(index) === undefined)',
@@ -15,7 +15,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '7',
-    breaks: 'a follower does not compare the term of the entry before',
+    breaks: 'a follower does not check the term of the preceding entry',
     file: FOLLOWING,
     text: 'core.log.matches(prevIndex, prevTerm);',
     replacement: 'prevIndex <= core.log.lastIndex;',
@@ -31,7 +31,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '9',
-    breaks: 'every append cuts the log where its entries begin',
+    breaks: 'every append truncates the log at its first entry, even without a conflict',
     file: FOLLOWING,
     text: 'while (at < entries.length && isHeld(core, entries[at]))',
     replacement: 'while (at < entries.length && entries[at].index <= core.commitIndex)',
@@ -39,7 +39,8 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '10',
-    breaks: 'a follower commits as far as the leader, also what it does not hold yet',
+    breaks:
+      "a follower adopts the leader's commit index, even beyond the entries that it has matched",
     file: FOLLOWING,
     text: 'const commit = logIndex(Math.min(message.commit, matchIndex));',
     replacement: 'const commit = message.commit;',
@@ -47,7 +48,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '12',
-    breaks: 'appends of a leader whose term is over are taken',
+    breaks: 'a follower accepts appends from the leader of an earlier term',
     file: 'src/raft/dispatch.js',
     text: 'appendRequest: rejectStaleAppend,',
     replacement: 'appendRequest: handleAppend,',
@@ -55,7 +56,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '13',
-    breaks: 'a follower acknowledges all it holds, not what the append covered',
+    breaks: 'a follower acknowledges its whole log, not only what the append covered',
     file: FOLLOWING,
     text: 'const matchIndex = logIndex(prevIndex + entries.length);',
     replacement: 'const matchIndex = core.log.lastIndex;',
@@ -83,7 +84,8 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '20b',
-    breaks: 'a leader counts itself for entries that are not on its own disk yet',
+    breaks:
+      'a leader counts itself towards the quorum for entries that are not on its own disk yet',
     file: COMMIT,
     text: 'id === core.id ? log.persistedIndex :',
     replacement: 'id === core.id ? log.lastIndex :',
@@ -91,14 +93,14 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '22',
-    breaks: 'a snapshot is saved under the index before the one it shows',
+    breaks: 'a snapshot is labelled with an index one lower than that of its state',
     file: 'src/node/snapshots/snapshot-saver.js',
     text: 'const meta = { index, term, time,',
     replacement: 'const meta = { index: index - 1, term, time,',
   },
   {
     id: '26',
-    breaks: 'a damaged entry in the middle of a log counts as its end',
+    breaks: 'a damaged entry in the middle of a log is treated as the end of the log',
     file: 'src/log-store/block-backend.js',
     text: 'this.#takeUp(first, bytes, visitAll);',
     replacement:
@@ -123,14 +125,14 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '89',
-    breaks: 'the membership read from the log stays in a buffer that the store uses again',
+    breaks: 'the membership read from the log stays in a buffer that the store reuses',
     file: 'src/log-store/recovery.js',
     text: 'new Uint8Array(entry.data)',
     replacement: 'entry.data',
   },
   {
     id: '34',
-    breaks: 'the late end of a write confirms other entries that took its place since',
+    breaks: 'a write that completes late marks the entries that have replaced its own as durable',
     file: 'src/raft/persist-tracker.js',
     text: 'write.covers = logIndex(Math.min(write.covers, last));',
     replacement: 'void write;',
@@ -138,7 +140,9 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '35',
-    breaks: 'a follower that refuses always names its last entry, and the leader believes it',
+    breaks:
+      'a follower that rejects an append always hints at its last entry, and the leader trusts ' +
+      'the hint',
     file: FOLLOWING,
     text: 'const hintIndex = log.lastAtMost(candidate, message.prevTerm);',
     replacement: 'const hintIndex = candidate;',
@@ -160,7 +164,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '36',
-    breaks: 'vote and term are written one after the other',
+    breaks: 'vote and term are written separately, not atomically',
     file: 'src/node/disk/disk-writer.js',
     text: 'const writing = this.#store.write(batch);',
     replacement:
@@ -172,7 +176,7 @@ export const replicationMutants: readonly Mutant[] = [
   },
   {
     id: '37',
-    breaks: 'bytes in flight are still counted after a follower was begun with anew',
+    breaks: 'bytes in flight are still counted after replication to a follower was reset',
     file: 'src/raft/inflight-window.js',
     text: '        this.#head = 0;\n        this.#bytes = 0;',
     replacement: '        this.#head = 0;',

@@ -6,7 +6,7 @@ const RIGHTS = 'rights';
 export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-nested',
-    breaks: 'the branches of nested transactions take no rights',
+    breaks: 'the branches of nested transactions require no permissions',
     file: 'src/registry/authorization/command-permissions.js',
     text: 'permissionsForTxn(op, now, all);',
     replacement: ';',
@@ -14,7 +14,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-watch',
-    breaks: 'a watch goes on after its client has lost the right to read',
+    breaks: 'a watch continues after its client has lost read permission',
     file: 'src/server/watches/watch-hub.js',
     text: 'if (watcher.rights === rights)',
     replacement: 'if (true)',
@@ -22,7 +22,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-seed',
-    breaks: 'a cluster that is restored from a backup is open to everybody',
+    breaks: 'a cluster that is restored from a backup is open to all clients',
     file: 'src/registry/snapshot/seed.js',
     text: 'raised.rights = raised.rights.with(rights.records);',
     replacement: '',
@@ -31,7 +31,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-forged',
-    breaks: 'a node believes the login that a client has written into its command',
+    breaks: 'a node trusts the login that a client has written into its command',
     file: 'src/registry/schema/codec/command.js',
     text: 'tag === undefined || tag === LOGIN_TAG ||',
     replacement: 'tag === undefined ||',
@@ -46,7 +46,9 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-restart',
-    breaks: 'a restarted node authorizes by its snapshot until it meets a leader',
+    breaks:
+      'a restarted node authorizes by the stale permissions in its snapshot until it hears ' +
+      'from a leader',
     file: 'src/server/auth/rights-recovery.js',
     text: 'appliedIndex >= Math.min(replayTarget, lastChange)',
     replacement: 'true',
@@ -54,7 +56,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-empty',
-    breaks: 'a node with an empty store is open to everybody until it is filled',
+    breaks: 'a node with an empty store is open to all clients until it has received the state',
     file: 'src/node/disk/replay-target.js',
     text: 'this.#isAdmitted ? this.#raft.inheritedIndex : Infinity',
     replacement: 'this.#raft.inheritedIndex',
@@ -63,7 +65,8 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-reinstall',
-    breaks: 'the program of a node that is being reinstalled writes as a guest',
+    breaks:
+      'the program that embeds a node writes as the anonymous user while the node is reinstalled',
     file: 'src/server/auth/logins.js',
     text: 'previousLevel === undefined && this.recovery.isBlank',
     replacement: 'false',
@@ -72,7 +75,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-token',
-    breaks: 'a token works after its end until a leader removes it',
+    breaks: 'an expired token works until a leader removes it',
     file: 'src/server/auth/logins.js',
     text: 'date !== Infinity && date <= this.date',
     replacement: 'false',
@@ -80,7 +83,7 @@ export const rightsMutants: readonly Mutant[] = [
   },
   {
     id: 'rights-compact',
-    breaks: 'the leader asks as a guest for the compaction that a full cluster needs',
+    breaks: 'the leader proposes the compaction that a full cluster needs as the anonymous user',
     file: 'src/registry/leader/leader-side.js',
     text: 'mayHaveLogin ? { ...BARE_HEADER, login: NODE } : BARE_HEADER',
     replacement: 'BARE_HEADER',

@@ -7,7 +7,7 @@ const SESSION_CLOCK = 'src/client/time/session-clock.js';
 export const serviceMutants: readonly Mutant[] = [
   {
     id: '17',
-    breaks: 'a leader answers reads without asking a majority whether it still leads',
+    breaks: 'a leader serves reads without confirming with a majority that it is still the leader',
     file: READS,
     text: 'id === core.id ? role.rounds.round : (role.progress.get(id)?.ackedRound ?? 0)',
     replacement: 'role.rounds.round + 0 * id.length',
@@ -15,7 +15,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '18',
-    breaks: 'a leader answers reads before it has committed an entry of its term',
+    breaks: 'a leader serves reads before it has committed an entry of its term',
     file: READS,
     text: 'if (termHasCommitted(core, role))\n        role.reads.fresh.push(read);',
     replacement: 'if (role.rounds.round >= 0)\n        role.reads.fresh.push(read);',
@@ -23,7 +23,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '19',
-    breaks: 'a lease is counted from the response, not from the sending',
+    breaks: "a leader's lease starts when the response arrives, not when the heartbeat was sent",
     file: READS,
     text: 'progress.ackedRoundTick = role.rounds.tickOf(round);',
     replacement: 'progress.ackedRoundTick = core.tickCount;',
@@ -31,7 +31,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: 'sleep-lease',
-    breaks: 'a leader that slept trusts its lease, since its clock stood still',
+    breaks: 'a leader trusts its lease after its host was suspended, since its clock stopped',
     file: 'src/system/machine-clock.js',
     text: 'this.#asleepMs += sleptMs;',
     replacement: 'void sleptMs;',
@@ -39,7 +39,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: 'sleep-lock',
-    breaks: 'a client that slept believes in its locks, since its clock stood still',
+    breaks: 'a client trusts its locks after its host was suspended, since its clock stopped',
     file: SESSION_CLOCK,
     // The simulated environment also has the monotonic clock of the platform.
     text: 'const now = this.environment.now();',
@@ -57,7 +57,8 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: 'uptime-leap',
-    breaks: 'an uptime that leaps alone counts as a sleep, and ends live sessions',
+    breaks:
+      'a jump in uptime without one in the wall clock counts as a suspend, and ends live sessions',
     file: 'src/system/machine-clock.js',
     text: 'const sleptMs = Math.min(uptimeStepMs, wallStepMs);',
     replacement: 'const sleptMs = uptimeStepMs;',
@@ -65,7 +66,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: 'lost-delay',
-    breaks: 'a holder that lost its session closes it, which skips the lock-delay',
+    breaks: 'a lock holder that lost its session closes it, which skips the lock delay',
     file: 'src/client/time/session-clock.js',
     text: 'return this.#left.has(id);',
     replacement: 'return false;',
@@ -73,14 +74,14 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '23',
-    breaks: 'snapshots leave out the answers that retries are recognised by',
+    breaks: 'snapshots omit the cached results that deduplicate retries',
     file: 'src/registry/snapshot/snapshot-writer.js',
     text: 'for (const [sequence, result] of window.results()) {',
     replacement: 'for (const [sequence, result] of []) {',
   },
   {
     id: '27',
-    breaks: 'fencing tokens come from a counter of the node, not from the log',
+    breaks: 'fencing tokens come from a node-local counter, not from the log',
     file: 'src/registry/store/lock-queue.js',
     text: 'return { session, token: entry.latest.createRevision, entry, terms };',
     replacement:
@@ -89,21 +90,21 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '28',
-    breaks: 'a release does not look at the token it comes with',
+    breaks: 'an unlock does not check its fencing token',
     file: 'src/registry/commands/locks.js',
     text: 'if (place?.token !== token) {',
     replacement: 'if (place === undefined) {',
   },
   {
     id: '29',
-    breaks: 'what is due expires by the clock of each node, not by that of the log',
+    breaks: "TTLs expire by each node's own clock, not by the time in the log",
     file: 'src/registry/apply.js',
     text: 'store.time = Math.max(store.time, Math.floor(time));',
     replacement: 'store.time = Math.max(store.time, Date.now());',
   },
   {
     id: '30',
-    breaks: 'a watch goes on with the revision it has seen, not with the next',
+    breaks: 'a watch resumes at the last revision that it received, not at the next',
     file: 'src/client/watches/watch-stream.js',
     text: 'this.#next = revision.revision + 1;',
     replacement: 'this.#next = revision.revision;',
@@ -119,7 +120,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '39',
-    breaks: 'later reads are confirmed by replies to the round of an earlier one',
+    breaks: 'later reads are confirmed by responses to the heartbeat round of an earlier read',
     file: READS,
     text: 'const round = role.rounds.begin(core.tickCount);',
     replacement: 'const round = (role.readRound ??= role.rounds.begin(core.tickCount));',
@@ -127,7 +128,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '40',
-    breaks: 'answers to forwarded requests are handed to each other’s callers',
+    breaks: 'responses to forwarded requests go to the wrong callers',
     file: 'src/node/calls/forward-sender.js',
     text: 'for (const { slot, result: reply } of this.#decode(response.from, result.payload)) {',
     replacement:
@@ -137,7 +138,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '41',
-    breaks: 'a client that gives up waiting for a lock leaves its place in the queue',
+    breaks: 'a client that stops waiting for a lock stays in the queue',
     file: 'src/client/locks/locks.js',
     text: 'claim.leaveAfter(() => this.persistently(() => this.#leave(place)));',
     replacement: 'claim.leaveAfter(() => Promise.resolve());',
@@ -145,7 +146,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '52',
-    breaks: 'a read waits for replies of all voters, not of a majority',
+    breaks: 'a read waits for responses from all voters, not from a majority',
     file: READS,
     text: 'const confirmed = quorumValue(voters, outgoing, (id) =>',
     replacement:
@@ -162,7 +163,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '60',
-    breaks: 'a node judges a place in a lock’s queue that it has not applied yet',
+    breaks: 'a node checks a lock queue entry before it has applied the command that created it',
     file: 'src/server/requests/lock-grants.js',
     text: 'if (place.token > this.#registry.revision)\n            return false;',
     replacement: '',
@@ -170,7 +171,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '61',
-    breaks: 'a put without a TTL keeps the one the key had',
+    breaks: "a put without a TTL keeps the key's previous TTL",
     file: 'src/registry/commands/keys.js',
     text: 'expiresAt: ttlMs === 0 ? undefined : store.time + ttlMs,',
     replacement: 'expiresAt: ttlMs === 0 ? store.find(key)?.live?.expiresAt : store.time + ttlMs,',
@@ -178,7 +179,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '62',
-    breaks: 'forwarded work of unknown outcome is sent again',
+    breaks: 'a forwarded request whose outcome is unknown is sent again',
     file: 'src/node/calls/forward-sender.js',
     text: "const notTaken = type === 'error' && reply.error.outcome === 'not-applied';",
     replacement: "const notTaken = type === 'error';",
@@ -186,7 +187,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: 'resend',
-    breaks: 'forwarded work is sent again after the connection to the leader broke',
+    breaks: 'a forwarded request is sent again after the connection to the leader broke',
     file: 'src/node/calls/forward-sender.js',
     text: 'if (outstanding.to !== peer)\n                continue;\n',
     replacement:
@@ -207,7 +208,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '63',
-    breaks: 'a forwarded request that comes twice is taken twice',
+    breaks: 'a duplicate of a forwarded request is accepted again',
     file: 'src/node/calls/forward-receiver.js',
     text: 'if (requestId <= taken.through || taken.ids.has(requestId))',
     replacement: 'if (requestId <= taken.through)',
@@ -215,7 +216,7 @@ export const serviceMutants: readonly Mutant[] = [
   },
   {
     id: '64',
-    breaks: 'a caller is given the answer to the entry that took the place of its own',
+    breaks: 'a caller gets the result of the entry that replaced its own',
     file: 'src/node/calls/proposals.js',
     text: 'if (run.term !== term)',
     replacement: 'if (term === 0)',
