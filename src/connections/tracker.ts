@@ -198,19 +198,23 @@ export class ConnectionTracker implements ConnectionOwner {
     return [
       gauge(
         'holdfast_connections',
-        'Inbound connections on all ports, by what the node waits for.',
+        'Inbound connections on all ports, by protocol and phase.',
         samplesOf(open, 'phase'),
       ),
       {
         name: 'holdfast_connections_cut_total',
-        help: 'Connections that the node has cut, by the deadline or limit that they exceeded.',
+        help: 'Connections that the node closed by force, by the deadline or limit exceeded.',
         type: 'counter',
         samples: samplesOf(this.#cuts, 'cause'),
       },
-      gauge('holdfast_connection_memory_bytes', 'Memory that all connections hold together.', [
-        { labels: { budget: 'backlog' }, value: this.backlog.usedBytes },
-        { labels: { budget: 'heap' }, value: this.heap.usedBytes },
-      ]),
+      gauge(
+        'holdfast_connection_memory_bytes',
+        'Total memory that all connections use, by budget.',
+        [
+          { labels: { budget: 'backlog' }, value: this.backlog.usedBytes },
+          { labels: { budget: 'heap' }, value: this.heap.usedBytes },
+        ],
+      ),
     ];
   }
 

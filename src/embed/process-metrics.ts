@@ -10,10 +10,10 @@ import { counter, gauge, type Metric, type Sample } from '../metrics/index.ts';
 export function processMetrics(certificateEnd: number | undefined): readonly Metric[] {
   const { user, system } = process.cpuUsage();
   return [
-    gauge('holdfast_process_memory_bytes', 'Memory that the process has in use.', memoryInUse()),
+    gauge('holdfast_process_memory_bytes', 'Resident memory of the process.', memoryInUse()),
     gauge(
       'holdfast_process_heap_bytes',
-      'Memory in use in the heap of JavaScript.',
+      'Memory in use in the JavaScript heap.',
       getHeapStatistics().used_heap_size,
     ),
     counter(
@@ -23,7 +23,7 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
     ),
     counter(
       'holdfast_event_loop_busy_seconds_total',
-      'Time in which the event loop did not wait. A rate near 1 means that it has no room left.',
+      'Time that the event loop was busy. A rate near 1 means that it is saturated.',
       performance.eventLoopUtilization().active / 1000,
     ),
     gauge(
@@ -33,8 +33,8 @@ export function processMetrics(certificateEnd: number | undefined): readonly Met
     ),
     gauge(
       'holdfast_certificate_expires_seconds',
-      "When the node's certificate or an authority above it ends, whichever is first, in seconds " +
-        'since 1970. Absent without TLS.',
+      "When the node's certificate or a CA certificate in its chain expires, whichever is " +
+        'first, in seconds since 1970. Absent without TLS.',
       certificateEnd === undefined ? [] : [{ value: certificateEnd / 1000 }],
     ),
   ];

@@ -43,20 +43,28 @@ function ofStatus(status: NodeStatus): readonly Metric[] {
       'Always 1. The labels are the node, its release and the kind of its log store.',
       [{ labels: { node: id, release: RELEASE, store: status.store }, value: 1 }],
     ),
-    gauge('holdfast_cluster_level', 'The level of the cluster.', level?.level ?? 0),
+    gauge(
+      'holdfast_cluster_level',
+      "The cluster's level: the version of the formats that its log may use.",
+      level?.level ?? 0,
+    ),
     gauge('holdfast_role', '1 for the role that this node has, 0 for each other role.', roles),
     gauge(
       'holdfast_has_leader',
       '1 if this node knows a leader, otherwise 0. Absent on a node that was removed.',
       status.removed === true ? [] : [{ value: flag(leader) }],
     ),
-    gauge('holdfast_is_leader', '1 if this node leads, otherwise 0.', Number(role === 'leader')),
+    gauge(
+      'holdfast_is_leader',
+      '1 if this node is the leader, otherwise 0.',
+      Number(role === 'leader'),
+    ),
     gauge(
       'holdfast_healthy',
-      '0 while this node does not campaign, as with a slow disk. `status` tells why.',
+      '0 while this node will not campaign, for example with a slow disk. `status` shows why.',
       [{ value: Number(status.unhealthy === undefined) }],
     ),
-    gauge('holdfast_term', 'The present term. Each election begins a new one.', term),
+    gauge('holdfast_term', 'The current Raft term. Each election starts a new one.', term),
     gauge(
       'holdfast_members',
       'Members of the cluster, as this node knows them.',
@@ -92,28 +100,32 @@ function ofEngine(engine: Engine, now: number): readonly Metric[] {
     ),
     gauge(
       'holdfast_follower_lag_entries',
-      'Entries in the log of the leader that this member has not confirmed yet.',
+      "Entries in the leader's log that this member has not acknowledged yet.",
       lags,
     ),
     gauge(
       'holdfast_pending_commands',
-      'Commands of callers at this node that have no answer yet.',
+      'Commands submitted to this node that still await their result.',
       engine.calls.pendingCommands,
     ),
     gauge(
       'holdfast_pending_command_bytes',
-      'The size of these commands.',
+      'Total size of the commands that still await their result.',
       engine.calls.pendingBytes,
     ),
-    gauge('holdfast_pending_reads', 'Reads at this node that have no answer yet.', reads.length),
+    gauge(
+      'holdfast_pending_reads',
+      'Reads submitted to this node that still await their result.',
+      reads.length,
+    ),
     gauge(
       'holdfast_state_bytes',
-      'Memory that the replicated state takes.',
+      'Memory that the replicated state uses.',
       known(state?.usedBytes),
     ),
     gauge(
       'holdfast_state_limit_bytes',
-      'Memory that the state may take: what the member with the least memory has for it.',
+      'Memory limit of the replicated state: the smallest capacity among the members.',
       known(state?.limitBytes),
     ),
     gauge(
@@ -123,7 +135,7 @@ function ofEngine(engine: Engine, now: number): readonly Metric[] {
     ),
     gauge(
       'holdfast_snapshot_save_seconds',
-      'How long it took to save that snapshot.',
+      'How long this node took to save its last snapshot.',
       known(last && last.tookMs / 1000),
     ),
   ];

@@ -11,12 +11,12 @@ export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric
   return [
     gauge(
       'holdfast_replica_role',
-      '1 for the role of this replica.',
+      '1 for the role that this replica has, 0 for each other role.',
       byRole((role) => Number(role === status.role)),
     ),
     gauge(
       'holdfast_replica_ready',
-      '1 once the start of this replica has resolved.',
+      '1 once this replica has finished starting and is ready.',
       Number(status.waitsFor === ''),
     ),
     gauge(
@@ -24,10 +24,14 @@ export function replicaMetrics(status: ReplicaStatus, isLeader: boolean): Metric
       '1 while another cluster is found among the discovered addresses.',
       Number(status.otherCluster !== ''),
     ),
-    gauge('holdfast_replica_wanted_voters', 'The option `voters`.', status.wantedVoters),
+    gauge(
+      'holdfast_replica_wanted_voters',
+      'The configured number of voters: the option `voters`.',
+      status.wantedVoters,
+    ),
     gauge(
       'holdfast_replicas',
-      'On the leader: the replicas that serve in each role.',
+      'Running replicas, by role. Only the leader reports it.',
       isLeader ? byRole(count) : [],
     ),
   ];

@@ -11,17 +11,17 @@ import type { Metric } from '../../metrics/index.ts';
 export class Instruments {
   readonly writes: Histogram = new Histogram(
     'holdfast_write_seconds',
-    'Time from the arrival of a command at this node to its answer.',
+    'Time from the arrival of a command at this node to its response.',
     LATENCY_BOUNDS,
   );
   readonly reads: Histogram = new Histogram(
     'holdfast_read_seconds',
-    'Time from the arrival of a read at this node to its answer.',
+    'Time from the arrival of a read at this node to its response.',
     LATENCY_BOUNDS,
   );
   readonly rejected: LabelledCounter = new LabelledCounter(
     'holdfast_calls_refused_total',
-    'Commands and reads that this node refused for lack of room or size, by error code.',
+    'Commands and reads rejected for overload, a full state or their size, by error code.',
     'code',
     ['overloaded', 'state-full', 'too-large'],
   );
@@ -32,7 +32,7 @@ export class Instruments {
   );
   readonly diskFailures: Counter = new Counter(
     'holdfast_disk_write_failures_total',
-    'Writes that the log store did not carry out. Each is repeated.',
+    'Writes to the log store that failed. Each is retried.',
   );
   readonly elections: Counter = new Counter(
     'holdfast_elections_total',
@@ -54,17 +54,17 @@ export class Instruments {
   );
   readonly dropped: LabelledCounter = new LabelledCounter(
     'holdfast_messages_dropped_total',
-    'Messages that were dropped because the node they are for was not connected.',
+    'Messages that were dropped because their recipient was not connected.',
     'peer',
   );
   readonly sentBytes: LabelledCounter = new LabelledCounter(
     'holdfast_peer_sent_bytes_total',
-    'Bytes of the messages to this member.',
+    'Bytes of messages sent to this member.',
     'peer',
   );
   readonly receivedBytes: LabelledCounter = new LabelledCounter(
     'holdfast_peer_received_bytes_total',
-    'Bytes of the messages from this member.',
+    'Bytes of messages received from this member.',
     'peer',
   );
   readonly roundTrips: LabelledHistogram = new LabelledHistogram(
@@ -89,7 +89,7 @@ export class Instruments {
   /** How late the main loop's timer fires: see `LoopScheduler`. */
   readonly delays: Histogram = new Histogram(
     'holdfast_event_loop_delay_seconds',
-    'How late a timer was that is due at least every 120 ms. Code that holds the event loop ' +
+    'Lateness of a timer that is due at least every 120 ms. Code that blocks the event loop ' +
       'delays it.',
     LATENCY_BOUNDS,
   );

@@ -31,11 +31,11 @@ interface OpenFile {
 export class AuditFile {
   readonly #written: Counter = new Counter(
     'holdfast_audit_lines_total',
-    'Lines written to the file of --audit.',
+    'Lines written to the audit log (--audit).',
   );
   readonly #leftOut: Counter = new Counter(
     'holdfast_audit_lines_left_out_total',
-    'Lines that are missing in the file of --audit, because it could not be written.',
+    'Lines missing from the audit log (--audit), because it could not be written.',
   );
   readonly metrics: readonly Metric[] = [this.#written, this.#leftOut];
   readonly #path: string;

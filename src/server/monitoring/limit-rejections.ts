@@ -22,7 +22,7 @@ const LIMITS: ReadonlySet<string> = new Set([
 export class LimitRejections {
   readonly metric: LabelledCounter = new LabelledCounter(
     'holdfast_limit_refusals_total',
-    'Calls that were refused because of a limit, by its name.',
+    'Calls that were rejected because of a limit, by the name of the limit.',
     'limit',
     ALERTED,
   );

@@ -46,9 +46,9 @@ export class MachineActivity implements HostedObserver {
     this.#isLeader = isLeader;
     const counter = (name: string, help: string): LabelledCounter =>
       new LabelledCounter(`holdfast_machine_${name}_total`, help, 'machine', names);
-    this.#commands = counter('commands', 'Commands of a state machine, refused ones included.');
-    this.#rejections = counter('refusals', 'Commands that a state machine refused.');
-    this.#failedTimers = counter('failed_timers', 'Timers whose command was refused.');
+    this.#commands = counter('commands', 'Commands of a state machine, rejected ones included.');
+    this.#rejections = counter('refusals', 'Commands that a state machine rejected.');
+    this.#failedTimers = counter('failed_timers', 'Timers whose command was rejected.');
     this.#deadLetters = counter('new_dead_letters', 'Timers and effects that became dead letters.');
   }
 
@@ -138,14 +138,18 @@ export class MachineActivity implements HostedObserver {
     return [
       of('bytes', 'The size of a state machine, as JSON.', ({ bytes }) => bytes),
       of('timers', 'Timers that a state machine has set.', ({ timers }) => timers),
-      of('effects', 'Effects that are not done yet.', ({ effects }) => effects),
-      of('oldest_effect_seconds', 'How long the oldest of them has waited.', (size) => {
+      of('effects', 'Pending effects of a state machine.', ({ effects }) => effects),
+      of('oldest_effect_seconds', 'The age of the oldest pending effect.', (size) => {
         return effectWaitMs(size, date) / 1000;
       }),
-      of('dead_letters', 'Timers and effects that failed for good.', (size) => size.deadLetters),
-      of('diverged', '1 if this node does not serve a machine whose results differ.', (size) => {
-        return Number(size.divergedAt !== undefined);
-      }),
+      of('dead_letters', 'Timers and effects that failed permanently.', (size) => size.deadLetters),
+      of(
+        'diverged',
+        '1 if a machine has diverged here, so this node does not serve it.',
+        (size) => {
+          return Number(size.divergedAt !== undefined);
+        },
+      ),
       this.#commands,
       this.#rejections,
       this.#failedTimers,

@@ -81,7 +81,7 @@ function limitText({ kind, name, used, limit }: NearLimit): string {
 export function nearLimitsMetric(near: readonly NearLimit[]): Metric {
   return gauge(
     'holdfast_near_limits',
-    'Quotas and users that have taken at least 90% of a limit.',
+    'Quotas and users that have used at least 90% of a limit.',
     KINDS.map((kind) => {
       return { value: near.filter((one) => one.kind === kind).length, labels: { limit: kind } };
     }),

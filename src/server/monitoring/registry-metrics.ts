@@ -33,12 +33,12 @@ export function registryMetrics(
     gauge('holdfast_sessions', 'Open sessions.', sessions),
     gauge(
       'holdfast_sessions_limit',
-      'Sessions that may be open: the limit maxSessions.',
+      'The maximum number of open sessions: the limit maxSessions.',
       limits.maxSessions,
     ),
     gauge(
       'holdfast_backup_time_seconds',
-      'When the last backup that this node sent was complete, in seconds since 1970.',
+      'When the last backup from this node completed, in seconds since 1970.',
       lastBackupAt === undefined ? [] : [{ value: lastBackupAt / 1000 }],
     ),
     gauge('holdfast_locks_held', 'Locks with at least one holder.', locksHeld),
@@ -47,7 +47,7 @@ export function registryMetrics(
     gauge('holdfast_client_connections', 'Clients connected over the network.', connected),
     counter(
       'holdfast_clients_refused_total',
-      'Clients that were refused because of maxClients or maxClientsPerAddress.',
+      'Clients that were rejected because of maxClients or maxClientsPerAddress.',
       rejected,
     ),
   ];

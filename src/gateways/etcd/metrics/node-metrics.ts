@@ -52,7 +52,7 @@ function info(name: string, label: string, value: string): Metric {
 export function statusMetrics(node: EtcdNode): readonly Metric[] {
   const report = node.status();
   const { dbSize, dbSizeQuota } = sizesOf(node, report);
-  const size = 'Memory that keys, values and history take.';
+  const size = 'Memory that keys, values and history use.';
   return [
     info('etcd_server_version', 'server_version', node.version),
     info('etcd_cluster_version', 'cluster_version', node.version.replace(/\.\d+$/, '')),
