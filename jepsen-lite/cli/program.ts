@@ -28,7 +28,7 @@ export async function createProgram(args: readonly string[] = []): Promise<Comma
     .addHelpText(
       'after',
       `
-Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 neither could be shown.`,
+Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 inconclusive.`,
     );
   const named = args.find((arg) => Object.hasOwn(COMMANDS, arg));
   const wanted = named === undefined ? Object.keys(COMMANDS) : [named];

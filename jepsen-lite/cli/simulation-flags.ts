@@ -27,8 +27,8 @@ export interface SimulationFlags {
 export function withSimulationOptions(command: Command): Command {
   return command
     .option('--time <duration>', 'how long faults occur, in simulated time', DEFAULT_TIME)
-    .option('--nodes <number>', 'founding nodes (by default the seed decides)')
-    .option('--clients <number>', 'clients (by default the seed decides)')
+    .option('--nodes <number>', 'number of initial members (by default the seed decides)')
+    .option('--clients <number>', 'number of clients (by default the seed decides)')
     .option(
       '--workload <name>',
       `${Object.keys(simulatedWorkloads).join(', ')}; all: the seed decides`,

@@ -41,13 +41,14 @@ export function withGlobalOptions(program: Command): Command {
     )
     .option(
       '--discover <where>',
-      'find replicas at dns:NAME:PORT or srv:NAME instead; or set HOLDFAST_DISCOVER',
+      'discover replicas at dns:NAME:PORT or srv:NAME instead of using --endpoints; or set ' +
+        'HOLDFAST_DISCOVER',
     )
     .option('-w, --write-out <format>', 'simple, json or table', 'simple')
-    .option('--timeout <duration>', 'how long to wait for an answer', '5s')
+    .option('--timeout <duration>', 'how long to wait for a response', '5s')
     .option(
       '--tls-ca <file>',
-      'use TLS, with nodes whose certificate this authority (PEM) signed; or set HOLDFAST_TLS_CA',
+      'use TLS, and verify nodes with this CA certificate (PEM); or set HOLDFAST_TLS_CA',
     )
     .option(
       '--tls-cert <file>',
@@ -56,7 +57,8 @@ export function withGlobalOptions(program: Command): Command {
     .option('--tls-key <file>', 'private key (PEM) of --tls-cert; or set HOLDFAST_TLS_KEY')
     .option(
       '--tls-server-name <name>',
-      "name in the nodes' certificates, if not their host; or set HOLDFAST_TLS_SERVER_NAME",
+      "name to expect in the nodes' certificates, if not their host name; or set " +
+        'HOLDFAST_TLS_SERVER_NAME',
     );
   return withLoginOptions(options);
 }

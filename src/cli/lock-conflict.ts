@@ -22,7 +22,7 @@ export function waitOptions(command: Command): { try?: true; wait?: number; time
 
 export const CONFLICT_OPTION = [
   '-E, --conflict-exit-code <number>',
-  'exit code for "not free in time", with --try or --wait; without it, 1',
+  'with --try or --wait, the exit code if the lock is not free in time (default: 1)',
 ] as const;
 
 const LAST_CODE = 255;

@@ -19,11 +19,13 @@ export function withLoginOptions(program: Command): Command {
     .option('--user <name>', 'log in as this user; or set HOLDFAST_USER')
     .option(
       '--password-file <file>',
-      'its password, - for standard input; or set HOLDFAST_PASSWORD_FILE; else the command asks',
+      "file with the user's password, - for stdin; or set HOLDFAST_PASSWORD_FILE; otherwise " +
+        'the command prompts for it',
     )
     .option(
       '--user-token-file <file>',
-      'log in with the token in it, from `user token`; or set HOLDFAST_USER_TOKEN_FILE',
+      'log in with the token in this file, created by `user token`; or set ' +
+        'HOLDFAST_USER_TOKEN_FILE',
     );
 }
 

@@ -9,7 +9,7 @@ import type { Format } from './output.ts';
 const PAGE_ITEMS = 500;
 
 export function withConsistency(command: Command): Command {
-  const help = 'with local, the state that one node of --endpoints has';
+  const help = 'local reads the state of one node in --endpoints';
   const option = new Option('--consistency <level>', help).choices(['linearizable', 'local']);
   return command.addOption(option.default('linearizable'));
 }

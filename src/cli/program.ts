@@ -48,8 +48,8 @@ export function createProgram(): Command {
     .addHelpText(
       'after',
       `
-Exit codes: 0 done; 1 refused (locked, not found, no quorum); 2 bad usage; 3 the outcome is unknown;
-4 a member is missing (status --all).
+Exit codes: 0 done; 1 rejected (locked, not found, no quorum); 2 bad usage;
+3 the outcome is unknown; 4 a member is missing (status --all).
 With -w json an error is JSON too, as the last line on stderr: {"error":{"code":...}}.
 
 Start with:

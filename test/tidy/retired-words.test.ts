@@ -56,12 +56,18 @@ interface Text {
 const EXEMPT = /^test\/(compat\/|tidy\/retired-words)/;
 const files = sourceFiles().filter(({ path }) => !EXEMPT.test(path));
 
-/** These pages repeat the help texts of commands and metrics, and declarations. */
-const QUOTING = /^docs\/reference\/(api|cli|metrics)/;
 const pages = [
   ...readdirSync('.'),
   ...readdirSync('docs', { encoding: 'utf8', recursive: true }).map((path) => `docs/${path}`),
-].filter((path) => path.endsWith('.md') && !QUOTING.test(path));
+].filter((path) => path.endsWith('.md'));
+
+/** The page with the help of every command. Its code blocks hold prose. */
+const HELP_PAGE = 'docs/reference/cli.md';
+
+/** Returns the help texts, without the name `founding` in the list of `--extras`. */
+function helpTexts(): string {
+  return readFileSync(HELP_PAGE, 'utf8').replace(/^```.*|(?<=faults: )founding/gm, '');
+}
 
 /** Returns the lines of a passage, without code, quoted messages and the targets of links. */
 function proseIn(path: string, passage: string): Text[] {
@@ -77,6 +83,7 @@ const TEXTS: Readonly<Record<string, () => readonly Text[]>> = {
   comments: () =>
     files.flatMap(({ path, text }) => commentsIn(text).flatMap((one) => proseIn(path, one))),
   pages: () => pages.flatMap((path) => proseIn(path, readFileSync(path, 'utf8'))),
+  'help texts': () => proseIn(HELP_PAGE, helpTexts()),
 };
 
 const kept = new Set(Object.values(KEPT_NAMES).flatMap((names) => names.split(' ')));

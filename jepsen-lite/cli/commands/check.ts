@@ -48,19 +48,19 @@ export function addCheckCommand(program: Command): void {
   program
     .command('check')
     .description('check a recorded history against a model')
-    .argument('<files...>', 'histories: JSON lines, a JSON array, or what Jepsen recorded')
+    .argument('<files...>', 'histories: JSON lines, a JSON array, or a history recorded by Jepsen')
     .requiredOption('--model <name>', `one of ${Object.keys(checkers).join(', ')}`)
     .option('--time-limit <duration>', 'how long to search before giving up', DEFAULT_TIME_LIMIT)
     .option('--skew <duration>', 'the largest difference between clocks (0 by default)')
     .option('--drift <share>', 'the largest clock drift, as a share such as 0.01 (0 by default)')
     .option(
       '--margin <duration>',
-      "how much later than its TTL a dead client's lock may be free",
+      "how long after its TTL a dead client's lock may still be held",
       DEFAULT_MARGIN,
     )
-    .option('--level <name>', `isolation of transactions: ${LEVELS.join(', ')} (the default)`)
+    .option('--level <name>', `isolation level of transactions: ${LEVELS.join(', ')} (the default)`)
     .option('--report <file>', 'write an HTML page that shows the history')
-    .option('--initial <json>', 'the value of each register at first (none by default)')
+    .option('--initial <json>', 'the initial value of each register (none by default)')
     .addHelpText(
       'after',
       `
@@ -72,8 +72,8 @@ continues under another process number). f is get, put, cas (its value is [from,
 ... The optional field "revision" is the revision that a write created, or that a read saw. The
 check first tries the order of these revisions, which takes seconds for a million lines. Without
 revisions it has to search for an order; exit code 3 means that it reached the time limit.
-Jepsen's history is read as it is: as EDN, as JSON, or as a log with its lines of operations.
-Times in another unit work, too, and are shown as they are.
+Histories from Jepsen need no conversion: EDN, JSON, or a log with lines of operations. Times in
+another unit work too, and are shown unconverted.
 
 Models:
 ${modelList()}

@@ -26,28 +26,30 @@ const RECORDER_NAMES = { [ANY]: ANY, strace: 'strace', library: 'library' } as c
 const SHOWN_FAILURES = 10;
 const EXAMPLES = examples(
   'jepsen-lite crash-images --store level --images 500',
-  'jepsen-lite crash-images --unsafe   # has to find something',
+  'jepsen-lite crash-images --unsafe   # must find a violation',
 );
 
 export function addCrashImagesCommand(program: Command): void {
   program
     .command('crash-images')
-    .description('open possible disk contents after crashes, and look for every acknowledged write')
+    .description(
+      'simulate what crashes leave on disk, and check that no acknowledged write is lost',
+    )
     .option('--store <kind>', 'sqlite, level or file', 'sqlite')
-    .option('--images <number>', 'how many crashes', '500')
+    .option('--images <number>', 'how many crashes to simulate', '500')
     .option('--seed <number>', 'decides the writes and the crashes', '1')
     .option('--recorder <name>', 'strace, library, or any: the first that works', ANY)
-    .option('--unsafe', 'acknowledge before syncing, which has to be found')
+    .option('--unsafe', 'acknowledge writes before syncing them; the check must detect this')
     .addHelpText(
       'after',
       `
-A process works on the store while every change of its files and every sync is recorded: by strace,
-or if that does not work, by a preloaded library, which needs a C compiler. An image of the disk
-holds everything that was synced. Other changes are kept, dropped, torn or reordered, sector by
+A process writes to the store while every change to its files and every sync is recorded: by strace,
+or if that does not work, by a preloaded library, which needs a C compiler. Each crash image of the
+disk holds everything that was synced. Other changes are kept, dropped, torn or reordered, sector by
 sector.
 
-Exit codes: 0 all recovered; 1 an image was not; 2 bad usage; 3 nothing can record here,
-or it was interrupted.
+Exit codes: 0 all recovered; 1 an image did not recover; 2 bad usage; 3 no recorder works here, or
+the command was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: CrashFlags, self: Command) => {

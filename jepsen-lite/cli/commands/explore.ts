@@ -44,7 +44,7 @@ const MEGABYTE = 2 ** 20;
 const EXAMPLES = examples(
   'jepsen-lite explore                                      # one election, command and crash',
   'jepsen-lite explore --timeouts 2 --empty',
-  'jepsen-lite explore --timeouts 1 --reads 1 --mutant 17   # has to find something',
+  'jepsen-lite explore --timeouts 1 --reads 1 --mutant 17   # must find a violation',
   'jepsen-lite explore --timeouts 3 --commands 2 --surprises 2 --time 10m',
 );
 
@@ -53,41 +53,46 @@ export function addExploreCommand(program: Command): void {
     .command('explore')
     .description('try every order of messages, timeouts, writes and crashes in a small cluster')
     .option('--nodes <number>', `how many nodes, up to ${MOST_NODES}`, '3')
-    .option('--empty', 'begin with empty nodes, not with a leader that has committed an entry')
-    .option('--timeouts <number>', 'times that a node campaigns or sends heartbeats')
-    .option('--commands <number>', 'commands that a leader takes')
-    .option('--reads <number>', 'linearizable reads that a leader is asked for')
-    .option('--crashes <number>', 'crashes, each with a restart')
-    .option('--slow-writes <number>', 'times that a disk is slow; otherwise writes end at once')
-    .option('--cuts <number>', 'times that a node is cut off for a while')
-    .option('--losses <number>', 'messages that are lost')
-    .option('--repeats <number>', 'messages that come twice')
-    .option('--transfers <number>', 'times that a leader is asked to hand over')
-    .option('--changes <number>', 'times that a leader is asked to remove or demote a voter')
-    .option('--snapshots <number>', 'times that a node saves a snapshot and drops its log')
     .option(
-      '--ticks <number>',
-      'times that time passes for all nodes, to check reads under a lease',
+      '--empty',
+      'start with empty nodes, instead of with a leader that has committed an entry',
     )
-    .option('--single-entries', 'send each entry of the log in a message of its own')
-    .option('--surprises <number>', 'try only orders with up to so many surprises')
+    .option('--timeouts <number>', 'timeouts, at which a node campaigns or sends heartbeats')
+    .option('--commands <number>', 'commands proposed to a leader')
+    .option('--reads <number>', 'linearizable reads sent to a leader')
+    .option('--crashes <number>', 'crashes, each with a restart')
+    .option('--slow-writes <number>', 'slow disk writes; other writes complete immediately')
+    .option('--cuts <number>', 'temporary partitions that isolate a node')
+    .option('--losses <number>', 'lost messages')
+    .option('--repeats <number>', 'duplicated messages')
+    .option('--transfers <number>', 'requests to transfer leadership')
+    .option('--changes <number>', 'requests to remove or demote a voter')
+    .option('--snapshots <number>', 'snapshots, after which a node discards its log')
+    .option('--ticks <number>', 'times that all clocks advance, to check lease reads')
+    .option('--single-entries', 'send each log entry in a separate message')
+    .option('--surprises <number>', 'try only orders with at most this many surprises; see below')
     .option('--time <duration>', 'end the search after this time', '60s')
-    .option('--memory <megabytes>', 'end the search when the states take this much', '1000')
-    .option('--mutant <id>', 'plant this bug of jepsen-lite mutants')
-    .option('--file <file>', 'take the bug from your own file')
-    .option('--steps <numbers>', 'take only these steps, as a violation has printed them')
+    .option(
+      '--memory <megabytes>',
+      'end the search when the visited states use this much memory',
+      '1000',
+    )
+    .option('--mutant <id>', 'plant this bug from `jepsen-lite mutants --list`')
+    .option('--file <file>', 'read the bug from your own file')
+    .option('--steps <numbers>', 'replay only these steps, as printed for a violation')
     .addHelpText(
       'after',
       `
 Explores the consensus core without a network or a disk: every state that the cluster can reach,
 each one once. The numbers above are a budget for what may happen, by default one timeout, one
-command and one crash. Each unit multiplies the states.
+command and one crash. Each additional event multiplies the number of states.
 
-Expected is that writes end at once, that the oldest message comes next, and that all else happens
-while nothing is under way. Each deviation is a surprise. Orders with few surprises are tried first.
+In the default schedule, writes complete immediately, the oldest message is delivered next, and
+other events happen only while nothing is in flight. Each deviation from it is called a surprise.
+Orders with few surprises are tried first.
 
 Exit codes: 0 all orders passed, or those with up to --surprises; 1 a violation; 2 bad usage;
-3 time or memory ran out before.
+3 time or memory ran out first.
 ${EXAMPLES}`,
     )
     .action(async (flags: ExploreFlags, command: Command) => {

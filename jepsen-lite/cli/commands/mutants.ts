@@ -37,15 +37,15 @@ const EXAMPLES = examples(
 export function addMutantsCommand(program: Command): void {
   program
     .command('mutants')
-    .description('plant known bugs, one at a time, and see whether each is found')
+    .description('plant known bugs, one at a time, and verify that the checks find each')
     .option('--only <ids>', 'ids of the bugs to plant, separated by commas')
-    .option('--file <file>', 'bugs of your own: a JSON array')
+    .option('--file <file>', 'file with your own bugs, as a JSON array')
     .option('--budget <duration>', 'CPU time for finding each bug', '5m')
-    .option('--time <duration>', 'how long faults occur in each run, simulated', '10s')
-    .option('--shrink <duration>', 'CPU time for shrinking a run that shows a bug', '30s')
+    .option('--time <duration>', 'how long faults occur in each run, in simulated time', '10s')
+    .option('--shrink <duration>', 'CPU time for shrinking a run that reveals a bug', '30s')
     .option('--no-shrink', 'do not shrink these runs')
-    .option('--table <file>', 'write the results as a page in Markdown')
-    .option('--list', 'print the bugs and do nothing')
+    .option('--table <file>', 'write the results as a Markdown page')
+    .option('--list', 'list the bugs without running anything')
     .addHelpText(
       'after',
       `

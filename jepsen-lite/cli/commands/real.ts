@@ -65,37 +65,38 @@ export function addRealCommand(program: Command): void {
     .option('--seed <number>', 'decides the faults, their times, and the calls of clients', '1')
     .option('--store <kind>', 'sqlite, level or file (default: sqlite, or file without its driver)')
     .option('--time <duration>', 'how long faults occur', '60s')
-    .option('--round <duration>', 'how often all nodes are healed and compared', '20s')
-    .option('--nodes <number>', 'founding nodes', '3')
-    .option('--clients <number>', 'clients', '5')
+    .option('--round <duration>', 'how often all faults are healed and the nodes compared', '20s')
+    .option('--nodes <number>', 'number of initial members', '3')
+    .option('--clients <number>', 'number of clients', '5')
     .option('--faults <list>', `all, or some of ${ALL_GROUPS.join(',')}`, 'all')
     .option(
       '--workload <name>',
-      `${Object.keys(workloads).join(', ')}; all: each in turn, sharing the time`,
+      `${Object.keys(workloads).join(', ')}; all: one after another, sharing --time`,
       'register',
     )
     .option('--machine <file>', 'a module with your own state machines and their test; see below')
     .option('--keep-going', 'with --workload all: continue after a violation')
-    .option('--history <file>', 'write the history, one operation a line')
+    .option('--history <file>', 'write the history, one operation per line')
     .option('--report <file>', 'write an HTML report')
     .addHelpText(
       'after',
       `
-Every node is a separate process on loopback, and every direction of every link passes a proxy. A
-library between the process and its files makes disks slow, stuck, full or failing. It needs a C
-compiler; without one these faults are left out, and the report says so. Ctrl-C ends the run early.
-At the end all its processes and files are removed. The seed does not decide the timing, so the same
-seed gives a similar run, not the same one.
+Every node is a separate process on loopback, and each direction of each link goes through a proxy.
+A preloaded library makes disks slow, stuck, full or failing. It needs a C compiler; without one
+these faults are skipped, and the report says so. Ctrl-C ends the run early. At the end all its
+processes and files are removed. The seed does not decide the timing, so the same seed gives a
+similar run, not the same one.
 
 With --workload all each workload has its own cluster, and at least one round. Each history has the
 workload in its file name (run-lock.jsonl for run.jsonl). The report shows the first run that did
 not pass, or else the last.
 
-With --machine the nodes have your own state machines. The default export of the file is what
-\`simulate\` takes: { machines, workload, finish, check } for those beside the registry, or
-{ stateMachine, ... } for one in its place. Then faults that need the registry are left out.
+With --machine the nodes run your own state machines. The file's default export is the same as for
+\`simulate\`: { machines, workload, finish, check } for machines that run alongside the registry, or
+{ stateMachine, ... } for one that replaces it. In the latter case, faults that need the registry
+are skipped.
 
-Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 it could not be judged, tested
+Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 the run was inconclusive, tested
 nothing, or was interrupted.
 ${EXAMPLES}`,
     )

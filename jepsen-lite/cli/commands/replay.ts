@@ -43,21 +43,18 @@ const OTHER_RUN =
 export function addReplayCommand(program: Command): void {
   const command = program
     .command('replay')
-    .description('run one simulation again, from a saved file or a seed')
+    .description('replay one simulation, from a saved file or a seed')
     .argument('[file]', 'a run that simulate saved; its faults and operations may be edited')
-    .option(
-      '--seed <number>',
-      'repeat the run that simulate makes of this seed with the same options',
-    );
+    .option('--seed <number>', 'replay the run of this seed; pass the same options as to simulate');
   withSimulationOptions(command)
     .option('--log', 'print the last log lines of all nodes')
-    .option('--report <file>', 'write what happened as one HTML file')
+    .option('--report <file>', 'write an HTML report of the run')
     .addHelpText(
       'after',
       `
 The same file, or seed, gives the same run as long as the code is the same.
 
-Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 the run could not be judged.
+Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 the run was inconclusive.
 ${EXAMPLES}`,
     )
     .action(async (file: string | undefined, flags: ReplayFlags, self: Command) => {

@@ -57,19 +57,29 @@ const EXAMPLES = examples(
 export function addRunCommand(program: Command): void {
   program
     .command('run')
-    .description('run any program under faults, as a plan says, and check what its clients see')
+    .description(
+      'run any program under faults, as a plan file describes, and check what its clients see',
+    )
     .argument('<plan>', 'a module whose default export says how to start and to call the program')
     .option('--seed <number>', 'decides the faults and their times, and the calls', DEFAULTS.seed)
     .option('--time <duration>', 'how long faults occur', DEFAULTS.time)
-    .option('--every <duration>', 'how often a fault begins; longer faults too', DEFAULTS.every)
-    .option('--clients <number>', 'clients', DEFAULTS.clients)
+    .option(
+      '--every <duration>',
+      'interval between faults; a longer interval also makes each fault last longer',
+      DEFAULTS.every,
+    )
+    .option('--clients <number>', 'number of clients', DEFAULTS.clients)
     .option('--faults <list>', `all, or some of ${PLAN_GROUPS.join(',')}`, DEFAULTS.faults)
-    .option('--ready <duration>', 'how long until the program serves, also again', DEFAULTS.ready)
+    .option(
+      '--ready <duration>',
+      'how long the program may take to serve, at its start and after faults',
+      DEFAULTS.ready,
+    )
     .option(
       '--save <directory>',
-      'where a violation leaves logs and data (default: with temporary files)',
+      'where to keep logs and data after a violation (default: a temporary directory)',
     )
-    .option('--history <file>', 'write the history, one operation a line')
+    .option('--history <file>', 'write the history, one operation per line')
     .option('--report <file>', 'write an HTML report')
     .addHelpText(
       'after',
@@ -87,10 +97,10 @@ The program runs on this machine, and listens on 127.0.0.1. Its processes are ki
 connections are cut and slowed down, and disks become slow, full, stuck or fail. Afterwards
 everything is healed, and each node has to serve again. At the end, and after Ctrl-C, all processes
 and their files are removed; after a violation, logs and data are kept. The seed repeats the
-schedule, but not the timing of the program. A fault counts only if it was seen to act.
+schedule, but not the timing of the program. A fault counts only if it had an observable effect.
 
-Exit codes: 0 passed; 1 a violation was found; 2 the plan is wrong, or its program does not run;
-3 it could not be judged, tested nothing, or was interrupted.
+Exit codes: 0 passed; 1 a violation was found; 2 the plan is invalid, or its program does not run;
+3 the run was inconclusive, tested nothing, or was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (file: string, flags: RunFlags, self: Command) => {

@@ -54,30 +54,37 @@ export function addSimulateCommand(program: Command): void {
     .option('--seeds <range>', 'the seeds to run, each in a separate run', '1..200');
   withSimulationOptions(command)
     .option('--machine <file>', 'a module with your own state machines and their test; see below')
-    .option('--twice [share]', 'repeat each seed, or a share such as 5%, and compare every step')
+    .option(
+      '--twice [share]',
+      'check determinism: run each seed (or a share such as 5%) twice, and compare every step',
+    )
     .option('--keep-going', 'continue after a violation')
-    .option('--jobs <number>', 'seeds to run at a time, a thread each (default: all cores but one)')
+    .option(
+      '--jobs <number>',
+      'seeds to run in parallel, one thread each (default: all cores but one)',
+    )
     .option('--shrink <duration>', 'how long to shrink a failing run', '1m')
-    .option('--no-shrink', 'save a failing run as it is')
+    .option('--no-shrink', 'save a failing run without shrinking it')
     .option('--save <directory>', 'where failing runs are saved', '.')
     .option(
       '--report <file>',
-      'write HTML of the first failing run, shrunk, or else of the last run',
+      'write an HTML report of the first failing run (shrunk), or else of the last run',
     )
     .addHelpText(
       'after',
       `
 A seed decides everything: the cluster's size and timing, the faults, the calls of clients, and
-every delivery. A run with a violation is shrunk, and saved as a file for jepsen-lite replay.
+every delivery. A run with a violation is shrunk to fewer faults and operations, and saved as a file
+for jepsen-lite replay.
 
-With --machine the nodes have your own state machines. The default export of the file is what the
-function \`simulate\` of holdfast/jepsen-lite takes: { machines, workload, finish, check } for those
-beside the registry, or { stateMachine, ... } for one in its place.
+With --machine the nodes run your own state machines. The file's default export is the argument of
+the function \`simulate\` in holdfast/jepsen-lite: { machines, workload, finish, check } for
+machines that run alongside the registry, or { stateMachine, ... } for one that replaces it.
 
-Ctrl-C ends the command and prints the results so far. A second Ctrl-C ends it at once.
+Ctrl-C ends the command and prints the results so far. A second Ctrl-C ends it immediately.
 
-Exit codes: 0 all passed; 1 a violation was found; 2 bad usage; 3 some run could not be judged,
-no write succeeded in any run, or the command was interrupted.
+Exit codes: 0 all passed; 1 a violation was found; 2 bad usage; 3 some run was inconclusive, no
+write succeeded in any run, or the command was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: SimulateFlags, self: Command) => {

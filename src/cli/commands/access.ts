@@ -87,14 +87,14 @@ async function close(context: ClientContext, { yes, guestRole }: CloseFlags): Pr
 function addClose(access: Command): void {
   access
     .command('close')
-    .description('let in only those who log in; takes an admin who has logged in')
-    .option('--yes', 'do not ask before the sessions of clients without a login end')
-    .option('--guest-role <role...>', 'roles that clients without a login keep')
+    .description('require clients to log in; you must be logged in as an admin')
+    .option('--yes', 'do not ask for confirmation before ending the sessions of anonymous clients')
+    .option('--guest-role <role...>', 'roles that anonymous clients keep')
     .addHelpText(
       'after',
       `
-Clients that have not logged in get an error that tells how, with their next call. Their sessions
-end within their TTL. Let them log in first: users can do so while access is open.
+Clients that have not logged in get an error on their next call, which explains how to log in. Their
+sessions end within their TTL. Have them log in first, which already works while access is open.
 ${examples('holdfast access close --user ops', 'holdfast access close --guest-role reader')}`,
     )
     .action(async (flags: CloseFlags, command: Command) => {
@@ -105,7 +105,7 @@ ${examples('holdfast access close --user ops', 'holdfast access close --guest-ro
 function addStatus(access: Command): void {
   access
     .command('status')
-    .description('whether clients have to log in')
+    .description('show whether clients have to log in')
     .addHelpText('after', examples('holdfast access status'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async (context) => {
@@ -135,7 +135,7 @@ const WAYS: Readonly<Record<Identity['login'], string>> = {
 function addWhoami(program: Command): void {
   program
     .command('whoami')
-    .description('as whom you are logged in, and what you may do where')
+    .description('show the user that you are logged in as, and your permissions')
     .addHelpText('after', examples('holdfast whoami --user ada'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -158,11 +158,11 @@ function addWhoami(program: Command): void {
 export function addAccessCommands(program: Command): void {
   const access = program
     .command('access')
-    .description('whether clients have to log in: until access is closed, nothing is refused');
+    .description('enable (close) or disable (open) authentication; open access allows everything');
   addClose(access);
   access
     .command('open')
-    .description('give everybody all rights again, also without a login')
+    .description('give every client all permissions again, even without logging in')
     .addHelpText('after', examples('holdfast access open'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {

@@ -147,17 +147,20 @@ async function follow(
 export function addChangesCommand(program: Command): void {
   program
     .command('changes [prefix]')
-    .description('print earlier changes of keys and locks, newest first: when, what, which client')
-    .option('--at <time>', 'the last changes up to 03:12, 2026-12-20T03:12:00Z, or 5m ago')
+    .description('print past changes to keys and locks, newest first, with time and client')
+    .option(
+      '--at <time>',
+      'print the last changes up to this time: 03:12, 2026-12-20T03:12:00Z, or 5m ago',
+    )
     .option('--limit <count>', 'print at most this many revisions', String(DEFAULT_LIMIT))
-    .option('--follow', 'print them oldest first, then new ones as they come; Ctrl-C stops')
+    .option('--follow', 'print oldest first, then keep printing new changes; Ctrl-C stops')
     .addHelpText(
       'after',
       `
 A line has the revision, the time, the change, the key or the name of the lock, the session, its
-client, the node that received the command, and the value, token or reason. The changes of locks are
-locked, unlocked, waits, left (the queue) and delayed (the session expired, but the lock stays taken
-for its delay). "--at 03:12" includes the whole minute.
+client, the node that received the command, and the value, token or reason. For a lock, the change
+is locked, unlocked, waits, left (the queue) or delayed (the session expired, but the lock stays
+unavailable for its delay). "--at 03:12" includes the whole minute.
 ${examples(
   'holdfast changes jobs/',
   'holdfast changes --at 03:12 -w table',

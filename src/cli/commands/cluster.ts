@@ -37,8 +37,8 @@ function addMembers(program: Command): void {
 
   member
     .command('add <id=host:port>')
-    .description('add a node; it becomes a voter by itself once it has caught up')
-    .option('--learner', 'leave it a learner until `member promote`')
+    .description('add a node; it becomes a voter automatically once it has caught up')
+    .option('--learner', 'keep the node a learner until `member promote`')
     .addHelpText(
       'after',
       examples(
@@ -57,8 +57,12 @@ function addMembers(program: Command): void {
 
   const simple: readonly [string, string, (client: HoldfastClient, id: string) => Promise<void>][] =
     [
-      ['promote', 'make a learner that has caught up a voter', (client, id) => client.promote(id)],
-      ['demote', 'make a voter a learner', (client, id) => client.demote(id)],
+      [
+        'promote',
+        'promote a learner that has caught up to voter',
+        (client, id) => client.promote(id),
+      ],
+      ['demote', 'demote a voter to learner', (client, id) => client.demote(id)],
       ['remove', 'remove a node from the cluster', (client, id) => client.removeMember(id)],
     ];
   for (const [name, description, call] of simple) {
@@ -83,7 +87,7 @@ function splitMember(spec: string): [id: string, address: string] {
 function addTransfer(program: Command): void {
   program
     .command('transfer [node]')
-    .description('hand leadership to a node, or to the best follower')
+    .description('transfer leadership to the given node, or by default to the best follower')
     .addHelpText('after', examples('holdfast transfer b', 'holdfast transfer'))
     .action(async (node: string | undefined, _flags: object, command: Command) => {
       await change(command, { id: node ?? null, change: 'transferred' }, (client) =>

@@ -13,13 +13,13 @@ export function addConfigCommand(program: Command): void {
   const command = program
     .command('config')
     .description('show the settings that `serve` would use, and where each comes from')
-    .option('--check', 'print nothing, and read the certificates too: exit 0 if `serve` can start');
+    .option('--check', 'only validate the settings and certificates: exit 0 if `serve` can start');
   withServeFlags(command)
     .addHelpText(
       'after',
       `
 Give it the flags and the environment of \`serve\`. Limits of the cluster, such as maxKeyBytes, are
-those that a new cluster begins with; \`holdfast limits\` shows those of a running one.
+the initial limits of a new cluster; \`holdfast limits\` shows those of a running one.
 ${examples('holdfast config --config node.yaml', 'holdfast config --config node.yaml --check')}`,
     )
     .configureHelp({ showGlobalOptions: false })

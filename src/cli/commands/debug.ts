@@ -19,22 +19,23 @@ interface DebugFlags {
 export function addDebugCommand(program: Command): void {
   program
     .command('debug')
-    .description(
-      'collect what helps to find a fault: status, metrics, log and profile of each node',
+    .description('collect diagnostics: the status, metrics, log and profile of each node')
+    .option(
+      '-o, --output <file>',
+      'the .tar.gz to write; "-" for stdout (default: a name with the current time)',
     )
-    .option('-o, --output <file>', 'the .tar.gz to write; "-" for stdout (default: named by time)')
     .option(
       '--duration <duration>',
-      'how long to watch the nodes, and then to profile them; at most 60s',
+      'how long to observe the nodes, and then again to profile them; at most 60s',
       '5s',
     )
     .addHelpText(
       'after',
       `
-The file has a folder for each member, and a README.txt that explains it. Look at it before you send
-it to somebody: it has no values, certificates or tokens, but lines of the log may name keys, locks,
-clients and hosts. A node that does not answer is named, and the others are asked all the same. The
-exit code is then 4.
+The file has a folder for each member, and a README.txt that explains it. Review the file before you
+share it: it has no values, certificates or tokens, but log lines may name keys, locks, clients and
+hosts. A node that does not respond is reported, and the others are still queried. The exit code is
+then 4.
 ${examples(
   'holdfast debug',
   'holdfast debug --duration 30s --output slow-writes.tar.gz',

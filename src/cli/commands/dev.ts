@@ -51,11 +51,15 @@ function planNodes(flags: DevFlags): PlannedNode[] {
 export function addDevCommand(program: Command): void {
   program
     .command('dev')
-    .description('run a local cluster, one process a node; Ctrl-C stops all')
+    .description('run a local cluster, one process per node; Ctrl-C stops all nodes')
     .option('--nodes <count>', 'how many nodes', '3')
     .option('--store <kind>', 'sqlite, level, file or memory (default: as for serve)')
-    .option('--data <directory>', 'kept between runs; each node has a folder in it', 'data/dev')
-    .option('--port <port>', 'port of the first node; the others follow', '7400')
+    .option(
+      '--data <directory>',
+      'data directory, kept between runs, with a folder for each node',
+      'data/dev',
+    )
+    .option('--port <port>', 'port of the first node; the others use the next ports', '7400')
     .addHelpText(
       'after',
       examples('holdfast dev', 'holdfast dev --nodes 5 --store level --data data/five --port 7500'),

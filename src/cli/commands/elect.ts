@@ -109,12 +109,12 @@ async function elect(
 export function addElectCommand(program: Command): void {
   program
     .command('elect <name> [value] [command...]')
-    .description('campaign to become the leader under this name; or --observe the leaders')
-    .option('--observe', 'print each new leader, proclamation and vacancy')
-    .option('--try', 'fail at once when another candidate leads')
-    .option('--wait <duration>', 'wait at most this long; without it, wait until it succeeds')
+    .description('campaign to become the leader of a named election, or --observe its leaders')
+    .option('--observe', 'print each new leader and proclaimed value, and when there is no leader')
+    .option('--try', 'fail immediately if another candidate is the leader')
+    .option('--wait <duration>', 'wait at most this long; by default there is no limit')
     .option(...CONFLICT_OPTION)
-    .option('--ttl <duration>', 'how long the leadership outlives its leader', '10s')
+    .option('--ttl <duration>', 'how long the leadership lasts after the leader dies', '10s')
     .addHelpText(
       'after',
       `

@@ -58,16 +58,16 @@ async function writeExport(
 export function addExportCommand(program: Command): void {
   program
     .command('export [prefix]')
-    .description('print every key as a line that `import` reads back, as of one revision')
+    .description('print every key in a format that `import` reads, as of one revision')
     .option('--format <format>', EXPORT_FORMATS.join(', '), 'jsonl')
     .addHelpText(
       'after',
       `
-jsonl and csv keep everything: keys and values to the byte, and the time that a key has left. tsv
-has the text of keys and values alone. Sessions and locks are not exported.
+jsonl and csv are lossless: they have the exact bytes of keys and values, and each key's remaining
+TTL. tsv has only the text of keys and values. Sessions and locks are not exported.
 
-spreadsheet is CSV in which no cell becomes a formula: an apostrophe stands before a text that would
-be one, such as =1+1. Use it to look at the data. \`import\` does not take the apostrophes away.
+spreadsheet is CSV in which no cell becomes a formula: text such as =1+1 gets a leading apostrophe.
+Use it only to view the data: \`import\` does not remove the apostrophes.
 ${examples(
   'holdfast export config/ > config.jsonl',
   'holdfast export --format spreadsheet > all.csv',

@@ -23,12 +23,15 @@ export function addImportCommand(program: Command): void {
   program
     .command('import <file>')
     .description('put every record of a file ("-" for stdin): lines, CSV, TSV or JSON')
-    .option('--prefix <text>', 'put this before every key', '')
-    .option('--concurrency <count>', 'puts in flight', '256')
-    .option('--ttl <duration>', 'let the keys expire, instead of the times in the file')
-    .option('--wait <duration>', 'how long to go on trying while the cluster cannot serve', '1m')
+    .option('--prefix <text>', 'prepend this to every key', '')
+    .option('--concurrency <count>', 'maximum number of puts in flight', '256')
+    .option('--ttl <duration>', 'TTL of all keys, overriding those in the file')
+    .option('--wait <duration>', 'how long to retry while the cluster is unavailable', '1m')
     .option('--encoding <name>', 'how the text is encoded, if it is not UTF-8 or UTF-16')
-    .option('--quotes <what>', 'remove quotes around cells, or keep each line of a TSV as it is')
+    .option(
+      '--quotes <what>',
+      'remove: strip the quotes around cells; keep: read each TSV line literally',
+    )
     .addHelpText(
       'after',
       `

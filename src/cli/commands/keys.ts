@@ -34,10 +34,10 @@ function consistencyOption(text: string): (typeof CONSISTENCIES)[number] {
 function addPut(program: Command): void {
   program
     .command('put <key> <value>')
-    .description('store a value, and print OK and the new revision; "-" reads it from stdin')
-    .option('--ttl <duration>', 'let the key expire, for example 10s or 5m')
+    .description('store a value ("-" reads it from stdin), and print OK and the new revision')
+    .option('--ttl <duration>', 'expire the key after this time, for example 10s or 5m')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
-    .option('--ephemeral', 'let the key end with the session given by --session')
+    .option('--ephemeral', 'delete the key when the session given by --session ends')
     .addHelpText(
       'after',
       examples('holdfast put config/rate 100 --ttl 10m', 'holdfast put config/tls - < tls.json'),
@@ -62,8 +62,8 @@ function addPut(program: Command): void {
 function addGet(program: Command): void {
   program
     .command('get <key>')
-    .description('print the value alone; exit 1 when there is no such key')
-    .option('--raw', 'print the value to the byte, without a newline after it')
+    .description('print only the value; exit 1 when there is no such key')
+    .option('--raw', 'print the exact bytes of the value, without a trailing newline')
     .option('--revision <number>', 'read the value as of this revision')
     .option(...AT)
     .option('--consistency <level>', CONSISTENCIES.join(', '), 'linearizable')
@@ -71,8 +71,8 @@ function addGet(program: Command): void {
       'after',
       `
 linearizable returns everything acknowledged before the read began. lease does so too as long as
-clocks run at about the same pace, and asks fewer nodes. local returns the state of the connected
-node, which may be old.
+clocks run at about the same rate, and contacts fewer nodes. local returns the state of the
+connected node, which may be stale.
 ${examples(
   'rate=$(holdfast get config/rate)',
   'holdfast get config/rate -w json',
@@ -111,7 +111,10 @@ function addDelete(program: Command): void {
     .alias('del')
     .description('remove a key; exit 1 when there is no such key')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
-    .option('--prefix', 'remove every key with this prefix in one revision, and print their number')
+    .option(
+      '--prefix',
+      'remove every key with this prefix in one revision, and print how many were removed',
+    )
     .addHelpText(
       'after',
       examples('holdfast delete config/rate', 'holdfast delete config/ --prefix'),

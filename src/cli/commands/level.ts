@@ -33,15 +33,17 @@ function printLevel(format: Format, { level = FIRST, members }: StatusReport): v
 function addLevel(program: Command): void {
   program
     .command('level')
-    .description("show the cluster's level, and what it still waits for before it rises")
-    .option('--raise', 'raise it now to the highest level that all members know; see below')
+    .description(
+      "show the cluster's level (its format version), and what keeps it from being raised",
+    )
+    .option('--raise', 'raise the level now to the highest that all members support; see below')
     .addHelpText(
       'after',
       `
-A cluster whose nodes were all upgraded rises to the level of the new release by itself, a minute
-after the last of them has joined; with \`serve --hold-level\` it waits for --raise. Until then any
-node can go back to the previous release. Afterwards none can: the log holds entries that the
-previous release cannot read.
+The level determines which formats the log may use. When all nodes are upgraded, the cluster raises
+its level to that of the new release automatically, a minute after the last node has joined; with
+\`serve --hold-level\` it waits for --raise. Until then any node can be downgraded to the previous
+release. Afterwards none can: the log holds entries that the previous release cannot read.
 ${examples('holdfast level', 'holdfast level --raise')}`,
     )
     .action(async ({ raise }: { raise?: boolean }, command: Command) => {
@@ -55,10 +57,12 @@ ${examples('holdfast level', 'holdfast level --raise')}`,
 function addLimits(program: Command): void {
   const limits = program
     .command('limits')
-    .description('limits on keys, values, transactions and history of the whole cluster');
+    .description(
+      'show or change the cluster-wide limits on keys, values, transactions and history',
+    );
   limits
     .command('list', { isDefault: true })
-    .description('the limits in force')
+    .description('list the active limits')
     .addHelpText('after', examples('holdfast limits list', 'holdfast limits -w json'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -67,7 +71,7 @@ function addLimits(program: Command): void {
     });
   limits
     .command('set <name=value...>')
-    .description('change limits of the running cluster; the others stay')
+    .description('change the named limits of the running cluster')
     .addHelpText('after', examples('holdfast limits set maxValueBytes=4194304 maxTxnOps=2048'))
     .action(async (pairs: readonly string[], _flags: object, command: Command) => {
       const changes = parseSettings(pairs, 'limits set');

@@ -167,9 +167,9 @@ function addLocks(program: Command): void {
     .addHelpText(
       'after',
       `
-With the whole name of a lock it also lists the sessions that wait, in their order, and the client
-of each session. A time like "15.2 s" is how long the session has held the lock or waited for it.
-The column LEFT of -w table is the time until the session ends unless its client renews it.
+Given the full name of a lock, it also lists the waiting sessions in queue order, and the client of
+each session. A time like "15.2 s" is how long the session has held the lock or waited for it. The
+column LEFT of -w table is the time until the session expires unless its client renews it.
 ${examples(
   'holdfast locks jobs/ -w table',
   'holdfast locks jobs/nightly',
@@ -216,9 +216,9 @@ ${examples(
 function addLockBreak(program: Command): void {
   program
     .command('lock-break <name>')
-    .description('for operators: take a lock from its holder; the history records it')
+    .description('for operators: release a lock by force; the history records this')
     .requiredOption('--token <token>', "the holder's fencing token, as `holdfast locks` shows it")
-    .requiredOption('--reason <text>', 'why; watchers of the lock see it')
+    .requiredOption('--reason <text>', 'the reason, which watchers of the lock receive')
     .addHelpText(
       'after',
       `

@@ -44,34 +44,35 @@ function howOptions({ shared, permits, limit, delay, metadata }: LockFlags): How
 function addLock(program: Command): void {
   program
     .command('lock <name> [command...]')
-    .description('take a lock; with "-- command", run it under the lock and return its exit code')
-    .option('--try', 'fail at once when another session holds it')
-    .option('--wait <duration>', 'wait at most this long; without it, wait until it succeeds')
+    .description('acquire a lock; with "-- command", hold it while the command runs')
+    .option('--try', 'fail immediately if another session holds the lock')
+    .option('--wait <duration>', 'wait at most this long; by default there is no limit')
     .option(...CONFLICT_OPTION)
-    .option('--ttl <duration>', 'how long the lock outlives its holder', '10s')
+    .option('--ttl <duration>', 'how long the lock stays held after its holder dies', '10s')
     .option('--shared', 'share the lock with other readers; writers wait')
     .option('--limit <number>', 'use the name as a semaphore with this many permits')
-    .option('--permits <number>', 'permits to take, with --limit; the default is 1')
-    .option('--delay <duration>', 'keep the lock blocked this long after this session expires')
+    .option('--permits <number>', 'permits to acquire, with --limit; the default is 1')
+    .option('--delay <duration>', 'keep the lock unavailable for this long if its session expires')
     .option('--metadata <text>', 'shown by `holdfast locks`')
     .addHelpText(
       'after',
       `
-Without a command, the lock gets a session of its own and stays locked when \`holdfast lock\` ends.
-It prints the session and the token for \`holdfast unlock\`. After --ttl the lock ends by itself.
+Without a command, \`holdfast lock\` opens a session for the lock, prints the session and the token
+for \`holdfast unlock\`, and exits. The lock stays held until it is unlocked or --ttl has passed.
 
-Everything after the name, from the first word that is no option, is the command. Its exit code is
-returned, or 127 if there is no such program, and 126 if it cannot be run.
+Everything after the name, from the first word that is not an option, is the command. Its exit code
+is returned, or 127 if there is no such program, and 126 if it cannot be run.
 
 A command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN in its environment.
-It has the terminal, and stops and goes on with Ctrl-Z and \`fg\`. It is killed before another
-session can get the lock, also when \`holdfast\` itself was killed, or stopped longer than --ttl.
-Processes that it left running are killed when it ends. A frozen machine can kill nothing, so pass
-the token to the resource that the lock guards. Tokens grow from holder to holder: a resource that
-refuses a token smaller than one it has seen is safe.
+It can use the terminal; Ctrl-Z suspends it and \`fg\` resumes it. It is killed before another
+session can acquire the lock, even if \`holdfast\` itself was killed, or suspended for longer than
+--ttl. Processes that it leaves running are killed when it exits. On a frozen host the command
+cannot be killed, so pass the fencing token to the resource that the lock guards. Each holder gets a
+higher token than the previous one: a resource is safe if it rejects a token lower than the highest
+it has seen.
 ${examples(
   'holdfast lock jobs/nightly --wait 5s -- ./backup.sh',
-  'holdfast lock jobs/nightly --try -E 75 -- ./backup.sh   # 75: another one has the lock',
+  'holdfast lock jobs/nightly --try -E 75 -- ./backup.sh   # 75: the lock is already held',
   'holdfast lock reports --shared -- ./read-reports.sh',
   'holdfast lock licences --limit 3 -- ./render.sh',
   'eval "$(holdfast lock jobs/nightly --ttl 1m)"   # sets $session and $token',
@@ -155,7 +156,7 @@ function printLock(format: Format, lock: Lock, ttlMs: number): void {
 function addUnlock(program: Command): void {
   program
     .command('unlock <name>')
-    .description('release a lock that `holdfast lock` took')
+    .description('release a lock that `holdfast lock` acquired')
     .requiredOption('--session <id>', 'the session that `lock` printed')
     .requiredOption('--token <token>', 'the fencing token that `lock` printed')
     .addHelpText('after', examples('holdfast unlock jobs/nightly --session 7 --token 4'))

@@ -17,16 +17,13 @@ interface NodeLevel extends KnownNode {
 export function addLogLevelCommand(program: Command): void {
   program
     .command('log-level')
-    .addArgument(
-      new Argument('[level]', 'the least that is logged from now on').choices(LOG_LEVELS),
-    )
-    .description('show what the running nodes log, or change it until they restart')
+    .addArgument(new Argument('[level]', 'the lowest level to log from now on').choices(LOG_LEVELS))
+    .description('show the log level of the running nodes, or change it until they restart')
     .option('--node <id>', 'one node only; by default every member')
     .addHelpText(
       'after',
       `
-A node that restarts begins with the level of its configuration again. Exit code: 4 when a node did
-not answer.
+A node that restarts returns to its configured level. Exit code: 4 when a node did not respond.
 ${examples('holdfast log-level', 'holdfast log-level debug --node b', 'holdfast log-level info')}`,
     )
     .action(async (level: LogLevel | undefined, { node }: { node?: string }, command: Command) => {

@@ -151,7 +151,7 @@ function addSettlement(machine: Command, action: keyof typeof SETTLEMENTS): void
     .addHelpText(
       'after',
       `
-Exit code: 1 if one of the ids is no dead letter; the others are ${done} all the same.
+Exit code: 1 if an id is not that of a dead letter; the others are ${done} all the same.
 ${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action} jobs --all`)}`,
     )
     .action(async (name: string, given: string[], { all }: { all?: true }, command: Command) => {
@@ -173,11 +173,11 @@ ${examples(`holdfast machine ${action} jobs 1207/1`, `holdfast machine ${action}
 function addAccept(machine: Command): void {
   machine
     .command('accept <machine>')
-    .description('have nodes whose results differ serve the machine again, as they have it')
+    .description('make nodes that have diverged serve the machine again, with their current state')
     .addHelpText(
       'after',
       `
-This repairs nothing: each node keeps the state that it has. Look at it first with
+This repairs nothing: each node keeps its current state. First inspect the state with
 \`holdfast machine show\`, and compare the nodes with \`holdfast verify\`.
 ${examples('holdfast machine accept seats')}`,
     )

@@ -71,7 +71,7 @@ const DEAD_LETTERS = lookOf<DeadLetter<unknown, unknown>>(
 
 function listCommand(machine: Command, usage: string, description: string): Command {
   const command = machine.command(usage).description(description);
-  return withConsistency(command.option('--limit <count>', 'print at most so many'));
+  return withConsistency(command.option('--limit <count>', 'print at most this many'));
 }
 
 function limitOf({ limit }: ListFlags): number {
@@ -88,7 +88,7 @@ function addShow(machine: Command): void {
       'after',
       `
 A map is read in pages, so entries that change meanwhile may be missed or repeated. The command
-takes the permission to read the machine, and \`operate\`.
+requires read permission on the machine, and the permission \`operate\`.
 ${examples('holdfast machine show seats', 'holdfast machine show seats taken --limit 20')}`,
     )
     .action(
@@ -131,10 +131,10 @@ function addList<Item>(
 
 export function addMachineLists(machine: Command): void {
   addShow(machine);
-  const timers = ['timers', 'list the timers and schedules that wait'] as const;
+  const timers = ['timers', 'list the pending timers and schedules'] as const;
   addList(machine, timers, (one, page) => one.timers(page), TIMERS);
-  const effects = ['effects', 'list the effects that are not done yet, oldest first'] as const;
+  const effects = ['effects', 'list the pending effects, oldest first'] as const;
   addList(machine, effects, (one, page) => one.effects(page), EFFECTS);
-  const letters = ['dead-letters', 'list the timers and effects that failed for good'] as const;
+  const letters = ['dead-letters', 'list the timers and effects that failed permanently'] as const;
   addList(machine, letters, (one, page) => one.deadLetters(page), DEAD_LETTERS);
 }

@@ -89,7 +89,7 @@ function addList(machine: Command): void {
   machine
     .command('list')
     .alias('ls')
-    .description('list the machines in force, with what they hold, and those that were dropped')
+    .description('list the active state machines with their sizes, and the dropped ones')
     .addHelpText('after', examples('holdfast machine list -w table'))
     .action(async (_flags: object, command: Command) => {
       const { options, target } = await clientTarget(command);
@@ -151,14 +151,14 @@ async function waitForMembers(target: ConnectOptions, name: string, waitMs: numb
 function addDrop(machine: Command): void {
   machine
     .command('drop <machine>')
-    .description('remove a machine for ever, with its state, its timers and its waiting effects')
-    .option('--yes', 'do not ask')
+    .description('remove a machine permanently, with its state, timers and pending effects')
+    .option('--yes', 'do not ask for confirmation')
     .addHelpText(
       'after',
       `
-Keys that the machine has written stay. Its name cannot be used again. The command waits until each
-node can be started without the machine, in any order. Exit code: 4 when a member does not get there
-within --timeout; the machine is dropped all the same.
+Keys that the machine has written are kept. The machine's name cannot be reused. The command waits
+until each node can be started without the machine, in any order. Exit code: 4 when a member does
+not reach that point within --timeout; the machine is still dropped.
 ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')}`,
     )
     .action(async (name: string, { yes }: { yes?: true }, command: Command) => {
@@ -177,13 +177,14 @@ ${examples('holdfast machine drop orders', 'holdfast machine drop orders --yes')
 function addResetDate(machine: Command): void {
   machine
     .command('reset-date')
-    .description("take the date of all machines back to the leader's clock")
+    .description("reset the date of all state machines to the leader's clock")
     .addHelpText(
       'after',
       `
-After a leader whose clock was far ahead, the date stands still and schedules wait. This ends the
-wait. Runs of schedules that took place early come again at their dates, and postponed timers are
-tried at once. The clocks of the leader and of this computer have to agree within a minute.
+The date of state machines never goes backwards by itself. So after a leader's clock was far ahead,
+the date stops and schedules do not run. This command ends that wait. Scheduled runs that happened
+early are repeated on their proper dates, and postponed timers are tried immediately. The clocks of
+the leader and of this computer must agree within a minute.
 ${examples('holdfast machine reset-date')}`,
     )
     .action(async (_flags: object, command: Command) => {
@@ -197,7 +198,7 @@ ${examples('holdfast machine reset-date')}`,
 export function addMachineCommands(program: Command): void {
   const machine = program
     .command('machine')
-    .description('state machines of users, which programs have added to the nodes');
+    .description('inspect and manage the user-defined state machines that the nodes run');
   addList(machine);
   addMachineLists(machine);
   addMachineCalls(machine);

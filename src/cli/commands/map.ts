@@ -39,14 +39,14 @@ function addListAndCreate(map: Command): void {
   map
     .command('create <map>')
     .description(
-      'create a map that persists, unless it exists already; print OK and its createRevision',
+      'create a persistent map, unless it exists already; print OK and its createRevision',
     )
     .option('--prune', 'remove each entry when the session that put it ends')
     .addHelpText(
       'after',
       `
-Programs create the maps that they open. A map that does not persist exists only while a program has
-it open, so this command creates only maps that persist.
+Programs create the maps that they open. A non-persistent map exists only while a program has it
+open, so this command creates only persistent maps.
 ${examples('holdfast map create flags', 'holdfast map create workers --prune')}`,
     )
     .action(async (name: string, flags: { prune?: true }, command: Command) => {
@@ -72,7 +72,7 @@ ${examples('holdfast map create flags', 'holdfast map create workers --prune')}`
 function addGetAndEntries(map: Command): void {
   map
     .command('get <map> <key>')
-    .description('print the value alone; exit 1 when there is no such key')
+    .description('print only the value; exit 1 when there is no such key')
     .addHelpText('after', examples('holdfast map get flags new-checkout'))
     .action(async (name: string, key: string, _flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -115,15 +115,13 @@ interface PutFlags extends SessionFlag {
 function addPutAndRemove(map: Command): void {
   map
     .command('put <map> <key> <value>')
-    .description(
-      'put a value, as JSON text, and print OK and the new revision; "-" reads it from stdin',
-    )
-    .option('--raw', 'store the value as it is, JSON or not')
-    .option('--session <id>', 'act for this session; maps created with --prune require one')
+    .description('put a JSON value ("-" reads it from stdin), and print OK and the new revision')
+    .option('--raw', 'store the value unchanged, even if it is not JSON')
+    .option('--session <id>', 'act as this session; maps created with --prune require one')
     .addHelpText(
       'after',
       `
-Schemas belong to the programs: a program leaves out values that do not match its schema.
+Only programs know a map's schema: a program ignores values that do not match its schema.
 ${examples(
   `holdfast map put flags new-checkout '{"enabled":true}'`,
   'holdfast map put flags banner - < banner.json',
@@ -142,7 +140,7 @@ ${examples(
     .command('remove <map> <key>')
     .alias('delete')
     .description('remove a key, if it exists')
-    .option('--session <id>', 'act for this session')
+    .option('--session <id>', 'act as this session')
     .addHelpText('after', examples('holdfast map remove flags new-checkout'))
     .action(async (name: string, key: string, flags: SessionFlag, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -153,7 +151,7 @@ ${examples(
 }
 
 export function addMapCommands(program: Command): void {
-  const map = program.command('map').description('named maps and their entries');
+  const map = program.command('map').description('manage named maps and their entries');
   addListAndCreate(map);
   addGetAndEntries(map);
   addPutAndRemove(map);

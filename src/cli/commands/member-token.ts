@@ -10,14 +10,14 @@ import { printJson, printLine } from '../output.ts';
 export function addMemberToken(member: Command): void {
   member
     .command('token')
-    .description('make a join token for one node, valid for an hour')
-    .requiredOption('--id <id>', 'the node that may join with it')
+    .description('create a join token for one node, valid for an hour')
+    .requiredOption('--id <id>', 'id of the node that may join with the token')
     .addHelpText(
       'after',
       `
 A node needs a token if its certificate does not name it. The token is signed with the certificate
 and key of a member, so run this on a machine that has them. Anyone with the token and a certificate
-of the authority can join as that node.
+from the cluster's CA can join as that node.
 ${examples(
   'holdfast member token --id d --tls-ca ca.pem --tls-cert a.pem --tls-key a.key',
   'holdfast serve --id d --join --token TOKEN ...                                # elsewhere',

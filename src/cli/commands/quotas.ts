@@ -15,13 +15,13 @@ interface SetFlags {
 function addSet(quota: Command): void {
   quota
     .command('set <prefix>')
-    .description('limit the keys that begin with PREFIX, for everybody')
-    .option('--keys <count>', 'how many there may be')
-    .option('--bytes <count>', 'what they and their values may take together')
+    .description('set a quota on the keys that begin with PREFIX, for all users')
+    .option('--keys <count>', 'maximum number of keys')
+    .option('--bytes <count>', 'maximum total size of the keys and their values')
     .addHelpText(
       'after',
       `
-Writes that would let them grow beyond it are refused with state-full; deletes go on. '' stands for
+Writes that would exceed the quota are rejected with state-full; deletes still work. '' stands for
 all keys. Maps and tables are not counted.
 ${examples('holdfast quota set billing/ --keys 10000 --bytes 50000000')}`,
     )
@@ -46,11 +46,13 @@ function rowOf({ prefix, keys, maxKeys, bytes, maxBytes }: QuotaDetails): Row {
 }
 
 export function addQuotaCommands(program: Command): void {
-  const quota = program.command('quota').description('how much the keys under a prefix may take');
+  const quota = program
+    .command('quota')
+    .description('manage quotas on the number and size of the keys under a prefix');
   addSet(quota);
   quota
     .command('remove <prefix>')
-    .description('take a quota away')
+    .description('remove a quota')
     .addHelpText('after', examples('holdfast quota remove billing/'))
     .action(async (prefix: string, _flags: object, command: Command) => {
       await changeAccess(command, { prefix, change: 'removed' }, (access) =>
@@ -59,7 +61,7 @@ export function addQuotaCommands(program: Command): void {
     });
   quota
     .command('list')
-    .description('each quota that you may see, and what its keys take now')
+    .description('list the quotas that you may see, with their current usage')
     .addHelpText('after', examples('holdfast quota list'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {

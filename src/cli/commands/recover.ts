@@ -28,15 +28,23 @@ interface RecoverFlags {
 export function addRecoverCommand(program: Command): void {
   program
     .command('recover')
-    .description('make a new cluster of one surviving node, after a majority is lost for good')
-    .requiredOption('--data <directory...>', 'data directories of all stopped nodes that survive')
-    .option('--store <kind>', 'sqlite, level or file (default: the kind of the data)')
-    .option('--abandon <cluster-id>', 'id of the cluster to give up; without it nothing changes')
+    .description(
+      'create a new cluster from one surviving node, after a majority is permanently lost',
+    )
+    .requiredOption(
+      '--data <directory...>',
+      'data directories of all surviving nodes, which must be stopped',
+    )
+    .option('--store <kind>', 'sqlite, level or file (default: detected from the data)')
+    .option(
+      '--abandon <cluster-id>',
+      'id of the old cluster, as confirmation; without it nothing changes',
+    )
     .option('--peers <list>', 'every node of the new cluster (default: this node alone)')
     .option('--cluster <name>', 'name of the cluster; see serve', 'holdfast')
     .option('--machines <file>', 'the state machines that the nodes were started with; see serve')
-    .option('--skip-entry <tokens>', 'leave out a log entry that cannot be applied; see serve')
-    .option('--verbose', 'print the token of each entry before it is applied')
+    .option('--skip-entry <tokens>', 'skip a log entry that cannot be applied; see serve')
+    .option('--verbose', "print each entry's token for --skip-entry before the entry is applied")
     .addHelpText(
       'after',
       `
@@ -44,12 +52,12 @@ Use this only when a majority of the nodes cannot come back. Writes that no surv
 are lost, though they may have been acknowledged. Stop all nodes of the old cluster first.
 
 Without --abandon the command writes a backup of each directory beside it, prints where each log
-ends, and names the directory to take: the one whose last entry has the highest term, and of these
-the one with the highest entry. A log with a higher revision may lack acknowledged writes. If the
-directories are on several machines, copy them to one, or compare what is printed on each.
+ends, and names the directory to use: the one whose last entry has the highest term, and among those
+the highest index. A log with a higher revision may lack acknowledged writes. If the directories are
+on several machines, copy them to one, or compare what is printed on each.
 
-With --abandon the command begins a new cluster from that directory: with an id of its own, so that
-nodes of the old one cannot join, and without sessions and locks. The old directory is kept as
+With --abandon the command creates a new cluster from that directory: with a new id, so that nodes
+of the old one cannot join, and without sessions and locks. The old directory is kept as
 DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
 ${examples(
   'holdfast recover --data data/a data/b',

@@ -12,19 +12,22 @@ const RIGHTS = `
 RIGHT is
   read, write, lock, readwrite           on names that begin with PREFIX; '' stands for all names
   sessions, operate, backup, admin       on the cluster, without a prefix
-write includes lock. Deleting a key takes read as well, since the answer has the old value.`;
+write includes lock. Deleting a key also requires read, since the response has the old value.`;
 
 function addRights(role: Command): void {
   const changes = [
-    ['grant', 'granted', 'give a role a right'],
-    ['revoke', 'revoked', 'take from a role a right that it was given'],
+    ['grant', 'granted', 'grant a permission to a role'],
+    ['revoke', 'revoked', 'revoke a permission that was granted to a role'],
   ] as const;
   for (const [name, change, description] of changes) {
     role
       .command(`${name} <role> <right> [prefix]`)
       .description(description)
-      .option('--kind <kind>', 'what the names stand for: keys, maps, tables or machines')
-      .option('--key', 'PREFIX is one whole name, not a prefix')
+      .option(
+        '--kind <kind>',
+        'the kind of resource that PREFIX names: keys, maps, tables or machines',
+      )
+      .option('--key', 'treat PREFIX as an exact name')
       .addHelpText(
         'after',
         `${RIGHTS}
@@ -52,11 +55,14 @@ ${examples(
 }
 
 export function addRoleCommands(program: Command): void {
-  const role = program.command('role').description('roles: who has one may use its rights');
+  const role = program.command('role').description('manage roles and their permissions');
   role
     .command('add <role>')
-    .description('add a role, which has no rights yet')
-    .option('--audit-reads', 'write what its users read into the files of `serve --audit`')
+    .description('add a role, initially without permissions')
+    .option(
+      '--audit-reads',
+      "also record reads by the role's users in the audit log (`serve --audit`)",
+    )
     .addHelpText('after', examples('holdfast role add billing'))
     .action(async (name: string, flags: { auditReads?: boolean }, command: Command) => {
       checkNewName('role', name);
@@ -68,7 +74,7 @@ export function addRoleCommands(program: Command): void {
   addRights(role);
   role
     .command('remove <role>')
-    .description('remove a role, also from all users who have it')
+    .description('delete a role, and revoke it from all users')
     .addHelpText('after', examples('holdfast role remove billing'))
     .action(async (name: string, _flags: object, command: Command) => {
       await changeAccess(command, { role: name, change: 'removed' }, (access) =>
@@ -77,7 +83,7 @@ export function addRoleCommands(program: Command): void {
     });
   role
     .command('list')
-    .description('what each role may do where, and who has it')
+    .description('list roles with their permissions and users')
     .addHelpText('after', examples('holdfast role list'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {

@@ -18,34 +18,36 @@ import { createStore, checkHasData } from '../store-choice.ts';
 import { tuneCollector, tuneCompiler } from '../v8-options.ts';
 
 const SERVE_HELP = `
-Each flag can be a variable instead, or a line of the --config file: --log-level warn is
-HOLDFAST_LOG_LEVEL=warn and \`log-level: warn\`, and --set tickMs=20 is HOLDFAST_TICK_MS=20 and
-\`tickMs: 20\`. Flags win over variables, and variables over the file.
-\`holdfast config\` shows what is in force.
+Each flag can also be set by an environment variable, or a line of the --config file: --log-level
+warn is HOLDFAST_LOG_LEVEL=warn and \`log-level: warn\`, and --set tickMs=20 is HOLDFAST_TICK_MS=20
+and \`tickMs: 20\`. Flags override variables, and variables override the file.
+\`holdfast config\` shows the effective settings.
 
-Without --store a node goes on with the kind of store that its --data holds. New data are kept in
-SQLite if better-sqlite3 is installed, and otherwise in files, which need no driver.
+Without --store a node uses the kind of store that it finds in --data. New data are kept in SQLite
+if better-sqlite3 is installed, and otherwise in files, which need no driver.
 
-Without --peers and --join the node is a cluster of its own. The first start of a cluster waits
-until all its founding nodes have met; afterwards a majority is enough.
+Without --peers and --join the node forms a single-node cluster. A cluster bootstraps only once all
+its initial members have connected to each other; afterwards a majority is enough.
 
-At SIGTERM a node hands leadership over, and saves its state if that shortens its next start.
-Tell it how long its supervisor waits: --set stopTimeoutMs=30000. A second signal ends it at once.
+On SIGTERM a node transfers leadership, and saves its state if that shortens its next start. Set
+stopTimeoutMs to the time that its supervisor waits: --set stopTimeoutMs=30000. A second signal
+stops it immediately.
 
-With --discover and --create, in place of --id and --peers, the process is one of many identical
-replicas, which decide by themselves who votes and who holds the data: see docs/replicas.md. At
-SIGTERM a replica hands its data over, for --hand-over at most. A second signal stops it at once.
+With --discover and --create, instead of --id and --peers, the process is one of many identical
+replicas, which decide automatically which of them vote and which hold the data: see
+docs/replicas.md. On SIGTERM a replica waits up to --hand-over for other replicas to copy its data.
+A second signal stops it immediately.
 
-The file of --machines has \`export const machines = { orders }\`, with what defineStateMachine
-returned. If it exports a function \`start\`, that is called with the running node, to give it the
-handlers of effects. Start every node with the same file.
+The --machines file has \`export const machines = { orders }\`, where each value comes from
+defineStateMachine. If it exports a function \`start\`, that is called with the running node, so
+that it can register effect handlers. Start every node with the same file.
 
 With --tls-cert and --tls-key the port accepts TLS only; with --tls-ca as well, peers and clients
-need a certificate of that authority. Start every node so. --peer-certificates says which of these
+need a certificate from that CA. Start every node this way. --peer-certificates says which of these
 certificates may join as a node:
-  id       one that names the node's --id; the default if this node's own does
-  address  one that names the host where the cluster has the node on record
-  any      every one, also those of clients; the default otherwise, and \`status\` says so
+  id       one that names the node's --id; the default if this node's certificate does
+  address  one that names the host of the node's address in the membership
+  any      all, even those of clients; the default otherwise, which \`status\` points out
 A node with another certificate needs a --token from \`holdfast member token\`.
 ${examples(
   '# in three terminals, or on three machines:',

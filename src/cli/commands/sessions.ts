@@ -94,8 +94,8 @@ function addList(session: Command): void {
     .addHelpText(
       'after',
       `
-KEYS in -w table is the number of keys that end with the session. Each lock that the session holds
-or waits for counts as one.
+KEYS in -w table is the number of keys that are deleted when the session ends. Each lock that the
+session holds or waits for counts as one.
 ${examples('holdfast session list -w table', 'holdfast session list --at 03:12')}`,
     )
     .action(async (flags: { at?: string }, command: Command) => {
@@ -132,7 +132,9 @@ function rowsOf(session: SessionWithKeys): Row[] {
 function addShow(session: Command): void {
   session
     .command('show <id>')
-    .description('show an open session: the time it has left, and the keys that end with it')
+    .description(
+      'show an open session: its remaining TTL, and the keys that are deleted when it ends',
+    )
     .addHelpText('after', examples('holdfast session show 7', 'holdfast session show 7 -w json'))
     .action(async (id: string, _flags: unknown, command: Command) => {
       const wanted = numberOption('session id', id);
@@ -153,10 +155,10 @@ function addShow(session: Command): void {
 function addOpen(session: Command): void {
   session
     .command('open')
-    .description('open a session that ends by itself after its TTL, and print its id')
-    .option('--ttl <duration>', 'time until the session ends; nothing renews it', '1m')
+    .description('open a session that expires after its TTL, and print its id')
+    .option('--ttl <duration>', 'time until the session expires; it is not renewed', '1m')
     .option('--label <text>', 'shown by `holdfast session list`')
-    .option('--trap-exits', 'get a notice when a linked entry ends, instead of being closed')
+    .option('--trap-exits', 'when a linked entry ends, notify the session instead of closing it')
     .addHelpText('after', examples('id=$(holdfast session open --ttl 10m --trap-exits)'))
     .action(async (flags: OpenFlags, command: Command) => {
       const { label, trapExits = false } = flags;
@@ -174,8 +176,8 @@ function addClose(session: Command): void {
   session
     .command('close [id]')
     .description('end sessions: their locks are released and their ephemeral keys removed')
-    .option('--client <name>', 'all sessions of this client, as `session list` names it')
-    .option('--host <name>', 'all sessions of clients on this host')
+    .option('--client <name>', 'close all sessions of this client, named as in `session list`')
+    .option('--host <name>', 'close all sessions of clients on this host')
     .addHelpText(
       'after',
       examples(

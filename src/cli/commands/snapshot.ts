@@ -35,18 +35,18 @@ function addSave(snapshot: Command): void {
   snapshot
     .command('save <file>')
     .description('write a backup of the whole registry into a file')
-    .option('--force', 'replace the file if there is one')
-    .option('--local', "back up one node's own state, which works without a quorum")
+    .option('--force', 'overwrite the file if it exists')
+    .option('--local', "back up one node's local state; works without a quorum")
     .addHelpText(
       'after',
       `
-The backup comes from the first of --endpoints that answers. Without --local it holds everything
-acknowledged before it began. With --local the last writes may be missing. A node that was restarted
-and has met no leader refuses --local if its log holds writes since its last snapshot, because it
-cannot tell which of them are committed: see holdfast recover.
+The backup comes from the first node in --endpoints that responds. Without --local it holds
+everything acknowledged before it began. With --local the last writes may be missing. A node that
+has not heard from a leader since its restart rejects --local if its log has writes after its last
+snapshot, because it does not know which of them are committed: see holdfast recover.
 
-The file is called FILE.part until it is complete. With "-" the backup goes to stdout: look at the
-exit code as well, because what a failed save has written looks like the beginning of a backup.
+The file is called FILE.part until it is complete. With "-" the backup goes to stdout: check the
+exit code too, because the partial output of a failed save looks like the start of a valid backup.
 ${examples(
   'holdfast snapshot save monday.hfb --endpoints 10.0.0.2:7400',
   'set -o pipefail; holdfast snapshot save - | gzip > monday.hfb.gz',
@@ -125,7 +125,7 @@ function addStatus(snapshot: Command): void {
       'after',
       `
 Reads the whole file and checks the checksums of its parts, the SHA-256 over everything, and the
-state itself. If the file is damaged, it prints the place and exits with 1.
+state itself. If the file is damaged, it prints the location and exits with 1.
 ${examples('holdfast snapshot status monday.hfb -w table')}`,
     )
     .action(async (file: string, _flags: object, command: Command) => {
@@ -164,28 +164,37 @@ function reportRows(report: BackupReport): [string, string | number][] {
 function addRestore(snapshot: Command): void {
   snapshot
     .command('restore <file>')
-    .description("start a new cluster from a backup or etcd's snapshot: prepares one node's data")
+    .description("prepare one node's data for a new cluster, from a backup or an etcd snapshot")
     .requiredOption('--id <id>', 'id of the node that will use the directory')
     .requiredOption('--peers <list>', 'every node of the new cluster: a=host:port,b=host:port,...')
     .requiredOption('--data <directory>', "the node's data directory: absent or empty")
     .option('--store <kind>', 'sqlite, level or file (default: as for serve)')
-    .option('--bump-revision <count>', 'raise revisions and tokens by this (default: 1000000000)')
-    .option('--cluster <name>', "name of the new cluster (default: the old one's); see serve")
-    .option('--passwords <file>', 'for a snapshot of etcd: JSON that maps users to their passwords')
+    .option(
+      '--bump-revision <count>',
+      'raise revisions and fencing tokens by this amount (default: 1000000000)',
+    )
+    .option(
+      '--cluster <name>',
+      "name of the new cluster (default: the old cluster's name); see serve",
+    )
+    .option(
+      '--passwords <file>',
+      'for an etcd snapshot: a JSON file that maps users to their passwords',
+    )
     .addHelpText(
       'after',
       `
 Run this once for every node, with the same file and options; then start them all with the same
---peers. "-" reads the backup from stdin. The new cluster has an id of its own, so no node of the
-old one can join it. Keys keep the TTL they had left at the time of the backup. Sessions are not
-restored, so locks, their queues and ephemeral keys are gone.
+--peers. "-" reads the backup from stdin. The new cluster has a new id, so no node of the old one
+can join it. Keys keep the TTL they had left at the time of the backup. Sessions are not restored,
+so locks, their queues and ephemeral keys are gone.
 
-Revisions and fencing tokens are raised far above what the old cluster can have given out after the
+Revisions and fencing tokens are raised far above any that the old cluster can have issued after the
 backup, so that none is ever issued twice.
 
-The file may also be what "etcdctl snapshot save" took of etcd 3.4 to 3.6. Keys keep their revisions
-and versions; leases, users and roles stay. etcd's password hashes cannot be used, so users log in
-by their certificates, or with the passwords of --passwords.
+The file may also be a snapshot of etcd 3.4 to 3.6, from "etcdctl snapshot save". Keys keep their
+revisions and versions; leases, users and roles are restored too. etcd's password hashes cannot be
+used, so users log in by their certificates, or with the passwords in --passwords.
 ${examples(
   'P=a=10.0.0.1:7400,b=10.0.0.2:7400,c=10.0.0.3:7400',
   'holdfast snapshot restore monday.hfb --id a --peers $P --data data/a',

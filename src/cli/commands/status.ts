@@ -234,17 +234,17 @@ async function statusTarget(command: Command): ReturnType<typeof clientTarget> {
 export function addStatusCommand(program: Command): void {
   program
     .command('status')
-    .option('--all', 'show every member and spare, whichever nodes --endpoints names')
+    .option('--all', 'show every member and spare replica, not only the nodes in --endpoints')
     .option('--wait <duration>', 'wait until each node is ready; exit 1 if that takes longer')
-    .description('show the status of each node of --endpoints, or of --all')
+    .description('show the status of each node in --endpoints, or with --all of every member')
     .addHelpText(
       'after',
       `
 A cluster that has just started gets up to 3 s to elect its first leader. Exit code: 0 when the
 cluster works, 1 when no node knows a leader; with --all also 4 when a member is missing.
 
-A node is ready when it may lead and has applied what is committed. Wait for that before you stop
-the next node. With --wait the exit code is 0 or 1.
+A node is ready when it is eligible to lead and has applied all committed entries. Wait for that
+before you stop the next node. With --wait the exit code is 0 or 1.
 
 Replicas also show their zone, whether they are a voter, a standby or a spare, and what they wait
 for before they are ready.

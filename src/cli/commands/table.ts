@@ -57,7 +57,7 @@ function addOpenAndDrop(table: Command): void {
   table
     .command('open <table>')
     .description('open a table, unless it is open already')
-    .option('--session <id>', 'act for this session')
+    .option('--session <id>', 'act as this session')
     .option('--link', 'drop the table when the session given by --session ends')
     .addHelpText('after', examples('holdfast table open workers'))
     .action(async (name: string, flags: SessionFlag & { link?: true }, command: Command) => {
@@ -74,7 +74,7 @@ function addOpenAndDrop(table: Command): void {
   table
     .command('drop <table>')
     .description('drop a table with all its entries')
-    .option('--session <id>', 'act for this session')
+    .option('--session <id>', 'act as this session')
     .addHelpText('after', examples('holdfast table drop workers'))
     .action(async (name: string, flags: SessionFlag, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -105,9 +105,9 @@ function addStore(table: Command): void {
   table
     .command('store <table> <key> <value>')
     .description('add an entry; if the table has the key already, print that entry and exit 1')
-    .option('--connect <type>', `connect it in the same step: ${TYPES}`)
-    .option('--peer <id>', 'the session to connect it to')
-    .option('--session <id>', 'act for this session')
+    .option('--connect <type>', `connect the entry in the same step: ${TYPES}`)
+    .option('--peer <id>', 'the session to connect the entry to')
+    .option('--session <id>', 'act as this session')
     .addHelpText(
       'after',
       `
@@ -139,7 +139,7 @@ ${examples('holdfast table store workers 7 10.0.0.7:80 --connect link --peer 12'
 function addReads(table: Command): void {
   table
     .command('find <table> <key>')
-    .description('print the value of an entry alone; exit 1 when there is none')
+    .description('print only the value of an entry; exit 1 when there is none')
     .addHelpText('after', examples('address=$(holdfast table find workers 7)'))
     .action(async (name: string, key: string, _flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -169,8 +169,8 @@ function addReads(table: Command): void {
 function addErase(table: Command): void {
   table
     .command('erase <table> <key>')
-    .description('remove an entry, if there is one; sessions with an edge to it are notified')
-    .option('--session <id>', 'act for this session: notices name it')
+    .description('remove an entry, if there is one; sessions connected to it are notified')
+    .option('--session <id>', 'act as this session, which the notices then name')
     .addHelpText('after', examples('holdfast table erase workers 7'))
     .action(async (name: string, key: string, flags: SessionFlag, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -184,13 +184,15 @@ function addErase(table: Command): void {
 function addEdges(table: Command): void {
   table
     .command('connect <table> <type> <peer> <key>')
-    .description('connect a session and an entry by an edge, and print the number of the edge')
+    .description(
+      "connect a session to an entry by a link or monitor (an edge), and print the edge's id",
+    )
     .addHelpText(
       'after',
       `
 link: when the session ends, the entry is removed; when the entry ends, the session is closed, or
-notified if it traps exits. backward_link: only the first. forward_link: only the second. monitor:
-the session is notified when the entry ends. See \`holdfast table notices\`.
+notified if it traps exits. backward_link: only the first of these rules. forward_link: only the
+second. monitor: the session is notified when the entry ends. See \`holdfast table notices\`.
 ${examples('holdfast table connect workers monitor 12 7')}`,
     )
     .action(
@@ -238,14 +240,17 @@ ${examples('holdfast table connect workers monitor 12 7')}`,
 function addNotices(table: Command): void {
   table
     .command('notices')
-    .description('print the notices a session gets when its edges end; Ctrl-C stops')
+    .description(
+      'print the notices that a session receives when an entry that it is connected to ends; ' +
+        'Ctrl-C stops',
+    )
     .requiredOption('--session <id>', 'the session whose notices to print')
-    .option('--count <notices>', 'stop after this many')
+    .option('--count <notices>', 'stop after this many notices')
     .addHelpText(
       'after',
       `
 Printed notices are acknowledged, and the cluster deletes them. A line has the table, the key, exit
-or down, the reason, and the number of the edge.
+or down, the reason, and the edge's id.
 ${examples('holdfast table notices --session 12', 'holdfast table notices --session 12 -w json')}`,
     )
     .action(async (flags: { session: string; count?: string }, command: Command) => {
@@ -258,7 +263,9 @@ ${examples('holdfast table notices --session 12', 'holdfast table notices --sess
 }
 
 export function addTableCommands(program: Command): void {
-  const table = program.command('table').description('tables whose entries are tied to sessions');
+  const table = program
+    .command('table')
+    .description('manage tables, whose entries are tied to sessions');
   addList(table);
   addOpenAndDrop(table);
   addStore(table);

@@ -21,7 +21,7 @@ import { decodeText } from '../text-file.ts';
 import type { OpOutcome, TxnScript, TypedOp } from '../txn-syntax.ts';
 
 const TXN_HELP = `
-Each argument, or each line of stdin, is a statement. Put a word with blanks in "quotes" (JSON):
+Each argument, or each line of stdin, is a statement. Put words with spaces in "quotes" (JSON):
   if version|create|mod|session KEY =|!=|<|> NUMBER     an absent key counts as 0
   if value KEY =|!=|<|> VALUE                           an absent key never matches
   if exists KEY          if absent KEY
@@ -29,7 +29,8 @@ Each argument, or each line of stdin, is a statement. Put a word with blanks in 
 Operations:
   put KEY VALUE [TTL]    increment KEY [BY]    delete KEY    delete-prefix PREFIX
   get KEY                list [PREFIX]         count [PREFIX]
-All in one revision, or nothing. Exit 0 when the then branch ran, 1 when the else branch did.
+All changes are applied in one revision, or none is. Exit 0 when the then branch ran, 1 when the
+else branch ran.
 
 Examples:
   holdfast txn 'if value stock/7 = 3' 'then put stock/7 2' 'then increment sold' 'else get stock/7'
@@ -46,7 +47,7 @@ async function pipedStatements(): Promise<readonly string[]> {
 function addTxn(program: Command): void {
   program
     .command('txn [statements...]')
-    .description('compare keys, then change several of them in one atomic step')
+    .description('run a transaction: compare keys, then change several of them atomically')
     .option('--session <id>', 'act as this session')
     .addHelpText('after', TXN_HELP)
     .action(async (given: string[], options: { session?: string }, command: Command) => {
@@ -130,7 +131,8 @@ function addCas(program: Command): void {
   program
     .command('cas <key> <old> <new>')
     .description(
-      'if the key has the old value, put the new one and print OK and its revision; else exit 1',
+      'compare and swap: if the key has the old value, put the new one and print OK and its ' +
+        'revision; otherwise exit 1',
     )
     .addHelpText('after', examples('holdfast cas config/rate 100 200'))
     .action(async (key: string, old: string, value: string, _, command: Command) => {

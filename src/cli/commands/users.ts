@@ -23,7 +23,7 @@ import { checkNewName, checkNoPassword } from '../user-names.ts';
  * option for their own password, so `separateOptions` renames it before parsing.
  */
 function newPasswordFile(): Option {
-  const text = 'file with the new password, - for standard input; without it the command asks';
+  const text = 'file with the new password, - for stdin; otherwise the command prompts for it';
   const option = new Option('--password-file <file>', text);
   option.long = '--new-password-file';
   return option;
@@ -40,8 +40,8 @@ async function newPassword(user: string, { newPasswordFile: file }: PasswordFlag
 }
 
 const WHOSE = `
---password-file is the new password here. The file with your own, to log in as an admin, goes right
-behind --user NAME, or into HOLDFAST_PASSWORD_FILE.`;
+Here --password-file holds the new password. To log in as an admin, pass your own --password-file
+directly after --user NAME, or set HOLDFAST_PASSWORD_FILE.`;
 
 interface AddFlags extends PasswordFlag, LimitFlags {
   readonly role?: readonly string[];
@@ -56,8 +56,14 @@ interface LimitFlags {
 
 function withLimits(command: Command): Command {
   return command
-    .option('--max-sessions <count>', 'open sessions that the user may have; none: no limit')
-    .option('--writes-per-second <count>', 'writes that a node takes from the user in a second');
+    .option(
+      '--max-sessions <count>',
+      "maximum number of the user's open sessions; none for no limit",
+    )
+    .option(
+      '--writes-per-second <count>',
+      'maximum writes per second that each node accepts from the user',
+    );
 }
 
 function limitIn(name: string, text: string): number {
@@ -111,7 +117,7 @@ ${examples(
 
 function addLimit(user: Command): void {
   withLimits(user.command('limit <name>'))
-    .description('change what a user may use at once; limits that are not named stay')
+    .description("change a user's session limit or write rate limit; the other is unchanged")
     .addHelpText(
       'after',
       examples(
@@ -147,8 +153,11 @@ function addLogins(user: Command): void {
     });
   user
     .command('token <name>')
-    .description('make a token with which a program logs in as this user, and print it')
-    .option('--expires <duration>', 'end of the token, such as 30d; without it, it has none')
+    .description('create and print a token with which a program logs in as this user')
+    .option(
+      '--expires <duration>',
+      'lifetime of the token, such as 30d; by default it never expires',
+    )
     .addHelpText('after', examples('holdfast user token reports --expires 30d > reports.token'))
     .action(async (name: string, { expires }: { expires?: string }, command: Command) => {
       const ends = expires === undefined ? {} : { expires: durationOption('--expires', expires) };
@@ -159,7 +168,9 @@ function addLogins(user: Command): void {
     });
   user
     .command('certificate <name> <certificate>')
-    .description('let clients in as this user whose certificate has this name (CN, DNS or URI)')
+    .description(
+      'authenticate clients as this user if their certificate has this name (CN, DNS or URI)',
+    )
     .addHelpText(
       'after',
       examples(
@@ -174,7 +185,7 @@ function addLogins(user: Command): void {
     });
   user
     .command('remove-login <id>')
-    .description('end one password, token or certificate login; `user list` has the ids')
+    .description('revoke one password, token or certificate; `user list` shows the ids')
     .addHelpText('after', examples('holdfast user remove-login 17'))
     .action(async (id: string, _flags: object, command: Command) => {
       const login = numberOption('the id of a login', id);
@@ -187,7 +198,7 @@ function addLogins(user: Command): void {
 function addRoles(user: Command): void {
   const changes = [
     ['grant', 'grantRole', 'granted', 'give a user a role'],
-    ['revoke', 'revokeRole', 'revoked', 'take a role from a user; effective at once'],
+    ['revoke', 'revokeRole', 'revoked', 'revoke a role from a user, with immediate effect'],
   ] as const;
   for (const [name, method, change, description] of changes) {
     user
@@ -205,7 +216,7 @@ function addRoles(user: Command): void {
 function addList(user: Command): void {
   user
     .command('list')
-    .description('how each user logs in, and what the user may do where')
+    .description('list users with their credentials and permissions')
     .addHelpText('after', examples('holdfast user list'))
     .action(async (_flags: object, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
@@ -254,11 +265,13 @@ function loginText({ id, type, certificate, endsInMs }: LoginDetails): string {
 }
 
 export function addUserCommands(program: Command): void {
-  const user = program.command('user').description('users: who may log in, and as what');
+  const user = program
+    .command('user')
+    .description('manage users, their credentials and their roles');
   addAdd(user);
   user
     .command('remove <name>')
-    .description('remove a user; sessions end within their TTL')
+    .description("remove a user; the user's sessions end within their TTL")
     .addHelpText('after', examples('holdfast user remove ada'))
     .action(async (name: string, _flags: object, command: Command) => {
       await changeAccess(command, { user: name, change: 'removed' }, (access) =>

@@ -33,19 +33,19 @@ export function addVerifyCommand(program: Command): void {
   program
     .command('verify')
     .description('compare all replicas at one log index; list nodes and keys that differ')
-    .option('--quick', 'compare the hashes that writes keep up to date, without reading all data')
-    .option('--quarantine', 'take nodes that differ from the majority out of use')
-    .option('--repair', 'also refill them from the leader, one after another, and verify again')
+    .option('--quick', 'compare only the hashes that each write updates, without reading all data')
+    .option('--quarantine', 'take nodes that differ from the majority out of service')
+    .option('--repair', 'also resync those nodes from the leader, one at a time, and verify again')
     .option('--wait <duration>', 'how long nodes may take to read and hash their data', '1m')
-    .option('--show <count>', 'differing keys to print for each node', '100')
-    .option('--values', 'also print what differing keys and entries hold, here and there')
+    .option('--show <count>', 'maximum number of differing keys to print for each node', '100')
+    .option('--values', 'also print both versions of each differing key and entry')
     .addHelpText(
       'after',
       `
-Writes continue meanwhile. State machines beside the registry are compared, too. The state that more
-than half of all voters hold counts as correct, even if the leader differs from it. Without such a
-majority no node counts as wrong, and nothing is repaired. A node in quarantine refuses clients,
-hands leadership over and keeps its data for you to look at, until it is repaired or restarted.
+Writes continue meanwhile. User-defined state machines are compared, too. The state that a majority
+of all voters hold counts as correct, even if the leader differs from it. Without such a majority no
+node counts as wrong, and nothing is repaired. A node in quarantine rejects clients, transfers
+leadership and keeps its data for inspection, until it is repaired or restarted.
 
 Exit codes: 0 all are equal, perhaps after a repair; 1 some differ; 3 nothing differs, but some
 node could not be compared.

@@ -105,18 +105,18 @@ export function addWatchCommand(program: Command): void {
     .option('--from <revision>', 'start at this revision instead of the next one')
     .option(
       '--range <keys...>',
-      'from the first key on, up to but not including the second if given',
+      'watch from the first key up to, but not including, the second (if given)',
     )
-    .option('--events <type>', 'only put, or only delete')
+    .option('--events <type>', 'print only events of this type: put or delete')
     .option('--previous', 'also print the previous values')
     .option('--progress', 'also print the revision up to which all events were printed')
     .option('--count <lines>', 'stop after this many events and progress lines')
     .addHelpText(
       'after',
       `
-A line has the revision, PUT or DELETE, the key, and the new value. To continue a watch, give --from
-the revision after the last one it printed; the history keeps 10 minutes by default. With --progress
-a watch prints the revision it begins at, and its position every 10,000 revisions without an event.
+A line has the revision, PUT or DELETE, the key, and the new value. To resume a watch, set --from to
+the revision after the last one printed; by default the history covers 10 minutes. With --progress a
+watch prints its starting revision, and its position after every 10,000 revisions without an event.
 ${examples(
   'holdfast watch config/',
   'holdfast watch config/ --from 120 --progress -w json',

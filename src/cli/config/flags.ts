@@ -61,40 +61,45 @@ export type FlagName = keyof FlagValues;
 /** All flags, in the order in which the help lists them. */
 const FLAGS: Readonly<Record<FlagName, Flag>> = {
   id: { flag: '--id <id>', help: 'name of this node, unique in the cluster' },
-  listen: { flag: '--listen <host:port>', help: 'where peers and clients reach this node' },
+  listen: {
+    flag: '--listen <host:port>',
+    help: 'address on which this node listens for peers and clients',
+  },
   peers: {
     flag: '--peers <list>',
-    help: 'every founding node, this one included: a=host:port,b=host:port,...',
+    help: 'all initial members, including this node: a=host:port,b=host:port,...',
   },
   join: {
     flag: '--join',
-    help: 'wait to be added to a cluster that exists (`holdfast member add`)',
+    help: 'wait to be added to an existing cluster (`holdfast member add`)',
   },
   discover: {
     flag: '--discover <where>',
-    help: 'be one of many identical replicas, found at dns:NAME:PORT, srv:NAME or host:port,...',
+    help:
+      'run as one of many identical replicas, discovered at dns:NAME:PORT, srv:NAME or ' +
+      'host:port,...',
   },
   create: {
     flag: '--create <when>',
-    help: 'whether replicas may bootstrap a new cluster: true, false, or until a date',
+    help: 'whether replicas may bootstrap a new cluster: true, false, or until a given date',
   },
   voters: { flag: '--voters <count>', help: 'how many replicas vote: 3 or 5 (default: 3)' },
   zone: {
     flag: '--zone <name>',
-    help: 'zone or host of this replica; voters are spread over them',
+    help: 'zone or host of this replica; voters are spread across zones',
   },
   'hand-over': {
     flag: '--hand-over <duration>',
-    help: 'how long a stopping replica waits for others to take its data (default: "20s")',
+    help: 'how long a stopping replica waits for other replicas to copy its data (default: "20s")',
   },
   restore: {
     flag: '--restore <file>',
-    help: 'backup with which a new cluster of replicas begins, in place of an empty state',
+    help: 'backup from which a new cluster of replicas starts, instead of starting empty',
   },
   store: { flag: '--store <kind>', help: 'sqlite, level, file or memory (default: see below)' },
   data: {
     flag: '--data <directory>',
-    help: 'directory of this node only; needed unless --store memory',
+    help: 'data directory, used by this node only; required unless --store memory',
   },
   cluster: {
     flag: '--cluster <name>',
@@ -102,48 +107,52 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   },
   advertise: {
     flag: '--advertise <host:port>',
-    help: 'address for peers and clients, if not --listen',
+    help: 'address that peers and clients connect to, if it differs from --listen',
   },
   route: {
     flag: '--route <list>',
-    help: 'where this node reaches its peers instead: b=host:port,...',
+    help: 'addresses that this node uses for peers instead of the advertised ones: b=host:port,...',
   },
   machines: {
     flag: '--machines <file>',
-    help: 'JavaScript module with state machines of your own; see below',
+    help: 'JavaScript module with your own state machines; see below',
   },
   'hold-level': {
     flag: '--hold-level',
-    help: 'do not let the cluster rise to a new level by itself; see `level`',
+    help: "do not raise the cluster's level automatically after an upgrade; see `level`",
   },
   'skip-entry': {
     flag: '--skip-entry <tokens>',
-    help: 'last resort for a log entry that stops every node; see docs/runbooks.md',
+    help: 'last resort: skip a log entry that stops every node; see docs/runbooks.md',
   },
   'tls-ca': {
     flag: '--tls-ca <file>',
-    help: 'authority (PEM) that must have signed every peer and client',
+    help: 'CA certificate (PEM) that must have signed the certificates of peers and clients',
   },
   'tls-cert': {
     flag: '--tls-cert <file>',
-    help: 'certificate (PEM); with it, peers and clients speak TLS',
+    help: "this node's certificate (PEM); enables TLS for peers and clients",
   },
   'tls-key': { flag: '--tls-key <file>', help: 'private key (PEM) of --tls-cert' },
   'tls-server-name': {
     flag: '--tls-server-name <name>',
-    help: 'name that the certificates of peers must have, in place of the host of their address',
+    help: 'name to expect in the certificates of peers, instead of their host name',
   },
   'peer-certificates': {
     flag: '--peer-certificates <rule>',
-    help: 'certificates that may join as a node: id, address or any; see below',
+    help: 'which certificates may join as a node: id, address or any; see below',
   },
   'client-certificates': {
     flag: '--client-certificates <rule>',
-    help: 'with --tls-ca, whether clients need one: required or optional (default: "required")',
+    help:
+      'with --tls-ca, whether clients need a certificate: required or optional (default: ' +
+      '"required")',
   },
   'admin-file': {
     flag: '--admin-file <file>',
-    help: 'name and password, in two lines, of a user who gets all rights: for a lost admin',
+    help:
+      'to recover admin access: file with the name and password (two lines) of a user who gets ' +
+      'all permissions',
   },
   token: {
     flag: '--token <token>',
@@ -153,30 +162,33 @@ const FLAGS: Readonly<Record<FlagName, Flag>> = {
   'token-file': { flag: '--token-file <file>', help: 'file that holds the join token' },
   http: {
     flag: '--http <where>',
-    help: 'where HTTP is answered, if not on --listen: host:port, http://host:port, or off',
+    help: 'where to serve HTTP, if not on --listen: host:port, http://host:port, or off',
   },
   'http-page': {
     flag: '--http-page <switch>',
-    help: 'false: HTTP has probes and metrics, but no live page (default: true)',
+    help: 'whether to serve the live status page, besides probes and metrics (default: true)',
   },
   etcd: {
     flag: '--etcd <switch>',
-    help: 'off: clients of etcd cannot use this node (default: on)',
+    help: "whether to serve etcd's API: on or off (default: on)",
   },
   'etcd-version': {
     flag: '--etcd-version <version>',
-    help: 'the version of etcd that this node reports, for clients that demand another one',
+    help: 'the version of etcd that this node reports, for clients that require a specific one',
   },
   audit: {
     flag: '--audit <file>',
-    help: 'append a line of JSON for each write and failed login, never a value; - is stdout',
+    help: 'audit log: a JSON line (no values) for each write and failed login; - is stdout',
   },
   'log-format': { flag: '--log-format <format>', help: 'text or json (default: "text")' },
   'log-level': {
     flag: '--log-level <level>',
-    help: 'debug, info, warn or error: the least that is logged (default: "info")',
+    help: 'the lowest level to log: debug, info, warn or error (default: "info")',
   },
-  verbose: { flag: '--verbose', help: 'log connections and other detail: --log-level debug' },
+  verbose: {
+    flag: '--verbose',
+    help: 'log connections and other details; the same as --log-level debug',
+  },
 };
 
 export const FLAG_NAMES: readonly FlagName[] = Object.keys(FLAGS) as FlagName[];
@@ -203,7 +215,7 @@ export function withServeFlags(command: Command): Command {
       command.option(
         '--set <name=value...>',
         'settings of the node, such as electionTimeoutMs=1000, limits for its clients, such as ' +
-          'maxClients=500, and limits that a new cluster begins with, such as maxKeyBytes=8192',
+          'maxClients=500, and initial limits of a new cluster, such as maxKeyBytes=8192',
       );
     }
   }
