@@ -149,7 +149,8 @@ const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli',
 const APART = ['process', 'examples'];
 /** Areas with many files. The files of all other areas share processes with each other. */
 const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
-const FILES_PER_PROCESS = 12;
+/** Each process first spends about 3 s on loading and optimizing the code. */
+const FILES_PER_PROCESS = 30;
 /** A heap that a file measures is for its own tests. */
 const ALONE = /--expose-gc/;
 /** The tests that are still to come would not be missed. */
@@ -249,7 +250,9 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 }
 // The runner starts its processes with the options of this one. They share two cores, so a garbage
 // collector with more threads only costs more.
-process.execArgv.push('--enable-source-maps', '--single-threaded-gc');
+process.execArgv.push('--single-threaded-gc');
+// Source maps make the start of a process a third slower, so only a run of chosen files has them.
+if (wanted.length > 0) process.execArgv.push('--enable-source-maps');
 const files = planned(paths).map(entryOf);
 run({ files, concurrency: PROCESSES, signal: abort.signal })
   .on('test:fail', () => (process.exitCode = 1))

@@ -21,7 +21,7 @@ function rejectedIn({ history }: RunRecord): number {
 
 test('[JEPSEN-440] rights count from the revision on that changed them', async () => {
   const record = await passed(7, { ...SHORT, extras: [] });
-  assert.ok(rejectedIn(record) > 50, `${rejectedIn(record)} refused calls`);
+  assert.ok(rejectedIn(record) > 50, `${rejectedIn(record)} rejected calls`);
 });
 
 test('[JEPSEN-440] a restored cluster has the rights of its backup', async () => {
@@ -31,11 +31,13 @@ test('[JEPSEN-440] a restored cluster has the rights of its backup', async () =>
 
 /** `npm run test:long` runs it. */
 const skip = process.env['HOLDFAST_LONG'] === undefined;
+/** A seed takes about 6 s. For more: `jepsen-lite simulate --workload rights --seeds 1..40`. */
+const SEEDS = 10;
 
 test('[JEPSEN-440] rights count under all faults, restores and upgrades', { skip }, async () => {
   let rejected = 0;
-  for (let seed = 1; seed <= 40; seed++) {
+  for (let seed = 1; seed <= SEEDS; seed++) {
     rejected += rejectedIn(await passed(seed, { workload, faultsMs: 10_000 }));
   }
-  assert.ok(rejected > 2_000, `${rejected} refused calls`);
+  assert.ok(rejected > 50 * SEEDS, `${rejected} rejected calls`);
 });

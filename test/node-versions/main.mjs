@@ -86,8 +86,11 @@ async function main() {
     npm_config_nodedir: home,
     // Drivers that could be downloaded are not: the headers decide what is compiled.
     npm_config_build_from_source: 'better-sqlite3',
+    // The optimizer takes most of the time of compiling, and no test depends on SQLite's speed.
+    CFLAGS: '-O0',
+    CXXFLAGS: '-O0',
   };
-  console.log('compiling better-sqlite3, which takes a few minutes');
+  console.log('compiling better-sqlite3');
   const built = await run(copy, 'npm', ['rebuild', 'better-sqlite3'], { env });
   if (built.code !== 0) throw new Error(`better-sqlite3 does not compile:\n${built.output}`);
 
