@@ -12,17 +12,17 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
 });
 
 /** Derives the lookup table for a byte that is followed by one more byte than in `table`. */
-function oneFurther(table: Int32Array): Int32Array {
+function nextTable(table: Int32Array): Int32Array {
   return table.map((value) => (value >>> 8) ^ TABLE[value & 0xff]!);
 }
 
-const BEFORE_1 = oneFurther(TABLE);
-const BEFORE_2 = oneFurther(BEFORE_1);
-const BEFORE_3 = oneFurther(BEFORE_2);
-const BEFORE_4 = oneFurther(BEFORE_3);
-const BEFORE_5 = oneFurther(BEFORE_4);
-const BEFORE_6 = oneFurther(BEFORE_5);
-const BEFORE_7 = oneFurther(BEFORE_6);
+const BEFORE_1 = nextTable(TABLE);
+const BEFORE_2 = nextTable(BEFORE_1);
+const BEFORE_3 = nextTable(BEFORE_2);
+const BEFORE_4 = nextTable(BEFORE_3);
+const BEFORE_5 = nextTable(BEFORE_4);
+const BEFORE_6 = nextTable(BEFORE_5);
+const BEFORE_7 = nextTable(BEFORE_6);
 
 export function crc32c(bytes: Uint8Array): number {
   let value = -1;

@@ -38,7 +38,7 @@ const LAYOUT: StoreLayout = { kind: 'level', version: 3 };
 const WRITE_BUFFER_BYTES = 16 * 1024 * 1024;
 const TABLE_BYTES = 16 * 1024 * 1024;
 const CACHE_BYTES = 4 * 1024 * 1024;
-const TIDY_AFTER_BYTES = 256 * 1024 * 1024;
+const COMPACT_AFTER_BYTES = 256 * 1024 * 1024;
 
 /**
  * Matches the error message for a full disk. LevelDB gives no code, only the system's error text
@@ -58,7 +58,7 @@ export interface LevelMediumOptions {
    * After this many written bytes, LevelDB is asked to compact the range of removed blocks. 256 MiB
    * by default.
    */
-  readonly tidyAfterBytes?: number;
+  readonly compactAfterBytes?: number;
 }
 
 function asBuffer(bytes: Uint8Array): Buffer {
@@ -111,7 +111,7 @@ export class LevelMedium implements BlockMedium {
   /** The key range of the blocks removed since the last `compactRange`. */
   #removed: Pick<KeyRange, 'from' | 'through'> | undefined;
   /** The running `compactRange`; `close` waits for it. */
-  #tidying: Promise<void> | undefined;
+  #compacting: Promise<void> | undefined;
   /** The error of the first failed write. All later writes reject with it. */
   #failure: HoldfastError | undefined;
   #lock: PathLock | undefined;
@@ -263,8 +263,9 @@ export class LevelMedium implements BlockMedium {
       this.#writtenBytes += bytes.length;
     }
     const written = this.#write(batch);
-    const isTidy = this.#writtenBytes < (this.#options.tidyAfterBytes ?? TIDY_AFTER_BYTES);
-    return isTidy ? written : written.then(() => this.#tidy());
+    const isBelowThreshold =
+      this.#writtenBytes < (this.#options.compactAfterBytes ?? COMPACT_AFTER_BYTES);
+    return isBelowThreshold ? written : written.then(() => this.#compactIfDue());
   }
 
   /**
@@ -272,16 +273,18 @@ export class LevelMedium implements BlockMedium {
    * Deleting only writes tombstones, and LevelDB by itself may not merge the tables until some GiB
    * later. A failure surfaces in the next write.
    */
-  #tidy(): void {
+  #compactIfDue(): void {
     const removed = this.#removed;
-    if (removed === undefined || this.#tidying !== undefined || this.#db === undefined) return;
+    if (removed === undefined || this.#compacting !== undefined || this.#db === undefined) return;
     this.#removed = undefined;
     this.#writtenBytes = 0;
     const over = (): void => {
-      this.#tidying = undefined;
+      this.#compacting = undefined;
     };
     const { from, through } = removed;
-    this.#tidying = this.#db.compactRange(blockKey(from), blockKey(through + 1)).then(over, over);
+    this.#compacting = this.#db
+      .compactRange(blockKey(from), blockKey(through + 1))
+      .then(over, over);
   }
 
   snapshotIds(): readonly number[] {
@@ -303,7 +306,7 @@ export class LevelMedium implements BlockMedium {
   async close(): Promise<void> {
     const db = this.#db;
     this.#db = undefined;
-    await this.#tidying;
+    await this.#compacting;
     if (db !== undefined) {
       if (this.#failure === undefined && this.ownershipLost() === undefined) {
         const { sync } = this.#options;

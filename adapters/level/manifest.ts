@@ -100,7 +100,7 @@ class TableList {
   }
 }
 
-function readIfThere(path: string): Buffer | undefined {
+function readIfExists(path: string): Buffer | undefined {
   try {
     return readFileSync(path);
   } catch (error) {
@@ -110,9 +110,9 @@ function readIfThere(path: string): Buffer | undefined {
 }
 
 export function readManifestFiles(directory: string): ManifestFiles {
-  const current = readIfThere(join(directory, 'CURRENT'))?.toString('latin1');
+  const current = readIfExists(join(directory, 'CURRENT'))?.toString('latin1');
   const name = current === undefined ? undefined : /^(MANIFEST-\d+)\n$/.exec(current)?.[1];
-  const manifest = name === undefined ? undefined : readIfThere(join(directory, name));
+  const manifest = name === undefined ? undefined : readIfExists(join(directory, name));
   return { current, manifest };
 }
 

@@ -11,7 +11,7 @@ const LITERAL = 0;
 const COPY_SHORT = 1;
 const COPY_MEDIUM = 2;
 /** The longest literal whose length fits in its tag byte. For longer ones, the length follows. */
-const LONGEST_IN_TAG = 60;
+const MAX_LENGTH_IN_TAG = 60;
 
 /** Throws `RangeError` if the bytes are malformed. */
 export function decompressSnappy(bytes: Buffer): Buffer {
@@ -23,8 +23,8 @@ export function decompressSnappy(bytes: Buffer): Buffer {
     const tag = bytes[at++]!;
     if ((tag & 3) === LITERAL) {
       let count = (tag >> 2) + 1;
-      if (count > LONGEST_IN_TAG) {
-        const size = count - LONGEST_IN_TAG;
+      if (count > MAX_LENGTH_IN_TAG) {
+        const size = count - MAX_LENGTH_IN_TAG;
         count = bytes.readUIntLE(at, size) + 1;
         at += size;
       }

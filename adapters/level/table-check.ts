@@ -51,7 +51,7 @@ function contentOf(table: Buffer, { at, bytes }: Block): Buffer {
   return table[at + bytes] === SNAPPY ? decompressSnappy(stored) : stored;
 }
 
-function isSound(table: Buffer, block: Block): boolean {
+function isValidBlock(table: Buffer, block: Block): boolean {
   const end = endOf(block);
   const compression = table[end - TRAILER_BYTES];
   if (end > table.length || (compression !== NOT_COMPRESSED && compression !== SNAPPY))
@@ -123,14 +123,14 @@ function damageIn(table: Buffer, name: string): HoldfastError | undefined {
     return damaged('a bad footer');
   }
   const { metaindex, index } = footer;
-  if (!isSound(table, index)) return damaged('a bad index');
-  if (!isSound(table, metaindex)) return damaged('a bad metaindex');
+  if (!isValidBlock(table, index)) return damaged('a bad index');
+  if (!isValidBlock(table, metaindex)) return damaged('a bad metaindex');
   const data = namedBy(table, index);
   let at = 0;
   for (const block of [...data, ...namedBy(table, metaindex), metaindex]) {
     if (block.at !== at) return damaged(`no block begins at ${at}`);
     at = endOf(block);
-    if (isSound(table, block)) continue;
+    if (isValidBlock(table, block)) continue;
     const named = data.includes(block) ? recordDamage(contentOf(table, block)) : undefined;
     return named ?? damaged(`a bad block at ${block.at}`);
   }

@@ -8,12 +8,12 @@ export interface Cursor {
   at: number;
 }
 
-const LONGEST_BITS = 64;
+const MAX_BITS = 64;
 
 /** Reads a varint. Throws `RangeError` from 2^53 on, which no size or file number reaches. */
 export function readVarint(bytes: Buffer, cursor: Cursor): number {
   let value = 0;
-  for (let shift = 0; shift < LONGEST_BITS; shift += 7) {
+  for (let shift = 0; shift < MAX_BITS; shift += 7) {
     const byte = bytes.readUInt8(cursor.at);
     cursor.at++;
     value += (byte & 0x7f) * 2 ** shift;

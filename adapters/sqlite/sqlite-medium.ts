@@ -192,7 +192,7 @@ export class SqliteMedium implements BlockMedium {
   #wal: WalSync | undefined;
   #lock: PathLock | undefined;
   /** Whether the `journal` record is `needed`, and must still be set back to `moved`. */
-  #saysNeeded = false;
+  #isMarkedNeeded = false;
   /** The WAL's growth since the last checkpoint, estimated with one extra page per value. */
   #loggedBytes = 0;
 
@@ -359,12 +359,12 @@ export class SqliteMedium implements BlockMedium {
     }
     const isFull = !this.detectsLostTail;
     this.#transaction((sql) => {
-      if (this.#saysNeeded) sql.putRecord.run(JOURNAL_RECORD, MOVED);
+      if (this.#isMarkedNeeded) sql.putRecord.run(JOURNAL_RECORD, MOVED);
       for (const { name, bytes } of change.records) sql.putRecord.run(name, bytes);
       for (const { from, through } of change.removed) sql.removeBlocks.run(from, through);
       for (const { first, bytes } of change.added) sql.putBlock.run(first, bytes);
     });
-    this.#saysNeeded = false;
+    this.#isMarkedNeeded = false;
     this.#loggedBytes += PAGE_BYTES * change.records.length;
     for (const { bytes } of change.added) this.#loggedBytes += PAGE_BYTES + bytes.length;
     if (this.#syncs) await this.#wal?.run();
@@ -377,10 +377,10 @@ export class SqliteMedium implements BlockMedium {
     const { checkpoint, putRecord } = this.#sql;
     try {
       putRecord.run(JOURNAL_RECORD, NEEDED);
-      this.#saysNeeded = true;
+      this.#isMarkedNeeded = true;
       checkpoint.get();
       this.#loggedBytes = 0;
-      this.#sayMoved(this.#sql);
+      this.#markMoved(this.#sql);
     } catch {
       // Committed data are safe in the write-ahead log. The next commit retries the checkpoint.
     }
@@ -390,10 +390,10 @@ export class SqliteMedium implements BlockMedium {
    * Sets the `journal` record back to `moved` after a checkpoint. This may fail on a full disk; the
    * next write or `close` then retries it.
    */
-  #sayMoved({ putRecord }: Statements): void {
-    if (!this.#saysNeeded) return;
+  #markMoved({ putRecord }: Statements): void {
+    if (!this.#isMarkedNeeded) return;
     putRecord.run(JOURNAL_RECORD, MOVED);
-    this.#saysNeeded = false;
+    this.#isMarkedNeeded = false;
   }
 
   #transaction(work: (sql: Statements) => void): void {
@@ -427,7 +427,7 @@ export class SqliteMedium implements BlockMedium {
 
   async close(): Promise<void> {
     try {
-      if (this.#statements !== undefined) this.#sayMoved(this.#statements);
+      if (this.#statements !== undefined) this.#markMoved(this.#statements);
     } catch {
       // The checkpoint on closing then fails too, so the WAL stays for the next start.
     }

@@ -147,7 +147,7 @@ export function hasFrames(path: string): boolean {
 export function findWalDamage(path: string): string | undefined {
   return withFrames(path, 'r', (reader) => {
     if (reader === undefined) return 'its header fails its checksum';
-    return readWhole(reader).isBad ? damageBehind(reader) : undefined;
+    return readValidFrames(reader).isBad ? damageAfter(reader) : undefined;
   });
 }
 
@@ -164,7 +164,7 @@ export function findWalDamage(path: string): string | undefined {
 export function settleWal(path: string): void {
   withFrames(path, 'r+', (reader, file) => {
     if (reader === undefined) return;
-    const length = WAL_HEADER_BYTES + readWhole(reader).frames * reader.frameBytes;
+    const length = WAL_HEADER_BYTES + readValidFrames(reader).frames * reader.frameBytes;
     if (fstatSync(file).size > length) ftruncateSync(file, length);
     const piece = Buffer.alloc(PIECE_BYTES);
     for (let at = 0; at < length;) {
@@ -175,14 +175,14 @@ export function settleWal(path: string): void {
   });
 }
 
-interface WholeFrames {
+interface ValidFrames {
   /** The number of frames in complete transactions. */
   readonly frames: number;
   /** Whether reading stopped at an invalid frame, rather than at the end of the file. */
   readonly isBad: boolean;
 }
 
-function readWhole(reader: WalReader): WholeFrames {
+function readValidFrames(reader: WalReader): ValidFrames {
   let frames = 0;
   let isBad = false;
   while (!isBad && reader.next()) {
@@ -197,7 +197,7 @@ function readWhole(reader: WalReader): WholeFrames {
  * undefined: the last transaction was torn. Frames from before the last reset of the WAL are
  * skipped, since they only show where that transaction never reached the disk.
  */
-function damageBehind(reader: WalReader): string | undefined {
+function damageAfter(reader: WalReader): string | undefined {
   const bad = reader.number;
   let ended = reader.isCurrent && reader.endsTransaction;
   while (reader.next()) {

@@ -2,7 +2,7 @@
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
-import { DiskShim, setTrouble } from '../../jepsen-lite/real/disk-shim/shim.ts';
+import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf, type EndpointStatus } from '../../src/client/index.ts';
 import { setApart } from '../measure/cores.ts';
@@ -166,7 +166,7 @@ export class BenchCluster {
   /** Makes every fsync of every node take this much longer from now on; 0 ends that. */
   slowSyncs(latencyMs: number): void {
     const how = latencyMs === 0 ? undefined : ({ type: 'slow', latencyMs } as const);
-    setTrouble(troubleFile(this.#directory), how);
+    setShimFault(troubleFile(this.#directory), how);
   }
 
   async kill(id: string): Promise<void> {

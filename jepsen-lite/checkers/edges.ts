@@ -7,7 +7,7 @@
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import type { Rule } from './rules.ts';
-import type { SessionLife } from './session-lives.ts';
+import type { SessionLifetime } from './session-lifetimes.ts';
 import { byCall, endOf, fieldOf, numberOf, textFieldOf } from './values.ts';
 
 /** An edge that was certainly created. */
@@ -35,7 +35,7 @@ export interface EdgeHistory {
   readonly tableLists: readonly Operation[];
   /** Lists of all sessions, in order. */
   readonly sessionLists: readonly Operation[];
-  readonly lives: ReadonlyMap<number, SessionLife>;
+  readonly lives: ReadonlyMap<number, SessionLifetime>;
   /** The note `{ sessions }`, which records that these sessions have read all existing notices. */
   readonly drained: Operation | undefined;
 }
@@ -51,7 +51,7 @@ const ERASES: ReadonlySet<string> = new Set(['link', 'backward_link']);
 
 export function edgesOf(
   history: readonly Operation[],
-  lives: ReadonlyMap<number, SessionLife>,
+  lives: ReadonlyMap<number, SessionLifetime>,
 ): EdgeHistory {
   const ordered = byCall(history);
   const ok = ordered.filter(({ type }) => type === 'ok');
@@ -160,7 +160,7 @@ const entriesGoWithSessions: Rule<EdgeHistory> = (view) => {
   return undefined;
 };
 
-function certainEndOf({ signs, endings }: SessionLife): Operation | undefined {
+function certainEndOf({ signs, endings }: SessionLifetime): Operation | undefined {
   return signs[0] ?? endings.find(({ f, type }) => f === 'close-session' && type === 'ok');
 }
 

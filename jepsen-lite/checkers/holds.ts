@@ -8,7 +8,7 @@
  * detected the loss.
  */
 import type { Operation } from '../history/operation.ts';
-import { sessionLives } from './session-lives.ts';
+import { sessionLifetimes } from './session-lifetimes.ts';
 import { byCall, nameOf, numberOf, textFieldOf } from './values.ts';
 
 export type HoldMode = 'exclusive' | 'shared' | 'semaphore';
@@ -57,7 +57,7 @@ export function isAttempt({ f }: Operation): boolean {
 export function holdsOf(history: readonly Operation[]): Hold[] {
   const holds = beliefsOf(history);
   if (!holds.some(({ delayNs }) => delayNs > 0)) return holds;
-  const lives = sessionLives(history);
+  const lives = sessionLifetimes(history);
   for (const hold of holds) {
     const life = lives.get(numberOf(hold.grant.value, 'session') ?? 0);
     const lostNs = hold.end?.call ?? Infinity;

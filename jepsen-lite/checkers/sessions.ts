@@ -3,7 +3,7 @@ import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { edgeRules, edgesOf, type EdgeHistory } from './edges.ts';
 import { ruleChecker, type Rule } from './rules.ts';
-import { sessionLives } from './session-lives.ts';
+import { sessionLifetimes } from './session-lifetimes.ts';
 import type { Checker } from './verdict.ts';
 import { endOf, numberOf } from './values.ts';
 
@@ -137,7 +137,7 @@ export const sessions: Checker = ruleChecker({
   promise:
     'no session ends before its TTL; its keys and entries go at its end, with one notice each',
   view: (history) => {
-    const lives = sessionLives(history);
+    const lives = sessionLifetimes(history);
     return {
       ephemerals: history.filter(({ f, type }) => f === 'ephemeral' && type === 'ok'),
       healedNs: history.find(({ f }) => f === 'healed')?.call,

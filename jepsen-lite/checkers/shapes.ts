@@ -302,7 +302,7 @@ export function leftOutBy(model: string, history: readonly Operation[]): readonl
 }
 
 /** At most this many characters of a rejected value are shown. */
-const MOST_SHOWN = 60;
+const MAX_SHOWN = 60;
 
 /** The first rule of the model that the operation breaks; undefined if it breaks none. */
 export function shapeFault(model: string, operation: Operation): string | undefined {
@@ -327,5 +327,5 @@ function insteadText(found: unknown): string {
 
 function short(value: unknown): string {
   const json = JSON.stringify(value);
-  return json.length <= MOST_SHOWN ? json : `${json.slice(0, MOST_SHOWN)} ...`;
+  return json.length <= MAX_SHOWN ? json : `${json.slice(0, MAX_SHOWN)} ...`;
 }

@@ -1,6 +1,6 @@
 /** Runs one seed and reports its result. */
 import type { RunOverrides } from '../simulation/configuration.ts';
-import { again } from '../simulation/rerun.ts';
+import { rerun } from '../simulation/rerun.ts';
 import { runSimulation, type SimulationResult } from '../simulation/run.ts';
 import { outcomeLine, runJson } from '../simulation/run-text.ts';
 import { countsOf, type RunCounts } from '../simulation/tally.ts';
@@ -31,7 +31,7 @@ export interface SeedReport {
 export async function reportOfSeed(seed: number, order: SeedOrder): Promise<SeedReport> {
   const first = await runSimulation({ seed, wishes: order.wishes });
   const isTwice = isSampled(seed, order.twice);
-  const result = isTwice ? await again(first, order.wishes) : first;
+  const result = isTwice ? await rerun(first, order.wishes) : first;
   const { record } = result;
   const counts = countsOf(record);
   const isWanted = order.whole || counts.outcome === 'violation';

@@ -40,7 +40,7 @@ export function withSimulationOptions(command: Command): Command {
     );
 }
 
-export function wishesOf(flags: SimulationFlags): RunOverrides {
+export function overridesOf(flags: SimulationFlags): RunOverrides {
   const { workload } = flags;
   if (workload !== ALL) oneOf('--workload', workload, { ...simulatedWorkloads, [ALL]: undefined });
   return {

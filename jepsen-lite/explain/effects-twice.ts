@@ -16,7 +16,7 @@ export interface HandlerCall {
   readonly how?: string;
 }
 
-const MOST_SHOWN = 3;
+const MAX_SHOWN = 3;
 const MOST_EVENTS = 6;
 const MOST_TEXT = 100;
 
@@ -36,7 +36,7 @@ export async function effectsTwice(
   if (twice.length === 0) return [];
   // Two successes are a certain duplicate. A handler whose process ended may not have run fully.
   const certain = twice.filter((some) => some.filter(({ isDone }) => isDone).length > 1);
-  const shown = [...new Set([...certain, ...twice])].slice(0, MOST_SHOWN);
+  const shown = [...new Set([...certain, ...twice])].slice(0, MAX_SHOWN);
   const count = { text: countText(certain.length, twice.length), details: [REMEDY] };
   const explained = shown.map(async (some) => {
     const { id, effect = await effectOf(id) } = some[0]!;

@@ -1,7 +1,7 @@
 /** Explains why a run with a user's state machine failed: what differs, and what made it differ. */
 import { messageOf } from '../../src/base/index.ts';
 import type { AppliedCommand } from '../../src/node/index.ts';
-import { faultDetail, faultName, wasCarriedOut } from '../report/fault-text.ts';
+import { faultDetail, faultName, hadEffect } from '../report/fault-text.ts';
 import { secondsText } from '../report/numbers.ts';
 import type { Explanation, Restore, RunRecord, Violation } from '../simulation/run-record.ts';
 import { USUAL } from './ambient/watched-call.ts';
@@ -187,7 +187,7 @@ function beforeViolation(
   return nodes.map((node) => {
     const version = versions.get(node);
     const hits = faults.filter((fault) => {
-      return wasCarriedOut(fault) && fault.fromMs <= atMs && fault.targets.includes(node);
+      return hadEffect(fault) && fault.fromMs <= atMs && fault.targets.includes(node);
     });
     const details = [
       restoreText(restores, node) ?? `${node} restored no snapshot while it ran`,

@@ -5,7 +5,7 @@
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Kind } from './ambient/sources.ts';
-import { USUAL, type Surroundings, type Use } from './ambient/watched-call.ts';
+import { USUAL, type AmbientValues, type Use } from './ambient/watched-call.ts';
 import { resultIn, stateIn } from './contents.ts';
 import { differencesOf, type Difference } from './differences.ts';
 import { addUses, type ReplicaOrder, type ReplicaTrace } from './replica.ts';
@@ -57,7 +57,7 @@ interface Pair {
 const MOST_DIFFERENCES = 5;
 const MOST_USES = 3;
 /** The values to try instead of the usual ones. The extremes cross every deadline and threshold. */
-const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<Surroundings>[]>> = {
+const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<AmbientValues>[]>> = {
   clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }, { clock: 'present' }],
   chance: [{ chance: 'other' }, { chance: 'lowest' }, { chance: 'highest' }],
   environment: [{ isElsewhere: true }],

@@ -6,7 +6,7 @@ import type { ThreadOrder } from './replica-thread.ts';
 import type { RunReplica } from './replica-pairs.ts';
 
 /** A module that does not end its work would keep the explanation waiting. */
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 /** @param file the module of the test */
 export function inOwnThreads(file: string): RunReplica {
@@ -31,7 +31,7 @@ async function inThread(order: ThreadOrder): Promise<ReplicaTrace> {
   let timer: NodeJS.Timeout | undefined;
   try {
     return await new Promise((resolve, reject) => {
-      timer = setTimeout(() => reject(new Error('a replica took too long')), PATIENCE_MS);
+      timer = setTimeout(() => reject(new Error('a replica took too long')), MAX_WAIT_MS);
       thread.once('message', resolve);
       thread.once('error', reject);
       thread.once('exit', (code) => reject(new Error(`the thread of a replica ended: ${code}`)));

@@ -5,7 +5,7 @@ import type { AppliedCommand, StateMachine } from '../../src/node/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
 import { beginSnapshot } from '../../src/node/snapshots/snapshot-stream.ts';
 import { watchImportedNumbers, whileDateIsPatched, whilePatched } from './ambient/patches.ts';
-import { WatchedCall, type Phase, type Surroundings, type Use } from './ambient/watched-call.ts';
+import { WatchedCall, type Phase, type AmbientValues, type Use } from './ambient/watched-call.ts';
 import { oneChunk } from './contents.ts';
 import { isMigration } from './hosted-replica.ts';
 
@@ -13,7 +13,7 @@ export interface ReplicaOrder {
   /** The snapshot to start from; undefined for an empty state. */
   readonly snapshot?: Uint8Array | undefined;
   readonly commands: readonly AppliedCommand[];
-  readonly surroundings: Surroundings;
+  readonly surroundings: AmbientValues;
   /** States after fewer than this many commands are not needed. */
   readonly from?: number;
   /** The number of commands after which the snapshot is returned, too. */
@@ -66,10 +66,10 @@ export function addUses(known: Map<string, Use>, uses: readonly Use[]): void {
 class WatchedMachine {
   readonly uses = new Map<string, Use>();
   readonly #create: () => StateMachine;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: AmbientValues;
   #machine: StateMachine | undefined = undefined;
 
-  constructor(create: () => StateMachine, surroundings: Surroundings) {
+  constructor(create: () => StateMachine, surroundings: AmbientValues) {
     this.#create = create;
     this.#surroundings = surroundings;
   }

@@ -77,22 +77,22 @@ export const ITEMS: readonly Item[] = [
   'ticks',
 ];
 /** The maximum of each item. */
-export const MOST = 15;
-export const MOST_NODES = 5;
+export const MAX_PER_ITEM = 15;
+export const MAX_NODES = 5;
 
 /** What is left of a budget, as one number: four bits for each item. */
 export type Left = number;
 
-const UNITS = Object.fromEntries(ITEMS.map((item, at) => [item, (MOST + 1) ** at])) as Readonly<
-  Record<Item, number>
->;
+const UNITS = Object.fromEntries(
+  ITEMS.map((item, at) => [item, (MAX_PER_ITEM + 1) ** at]),
+) as Readonly<Record<Item, number>>;
 
 export function packed(budget: Budget): Left {
   return ITEMS.reduce((sum, item) => sum + budget[item] * UNITS[item], 0);
 }
 
 export function leftOf(left: Left, item: Item): number {
-  return Math.floor(left / UNITS[item]) % (MOST + 1);
+  return Math.floor(left / UNITS[item]) % (MAX_PER_ITEM + 1);
 }
 
 export function spent(left: Left, item: Item): Left {

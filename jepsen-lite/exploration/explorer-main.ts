@@ -24,11 +24,11 @@ function send(message: FromExplorer): void {
 async function explore({ sources, setting, task }: Exploration): Promise<FromExplorer> {
   loadPlanted(sources);
   const { Cluster } = await import('./cluster.ts');
-  const { beginningOf } = await import('./initial-state.ts');
+  const { initialStateOf } = await import('./initial-state.ts');
   const { Search } = await import('./search.ts');
   const { describeTrace } = await import('./trace-text.ts');
   const cluster = new Cluster(setting);
-  const start = beginningOf(cluster, setting);
+  const start = initialStateOf(cluster, setting);
   if ('length' in task) return { type: 'repeated', story: describeTrace(cluster, start, task) };
   const before = process.cpuUsage();
   let reportedAt = performance.now();

@@ -7,7 +7,7 @@ import type { Setting } from './budget.ts';
 import type { Exploration, Explored, FromExplorer, ToExplorer } from './messages.ts';
 import { openSources } from './expose-private-fields.ts';
 import type { Limits, Progress } from './search.ts';
-import type { StoryLine } from './trace-text.ts';
+import type { TraceLine } from './trace-text.ts';
 
 const MAIN = fileURLToPath(new URL('explorer-main.js', import.meta.url));
 const MEGABYTE = 2 ** 20;
@@ -53,7 +53,7 @@ export async function repeat(
   setting: Setting,
   path: readonly number[],
   { mutant }: ExploreOptions = {},
-): Promise<readonly StoryLine[]> {
+): Promise<readonly TraceLine[]> {
   const exploration = { sources: await sourcesWith(mutant), setting, task: path };
   const response = await ask(exploration, BASE_MEGABYTES);
   if (response.type !== 'repeated') throw new ExplorerDied(`it answered with ${response.type}`);

@@ -10,7 +10,7 @@ const TICKS = 4;
  * do not count against the budget. If a planted bug prevents it, the nodes stay in the state
  * reached.
  */
-export function beginningOf(cluster: Cluster, { isEmpty, budget }: Setting): ClusterState {
+export function initialStateOf(cluster: Cluster, { isEmpty, budget }: Setting): ClusterState {
   let state = cluster.start();
   if (isEmpty) return state;
   // The second-to-last timeout elects node a, and the last one sends the others the commit index.

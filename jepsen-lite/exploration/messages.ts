@@ -2,7 +2,7 @@
 import type { PlantedSources } from '../mutants/planting.ts';
 import type { Setting } from './budget.ts';
 import type { Limits, Progress, SearchResult } from './search.ts';
-import type { StoryLine } from './trace-text.ts';
+import type { TraceLine } from './trace-text.ts';
 
 export type ToExplorer =
   | ({ readonly type: 'explore' } & Exploration)
@@ -20,10 +20,10 @@ export interface Exploration {
 export interface Explored extends SearchResult {
   readonly cpuMs: number;
   /** The steps that lead to the violation. */
-  readonly story: readonly StoryLine[];
+  readonly story: readonly TraceLine[];
 }
 
 export type FromExplorer =
   | ({ readonly type: 'progress' } & Progress)
   | ({ readonly type: 'explored' } & Explored)
-  | { readonly type: 'repeated'; readonly story: readonly StoryLine[] };
+  | { readonly type: 'repeated'; readonly story: readonly TraceLine[] };

@@ -2,7 +2,7 @@
 import type { NodeId } from '../../src/raft/index.ts';
 
 const FIRST = 'a'.charCodeAt(0);
-const MOST_NODES = 8;
+const MAX_NODES = 8;
 
 export function nameOf(node: number): NodeId {
   return String.fromCharCode(FIRST + node) as NodeId;
@@ -14,13 +14,13 @@ export function numberOf(id: string): number {
 
 /** One number for each pair of nodes. */
 export function linkOf(from: string, to: string): number {
-  return numberOf(from) * MOST_NODES + numberOf(to);
+  return numberOf(from) * MAX_NODES + numberOf(to);
 }
 
 export function senderOf(link: number): number {
-  return Math.floor(link / MOST_NODES);
+  return Math.floor(link / MAX_NODES);
 }
 
 export function receiverOf(link: number): number {
-  return link % MOST_NODES;
+  return link % MAX_NODES;
 }

@@ -1,7 +1,7 @@
 /** Formats the result of an exploration as text. */
 import { counted } from '../report/numbers.ts';
 import type { Explored } from './messages.ts';
-import type { StoryLine } from './trace-text.ts';
+import type { TraceLine } from './trace-text.ts';
 
 const MS_PER_S = 1_000;
 const NUMBER_CHARS = 4;
@@ -29,7 +29,7 @@ function coverText({ ended, surprises }: Explored): string {
 }
 
 /** The steps, numbered, each followed by the state of the node that it has changed. */
-export function storyLines(story: readonly StoryLine[]): readonly string[] {
+export function traceLines(story: readonly TraceLine[]): readonly string[] {
   return story.flatMap(({ step, node, finding }, at) => {
     const lines = [`${String(at + 1).padStart(NUMBER_CHARS)}  ${step}`];
     const indent = ' '.repeat(NUMBER_CHARS + 2 + 2);

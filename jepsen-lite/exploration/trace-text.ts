@@ -5,7 +5,7 @@ import type { NodeView } from './node-view.ts';
 import { isQuiet, Liveness } from './liveness.ts';
 import { stepText, type Step } from './step.ts';
 
-export interface StoryLine {
+export interface TraceLine {
   /** What happened. */
   readonly step: string;
   /** The state of the node after the step, if the step changed what the invariants check. */
@@ -14,15 +14,15 @@ export interface StoryLine {
 }
 
 /** At most this many steps are shown of a continuation without further faults. */
-const MOST_SHOWN = 40;
+const MAX_SHOWN = 40;
 
 /** @param path the number of each step among those that are possible there */
 export function describeTrace(
   cluster: Cluster,
   start: ClusterState,
   path: readonly number[],
-): readonly StoryLine[] {
-  const story: StoryLine[] = [];
+): readonly TraceLine[] {
+  const story: TraceLine[] = [];
   let state = start;
   for (const wanted of path) {
     const taken = stepAt(cluster, state, wanted);
@@ -40,10 +40,10 @@ export function describeTrace(
 }
 
 /** The continuation from here without further faults, if it breaks a rule. */
-function endOf(cluster: Cluster, state: ClusterState): readonly StoryLine[] {
-  const lines: StoryLine[] = [{ step: 'from here on, everything happens in the expected order' }];
+function endOf(cluster: Cluster, state: ClusterState): readonly TraceLine[] {
+  const lines: TraceLine[] = [{ step: 'from here on, everything happens in the expected order' }];
   const finding = new Liveness(cluster, (before, step, next) => {
-    if (lines.length <= MOST_SHOWN || isFinding(next)) {
+    if (lines.length <= MAX_SHOWN || isFinding(next)) {
       lines.push(lineOf(cluster, before, step, next));
     }
   }).faultOf(state);
@@ -57,7 +57,7 @@ function lineOf(
   state: ClusterState,
   step: Step,
   next: ClusterState | Finding,
-): StoryLine {
+): TraceLine {
   const text = stepText(step, (message) => cluster.nodes.message(message), cluster.views(state));
   if (isFinding(next)) return { step: text, finding: next };
   const before = nodeText(cluster.views(state)[step.node]!);

@@ -6,7 +6,7 @@
 import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
-import { bothWays } from './partition-links.ts';
+import { bothDirections } from './partition-links.ts';
 
 /** The share of nodes that start late, or more than once. */
 const LATE = 0.3;
@@ -61,7 +61,7 @@ function drawParted(
     atMs: 0,
     forMs: wipeMs + someMs(0.05, 1),
     shape: 'pair',
-    links: bothWays([first!], [waiting!]),
+    links: bothDirections([first!], [waiting!]),
   };
   if (!dice.chance(HALF_BOOTSTRAPPED)) return [pair];
   const [atMs, power, whilePending] = [restartMs, dice.chance(0.5), false];
@@ -73,7 +73,7 @@ function drawParted(
       atMs: aloneMs,
       forMs: someMs(5, 40),
       shape: 'halves',
-      links: bothWays(others, [first!, waiting!]),
+      links: bothDirections(others, [first!, waiting!]),
     },
     { type: 'wipe', atMs: wipeMs, forMs: someMs(0.05, 1), node: first! },
   ];

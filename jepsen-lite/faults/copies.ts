@@ -2,7 +2,7 @@
 import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
-import { bothWays } from './partition-links.ts';
+import { bothDirections } from './partition-links.ts';
 
 /**
  * In this share of cases other nodes restart while the copy runs, so that they do not know the
@@ -25,7 +25,7 @@ export function drawCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
     // Entries that are committed while one node is away exist on the original, but not on its copy.
     const [behind] = others;
     const cut = { type: 'partition', shape: 'one', flapMs: 0 } as const;
-    const links = bothWays([behind!], [node!, ...others.slice(1)]);
+    const links = bothDirections([behind!], [node!, ...others.slice(1)]);
     const cutMs = atMs + someMs(0.3, 2);
     faults.push({ ...cut, atMs: cutMs, forMs: someMs(1, 8), links });
     const end = { type: 'crash', whilePending: false, power: dice.chance(0.5) } as const;

@@ -43,7 +43,7 @@ const NEEDS_PEERS: ReadonlySet<string> = new Set([
  */
 export const DECLARED_DRIFT: number = 1 / 64;
 /** The largest drift of a clock's own rate. The rest of the declared drift is for clock jumps. */
-export const TRUSTED_CLOCKS_APART: number = 0.9 * DECLARED_DRIFT;
+export const MAX_RATE_DRIFT: number = 0.9 * DECLARED_DRIFT;
 const PENDING_CRASHES = 10 / 11;
 
 /**
@@ -150,7 +150,7 @@ const DRAWS: Readonly<Record<string, DrawFault>> = {
   },
   clockRate: (draw) => {
     const { dice, atMs, forMs, targets } = draw;
-    const apart = targets.clocksMayPart ? 0.5 : TRUSTED_CLOCKS_APART;
+    const apart = targets.clocksMayPart ? 0.5 : MAX_RATE_DRIFT;
     const rate = 1 + apart * dice.between(-1, 1);
     return { type: 'clockRate', atMs, forMs: 2 * forMs, node: someNode(draw), rate };
   },
@@ -165,7 +165,7 @@ const DRAWS: Readonly<Record<string, DrawFault>> = {
     atMs: draw.atMs,
     forMs: draw.forMs,
     node: someNode(draw),
-    how: drawDiskTrouble(draw),
+    how: drawDiskFault(draw),
   }),
   damage: (draw) => ({
     type: 'damage',
@@ -194,7 +194,7 @@ const DRAWS: Readonly<Record<string, DrawFault>> = {
   },
 };
 
-function drawDiskTrouble({ dice, targets }: Draw): DiskFault['how'] {
+function drawDiskFault({ dice, targets }: Draw): DiskFault['how'] {
   const type = dice.pick(['slow', 'stuck', 'error', 'full']);
   if (type === 'slow') {
     return { type, latencyMs: Math.round(targets.electionTimeoutMs * dice.magnitude(0.05, 3)) };

@@ -6,7 +6,7 @@ import type { RandomSource } from '../simulation/random.ts';
 import { LEADER } from './fault.ts';
 import type { DirectedLink, Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
-import { bothWays } from './partition-links.ts';
+import { bothDirections } from './partition-links.ts';
 
 /** The share of seeds that lose one leader after the other, in addition to their other faults. */
 const SUCCESSIONS = 0.3;
@@ -182,7 +182,7 @@ function drawLostVotes(
       atMs: fromMs,
       forMs: endAtMs - fromMs,
       shape: 'halves',
-      links: bothWays(one, others),
+      links: bothDirections(one, others),
       flapMs: 0,
     });
     faults.push(

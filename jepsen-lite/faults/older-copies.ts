@@ -2,7 +2,7 @@
 import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
-import { bothWays } from './partition-links.ts';
+import { bothDirections } from './partition-links.ts';
 
 /** Draws several copies in sequence, since a rollback is not allowed at every moment. */
 export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
@@ -16,7 +16,7 @@ export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Faul
     const forMs = someMs(1, 8);
     faults.push({ type: 'oldDisk', atMs, forMs, node: node! });
     // The node on the older copy and this one could form a majority without the latest writes.
-    const links = bothWays([behind!], [node!, ...others]);
+    const links = bothDirections([behind!], [node!, ...others]);
     const cut = { type: 'partition', shape: 'one', flapMs: 0, links } as const;
     faults.push({ ...cut, atMs: atMs + Math.round(forMs / 2), forMs: forMs + someMs(0.5, 4) });
   }

@@ -9,15 +9,15 @@ export function linksOf(shape: PartitionShape, nodes: readonly string[]): Direct
     case 'leader':
       return [];
     case 'pair':
-      return bothWays(nodes.slice(0, 1), nodes.slice(1, 2));
+      return bothDirections(nodes.slice(0, 1), nodes.slice(1, 2));
     case 'one':
-      return bothWays(nodes.slice(0, 1), nodes.slice(1));
+      return bothDirections(nodes.slice(0, 1), nodes.slice(1));
     case 'halves':
-      return bothWays(nodes.slice(0, half), nodes.slice(half));
+      return bothDirections(nodes.slice(0, half), nodes.slice(half));
     case 'oneWay':
       return nodes.slice(1).map((to): DirectedLink => [nodes[0]!, to]);
     case 'bridge':
-      return bothWays(nodes.slice(0, half), nodes.slice(half + 1));
+      return bothDirections(nodes.slice(0, half), nodes.slice(half + 1));
     case 'majorityRing':
       return ringCuts(nodes);
     default:
@@ -26,7 +26,7 @@ export function linksOf(shape: PartitionShape, nodes: readonly string[]): Direct
 }
 
 /** Both directions of every link between the two groups. */
-export function bothWays(some: readonly string[], others: readonly string[]): DirectedLink[] {
+export function bothDirections(some: readonly string[], others: readonly string[]): DirectedLink[] {
   return some.flatMap((a) =>
     others.flatMap((b): DirectedLink[] => [
       [a, b],

@@ -50,10 +50,10 @@ export const electionMutants: readonly Mutant[] = [
     id: '11',
     breaks: 'a higher term in a response does not make a leader step down',
     file: DISPATCH,
-    text: 'if (message.term > core.term && isInItsTerm(message)) {',
+    text: 'if (message.term > core.term && carriesSenderTerm(message)) {',
     replacement:
       "const isResponse = message.type.endsWith('Response');\n" +
-      '    if (message.term > core.term && isInItsTerm(message) && !isResponse) {',
+      '    if (message.term > core.term && carriesSenderTerm(message) && !isResponse) {',
     explored: { timeouts: 1, cuts: 1 },
   },
   {

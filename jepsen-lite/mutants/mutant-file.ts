@@ -1,7 +1,7 @@
 /** Reads your own planted bugs from a file: a JSON array of mutants. */
 import { z } from 'zod';
 import { messageOf } from '../../src/base/index.ts';
-import { ITEMS, MOST, MOST_NODES, type Item, type Plan } from '../exploration/budget.ts';
+import { ITEMS, MAX_PER_ITEM, MAX_NODES, type Item, type Plan } from '../exploration/budget.ts';
 import { EXTRAS } from '../faults/extras.ts';
 import { plainRules } from '../../src/protocol/index.ts';
 import type { Mutant } from './mutant.ts';
@@ -13,9 +13,9 @@ export class MutantFileError extends Error {
 
 const edit = { file: z.string().min(1), text: z.string().min(1), replacement: z.string() };
 
-const count = z.int().min(0).max(MOST).exactOptional();
+const count = z.int().min(0).max(MAX_PER_ITEM).exactOptional();
 const plan: z.ZodType<Plan> = z.strictObject({
-  nodes: z.int().min(1).max(MOST_NODES).exactOptional(),
+  nodes: z.int().min(1).max(MAX_NODES).exactOptional(),
   isEmpty: z.boolean().exactOptional(),
   singleEntries: z.boolean().exactOptional(),
   ...(Object.fromEntries(ITEMS.map((item) => [item, count])) as Record<Item, typeof count>),

@@ -51,8 +51,8 @@ export const registryMutants: readonly Mutant[] = [
     id: '46',
     breaks: 'readers overtake a waiting writer',
     file: 'src/registry/store/lock-queue.js',
-    text: 'return this.waiting.size === 0 && this.#goesWithHolders(terms);',
-    replacement: 'return this.#goesWithHolders(terms);',
+    text: 'return this.waiting.size === 0 && this.#isCompatibleWithHolders(terms);',
+    replacement: 'return this.#isCompatibleWithHolders(terms);',
   },
   {
     id: '47',

@@ -102,9 +102,9 @@ export const replicationMutants: readonly Mutant[] = [
     id: '26',
     breaks: 'a damaged entry in the middle of a log is treated as the end of the log',
     file: 'src/log-store/block-backend.js',
-    text: 'this.#takeUp(first, bytes, visitAll);',
+    text: 'this.#recoverBlock(first, bytes, visitAll);',
     replacement:
-      'if (isWhole) try { this.#takeUp(first, bytes, visitAll); } catch { isWhole = false; }',
+      'if (isWhole) try { this.#recoverBlock(first, bytes, visitAll); } catch { isWhole = false; }',
     also: [
       {
         file: 'src/log-store/block-backend.js',
@@ -126,7 +126,7 @@ export const replicationMutants: readonly Mutant[] = [
   {
     id: '89',
     breaks: 'the membership read from the log stays in a buffer that the store reuses',
-    file: 'src/log-store/recovery.js',
+    file: 'src/log-store/log-summary.js',
     text: 'new Uint8Array(entry.data)',
     replacement: 'entry.data',
   },

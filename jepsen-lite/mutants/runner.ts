@@ -79,7 +79,7 @@ export class MutantRunner {
 class Search {
   readonly #mutant: Mutant;
   readonly #sources: PlantedSources;
-  readonly #wishes: RunOverrides;
+  readonly #overrides: RunOverrides;
   readonly #options: RunnerOptions;
   readonly #begunAt = performance.now();
   #trial: Trial | undefined;
@@ -97,7 +97,7 @@ class Search {
   ) {
     this.#mutant = mutant;
     this.#sources = sources;
-    this.#wishes = wishes;
+    this.#overrides = wishes;
     this.#options = options;
   }
 
@@ -109,11 +109,11 @@ class Search {
   async run(soundness: Soundness): Promise<Outcome> {
     for (let seed = this.#options.firstSeed; this.#cpuMs < this.#options.budgetMs; seed++) {
       const found = await this.#try(seed);
-      const isKill = found !== undefined && (await soundness.passes(seed, this.#wishes));
+      const isKill = found !== undefined && (await soundness.passes(seed, this.#overrides));
       if (isKill) return await this.#killed(found, seed);
       const { noticedBy } = this.#mutant;
       if (noticedBy === undefined) continue;
-      this.#metBySound += (await soundness.met(seed, this.#wishes))[noticedBy.name] ?? 0;
+      this.#metBySound += (await soundness.met(seed, this.#overrides))[noticedBy.name] ?? 0;
       if (this.#met > 0) break;
       if (this.#metBySound >= MET_BEFORE_MISSED) return this.#missed(noticedBy.name);
     }
@@ -130,7 +130,7 @@ class Search {
     this.#seeds += 1;
     const begunAt = performance.now();
     try {
-      this.#trial ??= await Trial.begin(this.#sources, this.#wishes, LONGEST_RUN_MS);
+      this.#trial ??= await Trial.begin(this.#sources, this.#overrides, LONGEST_RUN_MS);
       const report = await this.#trial.run(seed, LONGEST_RUN_MS);
       this.#simulatedMs += report.simulatedMs;
       this.#cpuMs += report.cpuMs;

@@ -9,7 +9,7 @@ import { callable, checkOptions, isCheck, upTo } from '../user/option-rules.ts';
 import { DEFAULT_MODEL, MODEL_CALLS } from './calls.ts';
 import type { Plan } from './plan.ts';
 
-const MOST_NODES = 9;
+const MAX_NODES = 9;
 const START = 'a command line, or a function that takes a node and returns one';
 const CLIENT = 'a function that connects, a command line for each call, or that of a program';
 
@@ -23,7 +23,7 @@ const planSchema = optionsSchema({
   client: either(z.union([line, z.record(z.string(), line)]), CLIENT),
   model: z.enum(Object.keys(checkers), `one of ${Object.keys(checkers).join(', ')}`).optional(),
   level: z.enum(LEVELS, `one of ${LEVELS.join(', ')}`).optional(),
-  nodes: upTo(MOST_NODES),
+  nodes: upTo(MAX_NODES),
   calls: z.array(z.string(), 'a list of names').optional(),
   workload: callable('an asynchronous function that takes a client').optional(),
   finish: callable('an asynchronous function that takes a client').optional(),

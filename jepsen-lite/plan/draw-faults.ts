@@ -3,7 +3,7 @@ import { unreachable } from '../../src/base/index.ts';
 import { drawFault } from '../faults/draw-faults.ts';
 import { LEADER, type Fault } from '../faults/fault.ts';
 import { overTcp } from '../faults/over-tcp.ts';
-import { bothWays } from '../faults/partition-links.ts';
+import { bothDirections } from '../faults/partition-links.ts';
 import type { FaultGroup } from '../real/fault-groups.ts';
 import type { RandomSource } from '../simulation/random.ts';
 
@@ -105,7 +105,7 @@ function forAnyProgram(dice: RandomSource, nodes: readonly string[], fault: Plan
     case 'partition': {
       if (fault.shape !== 'leader') return fault;
       const others = nodes.filter((id) => id !== one);
-      return { ...fault, shape: 'one', links: bothWays([one], others) };
+      return { ...fault, shape: 'one', links: bothDirections([one], others) };
     }
     case 'weather':
       return overTcp({ ...fault, corrupt: 0 });

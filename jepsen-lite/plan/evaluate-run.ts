@@ -8,7 +8,7 @@ import type { CheckResult, Explanation, RunRecord, Violation } from '../simulati
 import type { Sometimes } from '../simulation/sometimes.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { checkerOf } from '../user/machine-workload.ts';
-import { evaluate, type BrokenPromise } from '../workloads/evaluate.ts';
+import { evaluate, type ViolatedGuarantee } from '../workloads/evaluate.ts';
 import { DEFAULT_MODEL } from './calls.ts';
 import { kindsOf, PLAN_GROUPS } from './draw-faults.ts';
 import type { Plan } from './plan.ts';
@@ -74,7 +74,7 @@ export function withExplanations(violation: Violation, more: readonly Explanatio
 }
 
 function violationOf(
-  { checker, message, operations }: BrokenPromise,
+  { checker, message, operations }: ViolatedGuarantee,
   { history, nodes, durationMs }: PlanFacts,
 ): Violation {
   const found = { check: checker, message, operations, atMs: durationMs, nodes: [] };

@@ -7,7 +7,7 @@ import type { Call } from './clients/connection.ts';
 
 const RETRY_MS = 100;
 
-export interface Patience {
+export interface ProbeRetries {
   readonly forMs: number;
   readonly isOver: () => boolean;
   /** Called with the reason each time that a call has failed. */
@@ -29,7 +29,7 @@ interface Probed {
 export async function probe(
   caller: Caller,
   calls: Calls | undefined,
-  { forMs, isOver, onFailure }: Patience,
+  { forMs, isOver, onFailure }: ProbeRetries,
 ): Promise<Probed | undefined> {
   const deadline = performance.now() + forMs;
   for (;;) {
@@ -61,7 +61,7 @@ async function attempt(caller: Caller, calls: Calls | undefined): Promise<Probed
 export async function firstFault(
   caller: Caller,
   calls: Calls | undefined,
-  patience: Patience,
+  patience: ProbeRetries,
 ): Promise<string | undefined> {
   let probed: Probed | undefined;
   try {

@@ -4,7 +4,7 @@ import { secondsText } from '../report/numbers.ts';
 
 /** The stack traces of a dying program can be long, and follow the reason. */
 const KEPT_LINES = 5_000;
-const MOST_CHARS = 300;
+const MAX_CHARS = 300;
 const LAST_LINES = 3;
 /** An excerpt has this many lines before the reason, and after it. */
 const AROUND = { before: 8, after: 12 };
@@ -39,7 +39,7 @@ export class ProgramLog {
     if (line.trim() === '') return;
     if (this.#isNewProcess) this.#lines = [];
     this.#isNewProcess = false;
-    this.#lines.push(line.length > MOST_CHARS ? `${line.slice(0, MOST_CHARS)}...` : line);
+    this.#lines.push(line.length > MAX_CHARS ? `${line.slice(0, MAX_CHARS)}...` : line);
     if (this.#lines.length >= 2 * KEPT_LINES) this.#lines = this.#lines.slice(-KEPT_LINES);
   }
 

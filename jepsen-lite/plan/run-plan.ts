@@ -13,7 +13,7 @@ import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { Explanation, Phase, RunRecord } from '../simulation/run-record.ts';
 import { Violations } from '../simulation/violations.ts';
 import { counted, secondsText } from '../report/numbers.ts';
-import { wasCarriedOut } from '../report/fault-text.ts';
+import { hadEffect } from '../report/fault-text.ts';
 import { reasonOf } from './caller.ts';
 import { callsOf, type Calls } from './calls.ts';
 import { Clients } from './clients.ts';
@@ -25,7 +25,7 @@ import { PlanNetwork } from './network.ts';
 import { findLocations, nodesOf } from './node-locations.ts';
 import type { Plan, PlanNode } from './plan.ts';
 import type { PlanOptions } from './plan-options.ts';
-import { firstFault, probe, type Patience } from './probe.ts';
+import { firstFault, probe, type ProbeRetries } from './probe.ts';
 import { Programs } from './programs.ts';
 
 const POLL_MS = 50;
@@ -136,7 +136,7 @@ class PlanRun {
     return this.#violations.first !== undefined || this.#broken !== undefined || signal.aborted;
   };
 
-  get #patience(): Patience {
+  get #patience(): ProbeRetries {
     const { readyMs: forMs, onProgress } = this.#options;
     const onFailure = (reason: string): void => onProgress(`no call succeeds yet: ${reason}`);
     return { forMs, isOver: this.#isOver, onFailure };
@@ -238,7 +238,7 @@ class PlanRun {
     while (!this.#isOver()) {
       const leftMs = endMs - this.#recorder.now();
       if (leftMs <= 0) break;
-      const count = this.#schedule.records().filter(wasCarriedOut).length;
+      const count = this.#schedule.records().filter(hadEffect).length;
       const left = Math.ceil(leftMs / 1_000);
       onProgress(`${left} s left, ${this.#recorder.size} calls, ${counted(count, 'fault')}`);
       await sleep(Math.min(POLL_MS, leftMs));

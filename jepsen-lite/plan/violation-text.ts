@@ -1,12 +1,12 @@
 /** Describes how a violation arose: the calls that contradict each other, and faults near them. */
 import { describeBriefly } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
-import { faultDetail, faultName, wasCarriedOut } from '../report/fault-text.ts';
+import { faultDetail, faultName, hadEffect } from '../report/fault-text.ts';
 import type { InjectedFault, RunRecord } from '../simulation/run-record.ts';
 
 const NS_PER_MS = 1e6;
 /** At most this many of the last calls and faults are shown. */
-const MOST_SHOWN = 12;
+const MAX_SHOWN = 12;
 
 interface Moment {
   readonly atMs: number;
@@ -20,12 +20,12 @@ export function describeViolation({ violation, history, faults }: RunRecord): re
   const fromMs = Math.min(...calls.map(({ call }) => call)) / NS_PER_MS;
   const toMs = Math.max(...calls.map(endOf)) / NS_PER_MS;
   const near = faults.filter((one) => {
-    return wasCarriedOut(one) && one.fromMs <= toMs && one.toMs >= fromMs;
+    return hadEffect(one) && one.fromMs <= toMs && one.toMs >= fromMs;
   });
   const moments: Moment[] = [...calls.map(momentOf), ...near.map(momentOfFault)];
   return moments
     .toSorted((a, b) => a.atMs - b.atMs)
-    .slice(-MOST_SHOWN)
+    .slice(-MAX_SHOWN)
     .map(({ atMs, text }) => `${secondsOf(atMs).padStart(11)}  ${text}`);
 }
 

@@ -23,7 +23,7 @@ let asleepMs = 0;
 let readAtMs = shownMs;
 
 /** A shorter gap between two readings is not a sleep. A node reads the clock with every tick. */
-const LEAST_SLEEP_MS = 100;
+const MIN_SLEEP_MS = 100;
 
 /** The time since the start, including time spent asleep. */
 function now(): number {
@@ -33,7 +33,7 @@ function now(): number {
 function monotonicNow(): number {
   const gapMs = now() - readAtMs;
   readAtMs += gapMs;
-  if (isFallingAsleep && gapMs >= LEAST_SLEEP_MS) {
+  if (isFallingAsleep && gapMs >= MIN_SLEEP_MS) {
     isFallingAsleep = false;
     asleepMs += gapMs;
   }

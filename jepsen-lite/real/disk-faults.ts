@@ -8,8 +8,8 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { rising } from '../faults/evidence.ts';
 import type { DiskFault } from '../faults/fault.ts';
 import type { NodeDisk } from '../simulation/run-record.ts';
-import type { DiskShim, Trouble } from './disk-shim/shim.ts';
-import { setTrouble, troubleHits } from './disk-shim/shim.ts';
+import type { DiskShim, ShimFault } from './disk-shim/shim.ts';
+import { setShimFault, shimFaultHits } from './disk-shim/shim.ts';
 import type { Observer } from './observer.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
@@ -27,7 +27,7 @@ const STATES: Readonly<Record<DiskFault['how']['type'], NodeDisk>> = {
 };
 
 interface Disk {
-  trouble: Trouble | undefined;
+  trouble: ShimFault | undefined;
   /** Whether the disk misbehaved at any time during the life of its process. */
   wasTroubled: boolean;
 }
@@ -77,7 +77,7 @@ export class DiskFaults {
     now: () => number,
   ): OperatorEffect {
     if (typeof this.#shim === 'string') return nothing(this.#shim);
-    const evidence = rising(NO_ACCESS, () => troubleHits(this.#file(id)));
+    const evidence = rising(NO_ACCESS, () => shimFaultHits(this.#file(id)));
     this.#set(id, how);
     observer.timeline(id).disk(now(), STATES[how.type]);
     const undo = (): void => {
@@ -97,11 +97,11 @@ export class DiskFaults {
     return true;
   }
 
-  #set(id: string, how: Trouble | undefined): void {
+  #set(id: string, how: ShimFault | undefined): void {
     const disk = this.#disk(id);
     disk.trouble = how;
     disk.wasTroubled = true;
-    setTrouble(this.#file(id), how);
+    setShimFault(this.#file(id), how);
   }
 
   /** Whether disk faults explain the message with which a node ended by itself. */
@@ -122,8 +122,8 @@ export class DiskFaults {
     const disk = this.#disk(id);
     const isPossible = typeof this.#shim !== 'string' && disk.trouble === undefined;
     const file = this.#file(id);
-    const before = troubleHits(file);
-    const isMet = (): boolean => troubleHits(file) > before;
+    const before = shimFaultHits(file);
+    const isMet = (): boolean => shimFaultHits(file) > before;
     if (isPossible) {
       this.#set(id, { type: synced ? 'stuckSync' : 'stuck' });
       const deadline = performance.now() + patienceMs;

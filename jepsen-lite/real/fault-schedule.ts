@@ -79,13 +79,13 @@ export class FaultSchedule {
   };
 
   #begin(fault: Fault): void {
-    const doing = this.#carryOut(fault)
+    const doing = this.#execute(fault)
       .catch(this.#parts.failed)
       .finally(() => this.#doing.delete(doing));
     this.#doing.add(doing);
   }
 
-  async #carryOut(fault: Fault): Promise<void> {
+  async #execute(fault: Fault): Promise<void> {
     const { injector, now } = this.#parts;
     const begunMs = now();
     const effect = await injector.inject(fault, this.#later);

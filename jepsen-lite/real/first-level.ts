@@ -4,7 +4,7 @@ import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
 const POLL_MS = 50;
-const PATIENCE_MS = 60_000;
+const MAX_WAIT_MS = 60_000;
 
 /**
  * The first leader of a new cluster raises the level at once, unless it was restarted since the
@@ -27,7 +27,7 @@ export class FirstLevel {
   async bootstrap(lives: ProcessSupervisor, observer: Observer): Promise<void> {
     this.#isBootstrapping = true;
     for (const id of lives.initialMembers) lives.start(id);
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + MAX_WAIT_MS;
     const waits = (id: string): boolean => (observer.status(id)?.role ?? 'joining') === 'joining';
     while (lives.initialMembers.some(waits) && performance.now() < deadline) await sleep(POLL_MS);
     await Promise.all(lives.initialMembers.map((id) => lives.kill(id)));

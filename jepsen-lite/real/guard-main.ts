@@ -9,7 +9,7 @@ import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 
 const POLL_MS = 5;
-const PATIENCE_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 /** The index of a process's start time in its line of `/proc`, counted after its name. */
 const START_FIELD = 19;
 
@@ -42,7 +42,7 @@ function isThere(pid: number): boolean {
 /** SIGKILL also ends stopped processes. */
 async function end(pid: number, identity: string): Promise<void> {
   if (identity === '') return;
-  const deadline = performance.now() + PATIENCE_MS;
+  const deadline = performance.now() + MAX_WAIT_MS;
   while (identityOf(pid) === identity && performance.now() < deadline) {
     const target = leaders.has(pid) ? -pid : pid;
     if (isThere(target)) process.kill(target, 'SIGKILL');

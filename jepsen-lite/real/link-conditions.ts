@@ -1,6 +1,6 @@
 /** The conditions for one direction of a link; they can change while bytes are in transit. */
 
-interface Weather {
+interface NetworkNoise {
   /** The longest delay of a chunk; order is kept. */
   readonly delayMs: number;
   /** Probability that a chunk breaks the connection in its middle. */
@@ -9,7 +9,7 @@ interface Weather {
   readonly corrupt: number;
 }
 
-const FAIR: Weather = { delayMs: 0, loss: 0, corrupt: 0 };
+const FAIR: NetworkNoise = { delayMs: 0, loss: 0, corrupt: 0 };
 
 export class LinkConditions {
   /** How often each kind of fault has held back, delayed or corrupted bytes. */
@@ -34,7 +34,7 @@ export class LinkConditions {
     return this.#slowMs;
   }
 
-  get weather(): Weather {
+  get weather(): NetworkNoise {
     return this.#weather;
   }
 
@@ -60,7 +60,7 @@ export class LinkConditions {
   }
 
   /** Makes the link unreliable; undefined ends that. */
-  setWeather(weather: Weather | undefined): void {
+  setWeather(weather: NetworkNoise | undefined): void {
     this.#weather = weather ?? FAIR;
     this.#changed();
   }

@@ -5,7 +5,7 @@ import { REAL_SITUATIONS, Sometimes } from '../simulation/sometimes.ts';
 import { Timeline } from '../simulation/timeline.ts';
 import type { NodeTimeline } from '../simulation/run-record.ts';
 
-const LOOK_EVERY_MS = 100;
+const POLL_INTERVAL_MS = 100;
 const ROLES = ['follower', 'preCandidate', 'candidate', 'leader', 'learner'] as const;
 
 function isMemberRole(role: string): role is (typeof ROLES)[number] {
@@ -92,7 +92,7 @@ export class Observer {
   async #watch(seen: Seen): Promise<void> {
     while (!this.#isOver) {
       this.#note(seen, await this.#access.status(seen.id));
-      await sleep(LOOK_EVERY_MS);
+      await sleep(POLL_INTERVAL_MS);
     }
   }
 

@@ -12,7 +12,7 @@ import type { RecoveredLog } from '../../src/log-store/index.ts';
 import { decodeMembership } from '../../src/raft/index.ts';
 
 /** Time for the other nodes to receive everything that the disk held. */
-const PATIENCE_MS = 3_000;
+const MAX_WAIT_MS = 3_000;
 const POLL_MS = 50;
 
 /** The latest status of each node; undefined while it does not respond. */
@@ -28,14 +28,14 @@ type Result =
 export class OldDisks {
   readonly #kind: StoreKind;
   readonly #nodes: Statuses;
-  readonly #patienceMs: number;
+  readonly #maxWaitMs: number;
   readonly #rollbacks = new Map<string, number>();
   #kept = 0;
 
-  constructor(kind: StoreKind, nodes: Statuses, patienceMs: number = PATIENCE_MS) {
+  constructor(kind: StoreKind, nodes: Statuses, patienceMs: number = MAX_WAIT_MS) {
     this.#kind = kind;
     this.#nodes = nodes;
-    this.#patienceMs = patienceMs;
+    this.#maxWaitMs = patienceMs;
   }
 
   /** How often a copy has replaced this directory. */
@@ -77,7 +77,7 @@ export class OldDisks {
 
   /** Entries that a node has applied are committed, and on its own disk. */
   async #lacking(others: readonly string[], through: number): Promise<string | undefined> {
-    const deadline = performance.now() + this.#patienceMs;
+    const deadline = performance.now() + this.#maxWaitMs;
     const lacks = (id: string): boolean => {
       return (this.#nodes.status(id)?.appliedIndex ?? 0) < through;
     };

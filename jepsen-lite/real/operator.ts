@@ -9,14 +9,14 @@ import type { DamageFault, MembershipFault } from '../faults/fault.ts';
 import {
   wholeDiskLost,
   type ProcessSupervisor,
-  type LivesParts,
+  type SupervisorParts,
   type Slot,
 } from './process-supervisor.ts';
 import { loseJournal } from './lost-journal.ts';
 import type { MemberChanges, NodeAccess, SeenStatus } from './node-access.ts';
 import type { OldDisks } from './old-disks.ts';
 import { effectOf, nothing, type OperatorEffect } from './operator-effect.ts';
-import { stepBack, type Step } from './restore-membership.ts';
+import { nextRestoreStep, type Step } from './restore-membership.ts';
 import { damage } from './file-damage.ts';
 
 /** A node that lost its disk counts as a voter after it has looked like one for this long. */
@@ -26,7 +26,7 @@ const HAND_ON_MS = 3_000;
 
 type Change = (admin: MemberChanges) => Promise<void>;
 
-export interface OperatorParts extends LivesParts {
+export interface OperatorParts extends SupervisorParts {
   readonly access: NodeAccess;
   readonly lives: ProcessSupervisor;
   readonly oldDisks: OldDisks;
@@ -288,7 +288,7 @@ export class Operator {
       const role = leader.members.find((one) => one.id === id)?.role;
       const isRunning = cluster.isRunning(id);
       const hasAll = !this.#isBehind(id, leader);
-      const step = stepBack({
+      const step = nextRestoreStep({
         isInitialMember,
         role,
         isRunning,

@@ -12,7 +12,7 @@ interface Piece {
 }
 
 /** How the next chunk breaks a connection. */
-export type Spoiling = 'frame' | 'corrupt';
+export type StreamFault = 'frame' | 'corrupt';
 
 export interface PipeParts {
   readonly source: Socket;
@@ -33,7 +33,7 @@ export class Pipe {
   #isFull = false;
   #isOver = false;
   /** How to corrupt the next chunk. */
-  spoiling: Spoiling | undefined = undefined;
+  spoiling: StreamFault | undefined = undefined;
 
   constructor(parts: PipeParts) {
     this.#parts = parts;

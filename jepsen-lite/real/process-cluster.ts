@@ -8,7 +8,7 @@ import type { Guard } from './guard.ts';
 import { ManagedProcess } from './managed-process.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
-const STOP_PATIENCE_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 /** Log lines kept per node for the report of a failure. */
 const KEPT_LINES = 200;
 
@@ -246,7 +246,7 @@ export class ProcessCluster {
         if (child === undefined) return;
         child.kill('SIGCONT');
         child.kill('SIGTERM');
-        const timer = setTimeout(() => child.kill('SIGKILL'), STOP_PATIENCE_MS);
+        const timer = setTimeout(() => child.kill('SIGKILL'), STOP_TIMEOUT_MS);
         await slot.exited;
         clearTimeout(timer);
       }),

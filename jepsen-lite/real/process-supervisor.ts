@@ -46,7 +46,7 @@ export function wholeDiskLost(): LostDisk {
   return { steadySinceMs: undefined, through: 0 };
 }
 
-export interface LivesParts {
+export interface SupervisorParts {
   readonly cluster: ProcessCluster;
   readonly initialMembers: number;
   readonly observer: Observer;
@@ -62,13 +62,13 @@ export function reportsDamage(said: string): boolean {
 }
 
 export class ProcessSupervisor {
-  readonly #parts: LivesParts;
+  readonly #parts: SupervisorParts;
   readonly #slots: ReadonlyMap<string, Slot>;
   /** Nodes that are not restarted, because their failures are permanent for now. */
   #left: ReadonlySet<string> = new Set();
   #isOver = false;
 
-  constructor(parts: LivesParts) {
+  constructor(parts: SupervisorParts) {
     this.#parts = parts;
     this.#slots = new Map(
       parts.cluster.ids.map((id, i) => {

@@ -5,10 +5,10 @@
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { parseAddress } from '../../src/wire/index.ts';
 import { LinkConditions } from './link-conditions.ts';
-import { Pipe, type Spoiling } from './pipe.ts';
+import { Pipe, type StreamFault } from './pipe.ts';
 
 /** The conditions of one connection. */
-export interface ConditionsBothWays {
+export interface DuplexConditions {
   /** From the connecting side to the target. */
   readonly forth: LinkConditions;
   /** From the target back. */
@@ -16,14 +16,14 @@ export interface ConditionsBothWays {
 }
 
 /** Called with each new connection. */
-export type ConditionsOf = (near: Socket) => ConditionsBothWays;
+export type ConditionsOf = (near: Socket) => DuplexConditions;
 
 interface ProxiedConnection {
   readonly pipes: readonly [forth: Pipe, back: Pipe];
   readonly breakOff: () => void;
 }
 
-export class ProxyPort implements ConditionsBothWays {
+export class ProxyPort implements DuplexConditions {
   readonly forth: LinkConditions = new LinkConditions();
   readonly back: LinkConditions = new LinkConditions();
   #target: string;
@@ -90,7 +90,7 @@ export class ProxyPort implements ConditionsBothWays {
   }
 
   /** Corrupts every connection: it ends in the middle of the next chunk, or after a flipped bit. */
-  spoilAll(how: Spoiling): void {
+  spoilAll(how: StreamFault): void {
     for (const { pipes } of this.#connections) {
       for (const pipe of pipes) pipe.spoiling = how;
     }

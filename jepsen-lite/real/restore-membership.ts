@@ -1,7 +1,7 @@
 /** The next step that returns a node to its role in the initial membership. */
 
 /** A node, as the newest leader and the system show it. */
-export interface Standing {
+export interface MemberState {
   readonly isInitialMember: boolean;
   /** Its role in the membership; undefined if it is not a member. */
   readonly role: string | undefined;
@@ -15,7 +15,7 @@ export interface Standing {
 export type Step = 'start' | 'remove' | 'empty' | 'readmit' | 'promote' | 'wait';
 
 /** Undefined when no step is needed. */
-export function stepBack(standing: Standing): Step | undefined {
+export function nextRestoreStep(standing: MemberState): Step | undefined {
   const { isInitialMember, role, isRunning, hasAll, isFound } = standing;
   if (!isInitialMember) {
     if (role !== undefined) return 'remove';

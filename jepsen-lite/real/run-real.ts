@@ -7,7 +7,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { createStore } from '../../src/cli/store-choice.ts';
 import type { Fault } from '../faults/fault.ts';
 import { withFaultCounts } from '../report/coverage.ts';
-import { wasCarriedOut } from '../report/fault-text.ts';
+import { hadEffect } from '../report/fault-text.ts';
 import { counted } from '../report/numbers.ts';
 import { RandomSource, randomFor } from '../simulation/random.ts';
 import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
@@ -316,7 +316,7 @@ class RealRun {
         await this.#healing.healAll();
       });
       await this.#startAgain(left <= roundMs);
-      const count = this.#schedule.records().filter(wasCarriedOut).length;
+      const count = this.#schedule.records().filter(hadEffect).length;
       onProgress?.(`round ${round + 1}: ${this.#recorder.size} calls, ${counted(count, 'fault')}`);
     }
     this.#schedule.healed();

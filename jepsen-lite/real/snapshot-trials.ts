@@ -12,7 +12,7 @@ import type { Observer } from './observer.ts';
 /** After its start a node applies this many further entries, so that missing state shows. */
 const FURTHER_ENTRIES = 20;
 /** Clients that write rarely may not bring enough entries in this time. */
-const PATIENCE_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 const POLL_MS = 50;
 
 export interface SnapshotTrialsParts {
@@ -81,7 +81,7 @@ export class SnapshotTrials {
   }
 
   async #until(ask: () => boolean): Promise<boolean> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + MAX_WAIT_MS;
     while (!ask()) {
       if (this.#parts.isOver() || performance.now() > deadline) return false;
       await sleep(this.#parts.pollMs ?? POLL_MS);

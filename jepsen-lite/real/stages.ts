@@ -3,14 +3,14 @@ import { RandomSource, randomFor } from '../simulation/random.ts';
 import { workloads } from '../workloads/index.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
 
-export interface Leg {
+export interface Stage {
   readonly seed: number;
   readonly workload: CreateWorkload;
   readonly faultsMs: number;
 }
 
 /** The time and rounds to divide. */
-export interface LegsOptions {
+export interface StagesOptions {
   readonly seed: number;
   readonly faultsMs: number;
   /** The shortest stage, unless there is only one. */
@@ -21,7 +21,7 @@ export interface LegsOptions {
  * Divides the time among all workloads that must pass, in an order that the seed decides. If the
  * time does not suffice for all, it takes the first ones.
  */
-export function legsOfAll({ seed, faultsMs, roundMs }: LegsOptions): readonly Leg[] {
+export function stagesOfAll({ seed, faultsMs, roundMs }: StagesOptions): readonly Stage[] {
   const all = Object.values(workloads).filter((create) => create().mustFail === undefined);
   const dice = new RandomSource(randomFor(seed, 'workloads'));
   const count = Math.max(1, Math.min(all.length, Math.floor(faultsMs / roundMs)));

@@ -2,10 +2,10 @@
 import type { SimulatedProcess } from '../simulation/process-clock.ts';
 import type { FleetView } from './fleet-view.ts';
 
-export type DiscoveryTrouble = 'empty' | 'fails' | 'hangs';
+export type DiscoveryFault = 'empty' | 'fails' | 'hangs';
 
 export class Discovery {
-  trouble: DiscoveryTrouble | undefined = undefined;
+  trouble: DiscoveryFault | undefined = undefined;
   readonly #fleet: FleetView;
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
 

@@ -1,6 +1,6 @@
 /** Faults of network, disks, processes, clocks and discovery, for replicas that come and go. */
 import { linksOf } from '../faults/partition-links.ts';
-import type { DiskTrouble } from '../simulation/disk.ts';
+import type { DiskFailure } from '../simulation/disk.ts';
 import type { Fleet } from './fleet.ts';
 import type { Orchestrator, Pod } from './orchestrator.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
@@ -9,7 +9,7 @@ import type { SimulatedReplica } from './fleet-view.ts';
 type Fault = (victim: SimulatedReplica, forMs: number, pod: Pod) => (() => void) | void;
 
 const SHAPES = ['pair', 'halves', 'oneWay', 'bridge'] as const;
-const DISK_TROUBLES: readonly DiskTrouble[] = [
+const DISK_TROUBLES: readonly DiskFailure[] = [
   { type: 'slow', latencyMs: 400 },
   { type: 'stuck' },
   { type: 'full' },

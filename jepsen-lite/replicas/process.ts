@@ -210,7 +210,8 @@ export class ReplicaProcess implements SimulatedReplica {
       machine: safety.machineOf(this),
       traffic: network.options.observer,
       watching: (raft) => raft,
-      beginAnew: () => failed(new HoldfastError('internal', 'no operator has asked to reinstall')),
+      restartEmpty: () =>
+        failed(new HoldfastError('internal', 'no operator has asked to reinstall')),
       leaderChanged: () => (this.view.mayLead = true),
       failed,
     });

@@ -10,7 +10,7 @@ import { HAND_OVER_MS } from './process.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
 import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
 
-const LOOK_MS = 200;
+const POLL_INTERVAL_MS = 200;
 /** A step may take this long for each replica, and for two more. */
 const STEP_MS = 40_000;
 /** The membership is stable if it has not changed for this long. */
@@ -119,7 +119,7 @@ class ReplicaRun {
     const { world, safety, violations } = fleet;
     for (const endMs = world.now + withinMs; world.now < endMs && !this.#isOver;) {
       this.#orchestrator.reconcile();
-      await world.run(LOOK_MS);
+      await world.run(POLL_INTERVAL_MS);
       safety.observeAll();
       if (this.#copiedIndex !== undefined && copiesOf(fleet, this.#copiedIndex) < 2) {
         violations.report('two-copies', 'fewer than two replicas hold the data in a deploy');

@@ -2,7 +2,7 @@
 import type { Fault } from '../faults/fault.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { SITUATIONS_OF_FAULTS } from '../simulation/sometimes.ts';
-import { wasCarriedOut } from './fault-text.ts';
+import { hadEffect } from './fault-text.ts';
 
 /** An event that happened less often than this may have had no effect by chance. */
 const FEW = 3;
@@ -56,7 +56,7 @@ export function faultCounts({ faults, possibleFaults = [] }: RunRecord): [Fault[
   const counts = new Map<Fault['type'], number>(possibleFaults.map((type) => [type, 0]));
   for (const injected of faults) {
     const { type } = injected.fault;
-    counts.set(type, (counts.get(type) ?? 0) + (wasCarriedOut(injected) ? 1 : 0));
+    counts.set(type, (counts.get(type) ?? 0) + (hadEffect(injected) ? 1 : 0));
   }
   return [...counts].toSorted((a, b) => b[1] - a[1]);
 }
@@ -66,7 +66,7 @@ export function withFaultCounts(
   noticed: RunRecord['sometimes'],
   faults: RunRecord['faults'],
 ): RunRecord['sometimes'] {
-  const happened = faults.filter(wasCarriedOut);
+  const happened = faults.filter(hadEffect);
   const ofFaults = Object.entries(SITUATIONS_OF_FAULTS).map(([type, situation]) => {
     return [situation, happened.filter(({ fault }) => fault.type === type).length] as const;
   });

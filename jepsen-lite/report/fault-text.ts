@@ -45,7 +45,7 @@ const DAMAGE = {
 } as const;
 
 /** At most this many links of a partition are listed. */
-const MOST_LINKS = 6;
+const MAX_LINKS = 6;
 const SHAPES: Readonly<Record<PartitionShape, string>> = {
   pair: 'two nodes apart',
   one: 'one node alone',
@@ -57,7 +57,7 @@ const SHAPES: Readonly<Record<PartitionShape, string>> = {
 };
 
 /** A fault counts only if it found a target, such as a leader, and had an observed effect on it. */
-export function wasCarriedOut({ targets }: InjectedFault): boolean {
+export function hadEffect({ targets }: InjectedFault): boolean {
   return targets.length > 0;
 }
 
@@ -65,7 +65,7 @@ export function wasCarriedOut({ targets }: InjectedFault): boolean {
 export function idleReasons(faults: readonly InjectedFault[]): readonly string[] {
   const reasons = new Map<string, number>();
   for (const fault of faults) {
-    if (wasCarriedOut(fault)) continue;
+    if (hadEffect(fault)) continue;
     const { note = 'there was nothing to hit' } = fault;
     const reason = note.replace(/^(not carried out|no effect): /, '');
     reasons.set(reason, (reasons.get(reason) ?? 0) + 1);
@@ -197,7 +197,7 @@ export function faultDetail(fault: Fault): string {
 }
 
 function linksText(links: readonly DirectedLink[]): string {
-  const texts = links.slice(0, MOST_LINKS).map(([from, to]) => `${from} → ${to}`);
+  const texts = links.slice(0, MAX_LINKS).map(([from, to]) => `${from} → ${to}`);
   const rest = links.length - texts.length;
   return texts.join(', ') + (rest > 0 ? ` and ${rest} more` : '');
 }

@@ -4,20 +4,14 @@ import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { areTicksShown } from '../history/unit.ts';
 import type { CheckResult, RunRecord } from '../simulation/run-record.ts';
-import {
-  FAULT_FAMILIES,
-  faultDetail,
-  faultName,
-  idleReasons,
-  wasCarriedOut,
-} from './fault-text.ts';
+import { FAULT_FAMILIES, faultDetail, faultName, idleReasons, hadEffect } from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';
 import { countText, durationText, plural, secondsText } from './numbers.ts';
-import { settingText, situationText } from './words.ts';
+import { settingText, situationText } from './record-text.ts';
 import { untestedOf } from './untested.ts';
 
 /** Longer lists are truncated, with a note. */
-const MOST_ROWS = 200;
+const MAX_ROWS = 200;
 /** A longer list of what was not tested is folded. */
 const MOST_OPEN = 5;
 const NS_PER_MS = 1e6;
@@ -38,7 +32,7 @@ function ofHarness(record: RunRecord): Html {
 function contradiction({ violation, history }: RunRecord): Html {
   if (violation === undefined) return NOTHING;
   const { check, message, atMs, nodes, operations } = violation;
-  const rows = operations.slice(0, MOST_ROWS).flatMap((position) => {
+  const rows = operations.slice(0, MAX_ROWS).flatMap((position) => {
     const operation = history[position];
     if (operation === undefined) return [];
     const text = operationText(operation);
@@ -187,8 +181,8 @@ function configuration(record: RunRecord): Html {
 }
 
 function faults(record: RunRecord): Html {
-  const happened = [...record.faults.entries()].filter(([, fault]) => wasCarriedOut(fault));
-  const shown = happened.slice(0, MOST_ROWS);
+  const happened = [...record.faults.entries()].filter(([, fault]) => hadEffect(fault));
+  const shown = happened.slice(0, MAX_ROWS);
   const rest = happened.length - shown.length;
   return html`<section class="wide">
     <h2>Faults</h2>

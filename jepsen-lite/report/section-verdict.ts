@@ -2,9 +2,9 @@
 import type { RunRecord } from '../simulation/run-record.ts';
 import { outcomeOf, type Outcome } from '../simulation/outcome.ts';
 import { lacksOf, lacksText } from '../simulation/vacuity.ts';
-import { idleReasons, wasCarriedOut } from './fault-text.ts';
+import { idleReasons, hadEffect } from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';
-import { sentenceOf } from './words.ts';
+import { sentenceOf } from './record-text.ts';
 import { countText, durationText, plural } from './numbers.ts';
 
 export function verdictSection(record: RunRecord): Html {
@@ -71,7 +71,7 @@ function headline(record: RunRecord): string {
   }
   const { promise } = record.workload;
   if (record.harness === 'recorded') return sentenceOf(`${promise}: held`);
-  const faults = plural(record.faults.filter(wasCarriedOut).length, 'fault');
+  const faults = plural(record.faults.filter(hadEffect).length, 'fault');
   return sentenceOf(`${promise}: held under ${faults}`);
 }
 
@@ -105,7 +105,7 @@ function facts(record: RunRecord): Html {
   const count = (type: string): number => history.filter((one) => one.type === type).length;
   const failed = count('fail');
   const open = count('info');
-  const happened = faults.filter(wasCarriedOut);
+  const happened = faults.filter(hadEffect);
   const kinds = new Set(happened.map(({ fault }) => fault.type));
   const isSimulated = record.harness === 'simulation';
   const speed = wallMs > 0 ? durationMs / wallMs : 0;

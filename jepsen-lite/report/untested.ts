@@ -4,8 +4,8 @@ import type { RunRecord } from '../simulation/run-record.ts';
 import { SITUATIONS_OF_FAULTS } from '../simulation/sometimes.ts';
 import { failingCalls } from '../simulation/vacuity.ts';
 import { FAULT_WORDS, rareOf } from './coverage.ts';
-import { FAULT_FAMILIES, wasCarriedOut } from './fault-text.ts';
-import { situationText } from './words.ts';
+import { FAULT_FAMILIES, hadEffect } from './fault-text.ts';
+import { situationText } from './record-text.ts';
 
 export interface UntestedGroup {
   readonly title: string;
@@ -37,7 +37,7 @@ function unchecked({ results, history }: RunRecord): readonly string[] {
 
 /** A fault that was drawn, but never took effect, has its reasons below the table of faults. */
 function absentFaults({ faults, possibleFaults }: RunRecord): readonly string[] {
-  const met = new Set(faults.filter(wasCarriedOut).map(({ fault }) => fault.type));
+  const met = new Set(faults.filter(hadEffect).map(({ fault }) => fault.type));
   const possible = new Set(possibleFaults ?? (Object.keys(FAULT_FAMILIES) as Fault['type'][]));
   return [...possible]
     .filter((type) => !met.has(type))

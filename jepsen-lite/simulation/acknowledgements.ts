@@ -77,7 +77,7 @@ export class Acknowledgements {
       leaderQuery: (request, done, options) => node.leaderQuery(request, done, options),
       changeMembership: (change, options) => node.changeMembership(change, options),
       transfer: (to, options) => node.transfer(to, options),
-      sitOut: (reason) => node.sitOut(reason),
+      suspendCampaigns: (reason) => node.suspendCampaigns(reason),
       saveSnapshot: () => node.saveSnapshot(),
       saveForRestart: () => node.saveForRestart(),
       compareStates: (options) => node.compareStates(options),

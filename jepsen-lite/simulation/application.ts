@@ -35,9 +35,9 @@ export interface Application {
   hash(): Promise<string>;
   /**
    * Starts to serve clients; absent if clients call the node itself.
-   * @param beginAnew ends the node, and starts it with an empty store
+   * @param restartEmpty ends the node, and starts it with an empty store
    */
-  serve?(node: RaftNode, life: SimulatedProcess, beginAnew: () => void): Service;
+  serve?(node: RaftNode, life: SimulatedProcess, restartEmpty: () => void): Service;
   /**
    * The contents that a backup taken now would have; undefined while a command is unfinished.
    * Absent without support for backups.
@@ -173,7 +173,7 @@ export function registryApplication(
         return result.type === 'locks' && result.locks.length > 0;
       },
     },
-    serve(node, life, beginAnew) {
+    serve(node, life, restartEmpty) {
       const service = new RegistryService({
         node,
         registry,
@@ -183,7 +183,11 @@ export function registryApplication(
       });
       const endTreeWork = runTreeWork(registry, life);
       const maintained = { node, service, registry, stopBackgroundTasks: endTreeWork };
-      const maintenance = new Maintenance({ life: maintained, environment: life, beginAnew });
+      const maintenance = new Maintenance({
+        instance: maintained,
+        environment: life,
+        restartEmpty,
+      });
       maintenance.watch();
       return {
         openChannel: service.openChannel,

@@ -124,7 +124,7 @@ export class CertificateCheck {
     asking: {
       readonly life: SimulatedProcess;
       readonly retryMs: number;
-      readonly connectAnew: () => void;
+      readonly reconnect: () => void;
     },
   ) {
     this.#file = file;
@@ -145,7 +145,7 @@ export class CertificateCheck {
         asking.life.setTimer(delayMs, () => {
           this.#isAsking = false;
           this.#timesAsked = Math.min(this.#timesAsked + 1, MAX_DOUBLINGS);
-          asking.connectAnew();
+          asking.reconnect();
         });
       },
     });
@@ -172,11 +172,11 @@ export class CertificateCheck {
       ...inner,
       identity: (listener) => verifier.introduce(inner.identity(listener)),
       peerSeen: (peer) => {
-        verifier.met(peer);
+        verifier.recordMembers(peer);
         inner.peerSeen(peer);
       },
       message: (message, peer) => {
-        if (verifier.hears(peer)) inner.message(message, peer);
+        if (verifier.acceptsMessages(peer)) inner.message(message, peer);
       },
     };
   }

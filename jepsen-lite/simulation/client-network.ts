@@ -9,7 +9,7 @@ import { simulatedRegistry } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
-import { randomByMoment } from './random.ts';
+import { randomByTime } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety } from './retry-safety.ts';
 
@@ -57,15 +57,15 @@ export class ClientNetwork {
     const cluster = this.#cluster;
     const { electionTimeoutMs = 1_000 } = cluster.configuration.settings;
     const { seed, world } = cluster;
-    const random = randomByMoment(seed, name, () => world.now);
+    const random = randomByTime(seed, name, () => world.now);
     const clock = new Clock(world, 1_000_000 * random());
     const life = new SimulatedProcess(world, name, { clock, random, wakes: true });
     const connections = new Set<ClientConnection>();
     const host = this.#host(
       connections,
-      randomByMoment(seed, `connections of ${name}`, () => world.now),
+      randomByTime(seed, `connections of ${name}`, () => world.now),
     );
-    const again = randomByMoment(seed, `late commands of ${name}`, () => world.now);
+    const again = randomByTime(seed, `late commands of ${name}`, () => world.now);
     const hasLate = cluster.configuration.extras?.includes('lateCommands') === true;
     const retrySafety = new RetrySafety(cluster.violations);
     const retries = {

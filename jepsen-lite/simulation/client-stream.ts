@@ -8,7 +8,7 @@ import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /** The fault that hits the next frame. */
-export type FrameTrouble = 'frame' | 'corrupt';
+export type FrameFault = 'frame' | 'corrupt';
 
 export interface StreamOptions {
   readonly world: World;
@@ -27,7 +27,7 @@ export class ClientStream {
   readonly #decoder = new FrameDecoder({ maxFrameBytes: Number.MAX_SAFE_INTEGER });
   #lastArrivalMs = 0;
   #isOver = false;
-  trouble: FrameTrouble | undefined = undefined;
+  trouble: FrameFault | undefined = undefined;
   /** Nothing arrives before this time. */
   silentUntilMs = 0;
 

@@ -5,7 +5,7 @@ import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
 import { MACHINES_LEVEL } from '../../src/registry/schema/codec/machine.ts';
 import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
-import { TRUSTED_CLOCKS_APART } from '../faults/draw-faults.ts';
+import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
 
@@ -154,8 +154,7 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
   const slowness = dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
   const settings = drawSettings(dice, slowness);
   const maxLatencyMs = slowness * dice.magnitude(0.3, 12);
-  const clocksApart =
-    !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : TRUSTED_CLOCKS_APART;
+  const clocksApart = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
   const drawn = {
     workload,
     nodes,

@@ -14,7 +14,7 @@ import { Clock, SimulatedProcess } from './process-clock.ts';
 import { SimulatedNode } from './node.ts';
 import { ObservedStore } from './observed-store.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
-import { RandomSource, randomByMoment } from './random.ts';
+import { RandomSource, randomByTime } from './random.ts';
 import { simulatedStore } from './stores.ts';
 import { ignore, unobserved } from './unobserved.ts';
 
@@ -61,7 +61,7 @@ export class CopiedNodes {
 
   #randomOf({ id }: SimulatedHost): () => number {
     const { seed, world } = this.#cluster;
-    return randomByMoment(seed, `copy of ${id}`, () => world.now);
+    return randomByTime(seed, `copy of ${id}`, () => world.now);
   }
 
   /** The other nodes must already know the original, or they could not distinguish the two. */
@@ -144,7 +144,7 @@ export class CopiedNodes {
       machine: observers.machine,
       traffic: observers.network,
       watching: (raft) => raft,
-      beginAnew: () => {},
+      restartEmpty: () => {},
       leaderChanged: () => {},
       failed: () => this.#rejected(copy, node),
     });

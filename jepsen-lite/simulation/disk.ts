@@ -50,7 +50,7 @@ interface PendingCommit {
   readonly change: BlockChange;
 }
 
-export type DiskTrouble =
+export type DiskFailure =
   | { readonly type: 'slow'; readonly latencyMs: number }
   | { readonly type: 'stuck' }
   | { readonly type: 'error'; readonly written: boolean }
@@ -75,7 +75,7 @@ export class SimulatedDisk {
   readonly options: DiskOptions;
   readonly dice: RandomSource;
   image: DiskImage = emptyImage();
-  trouble: DiskTrouble | undefined = undefined;
+  trouble: DiskFailure | undefined = undefined;
   /** The number of calls that a disk fault has delayed or failed. */
   hits = 0;
   pending: PendingCommit | undefined = undefined;
@@ -164,7 +164,7 @@ export class SimulatedDisk {
     this.#waiting.push(go);
   }
 
-  set(trouble: DiskTrouble | undefined): void {
+  set(trouble: DiskFailure | undefined): void {
     this.trouble = trouble;
     if (trouble?.type === 'stuck') return;
     const waiting = this.#waiting;

@@ -15,7 +15,7 @@ import { unobserved } from './unobserved.ts';
 const COMMANDS = 40;
 /** Longer than the leader waits between two commands with digests. */
 const PAUSE_MS = 300;
-const PATIENCE_TIMEOUTS = 1_000;
+const MAX_WAIT_TIMEOUTS = 1_000;
 /** The log line of a run in which the trial ran and passed. */
 export const NOTICED = 'stopped serving its edited machine';
 const KEY = 'jepsen-lite/edited';
@@ -47,7 +47,7 @@ export async function tryEditedCode(
   world.wake();
   void work();
   const { electionTimeoutMs = 1_000 } = configuration.settings;
-  const deadline = world.now + PATIENCE_TIMEOUTS * electionTimeoutMs;
+  const deadline = world.now + MAX_WAIT_TIMEOUTS * electionTimeoutMs;
   await world.runUntil(deadline, () => isDone || violations.isOver);
   if (broken === undefined) world.logged(`${world.now.toFixed(1)} ${host.id} info ${NOTICED}`);
   if (broken === undefined || violations.isOver) return;

@@ -67,7 +67,7 @@ export class EtcdAtNode {
       connection: UNLIMITED,
       software: 'jepsen-lite',
       address: 'simulated',
-      tidyUp: (work) => work(client),
+      cleanUp: (work) => work(client),
     };
     this.#client = client;
   }

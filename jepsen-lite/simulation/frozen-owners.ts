@@ -10,8 +10,8 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 import type { SimulatedHost } from './host.ts';
 
 /** After resuming, the process has to exit within this many election timeouts. */
-const PATIENCE_TIMEOUTS = 3;
-const LOOKS_IN_TIMEOUT = 20;
+const MAX_WAIT_TIMEOUTS = 3;
+const CHECKS_PER_TIMEOUT = 20;
 
 export class FrozenOwners {
   readonly #cluster: SimulatedCluster;
@@ -47,7 +47,7 @@ export class FrozenOwners {
     const next = host.node;
     const { appliedIndex = 0, lastIndex = 0 } = next?.raft.status() ?? {};
     const isReady = next?.isStarted === true && appliedIndex >= lastIndex && appliedIndex > 0;
-    const soonMs = this.#timeoutMs / LOOKS_IN_TIMEOUT;
+    const soonMs = this.#timeoutMs / CHECKS_PER_TIMEOUT;
     if (former.life.over) return;
     if (!isReady) {
       this.#cluster.world.after(soonMs, () => this.#wakeAfter(host, former));
@@ -55,7 +55,7 @@ export class FrozenOwners {
     }
     this.#cluster.sometimes.met('frozenOwnerWoke');
     former.life.endPause();
-    this.#cluster.world.after(PATIENCE_TIMEOUTS * this.#timeoutMs, () => {
+    this.#cluster.world.after(MAX_WAIT_TIMEOUTS * this.#timeoutMs, () => {
       if (former.life.over || !this.#former.has(former)) return;
       const text = `${host.id} runs on, though another process has its store`;
       this.#cluster.violations.report('one-owner', text, [host.id]);

@@ -89,7 +89,7 @@ export class FaultInjector {
     this.#stopRepeats = startRepeats(this.#cluster, this.#clients);
     for (const fault of faults) {
       const injector = (this.#isBeside(fault) ? this.#beside : undefined) ?? this;
-      world.after(fault.atMs, () => injector.#carryOut(fault));
+      world.after(fault.atMs, () => injector.#execute(fault));
     }
   }
 
@@ -122,7 +122,7 @@ export class FaultInjector {
     return [...own, ...(this.#beside?.records() ?? [])];
   }
 
-  #carryOut(fault: Fault): void {
+  #execute(fault: Fault): void {
     if (this.#isOver) return;
     const { world } = this.#cluster;
     const effect = this.#effectOf(fault);

@@ -260,7 +260,7 @@ export class LogSafety {
       this.#report('election-quorum', text, node);
     }
     const { asked } = this.#logsOf(node);
-    this.#lookForFigure8(asked, term);
+    this.#detectFigure8(asked, term);
     const last = this.#committed.lastBefore(term);
     const committedTerm = this.#committed.termAt(last);
     if (committedTerm === undefined || asked.holds(last, committedTerm)) return;
@@ -272,7 +272,7 @@ export class LogSafety {
    * Finds an entry of an earlier term on a majority, which must not be committed by counting
    * (section 5.4.2).
    */
-  #lookForFigure8(log: LogView, term: number): void {
+  #detectFigure8(log: LogView, term: number): void {
     for (let index = log.last; index > this.#committed.last; index--) {
       const entryTerm = log.termAt(index);
       // Entries that a snapshot replaced are committed.

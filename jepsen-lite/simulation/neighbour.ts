@@ -16,7 +16,7 @@ const NODES = 3;
 /** The prefix of its hosts' names. */
 const PREFIX = 'm';
 /** The largest number of keys that its client checks. */
-const MOST_KEYS = 200;
+const MAX_KEYS = 200;
 
 export const neighbourNames: readonly string[] = Array.from(
   { length: NODES },
@@ -96,12 +96,12 @@ export class Neighbour {
 
   async #work(): Promise<void> {
     for (let i = 0; !this.#isStopped; i++) {
-      const key = `kept-${i % MOST_KEYS}`;
+      const key = `kept-${i % MAX_KEYS}`;
       const isThere = await this.#registry.put(key, String(i)).then(
         () => true,
         () => false,
       );
-      if (isThere && i < MOST_KEYS) this.#acknowledged.push(key);
+      if (isThere && i < MAX_KEYS) this.#acknowledged.push(key);
       await this.#pause();
     }
     for (const key of this.#acknowledged) await this.#find(key);

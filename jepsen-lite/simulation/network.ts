@@ -12,7 +12,7 @@ import type { SimulatedProcess } from './process-clock.ts';
 import type { RandomSource } from './random.ts';
 import type { World } from './world.ts';
 
-export type Weather = Pick<WeatherFault, 'loss' | 'duplicate' | 'delayMs' | 'corrupt'>;
+export type NetworkNoise = Pick<WeatherFault, 'loss' | 'duplicate' | 'delayMs' | 'corrupt'>;
 
 /** The second copy of a repeated message arrives within about this many latencies. */
 const REPEAT_LATENCIES = 4;
@@ -20,7 +20,7 @@ const REPEAT_LATENCIES = 4;
 /** The interval at which a receiver notices that more of a long message has arrived. */
 const PART_MS = 20;
 
-const CALM: Weather = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
+const CALM: NetworkNoise = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
 
 /** Why a message does not arrive. */
 export type Loss = 'cut' | 'lost' | 'gone';
@@ -187,7 +187,7 @@ export class SimulatedNetwork {
     else this.#narrow.delete(linkName(from, to));
   }
 
-  set weather(weather: Weather | undefined) {
+  set weather(weather: NetworkNoise | undefined) {
     this.#weather = weather ?? CALM;
   }
 

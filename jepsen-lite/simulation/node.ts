@@ -45,7 +45,7 @@ export interface NodeParts {
   /** Wraps the node to observe its proposals; clients are served by the returned node. */
   readonly watching: (node: RaftNode) => RaftNode;
   /** The node should end, and restart with an empty store. */
-  readonly beginAnew: () => void;
+  readonly restartEmpty: () => void;
   /** Called when the node learns of another leader, or loses its leader. */
   readonly leaderChanged: () => void;
   /** The node could not start, or stopped by itself. */
@@ -76,7 +76,7 @@ export class SimulatedNode {
     this.#transport.sendsRelease = newestLevel > FIRST_LEVEL;
     const node = this.#createNode(parts);
     this.raft = parts.watching(node);
-    this.#service = application.serve?.(this.raft, life, parts.beginAnew);
+    this.#service = application.serve?.(this.raft, life, parts.restartEmpty);
     if (parts.program !== undefined)
       runProgram(parts.program, this, this.#leaderships, parts.world);
     parts.world.wakeFully();

@@ -18,9 +18,9 @@ interface Witness {
   through: number;
 }
 
-const LOOKS_IN_TIMEOUT = 50;
+const CHECKS_PER_TIMEOUT = 50;
 /** A restarted node withholds its vote for an election timeout, by a clock that may run faster. */
-const PATIENCE_TIMEOUTS = 0.5;
+const MAX_WAIT_TIMEOUTS = 0.5;
 
 export class OlderCopies {
   readonly #cluster: SimulatedCluster;
@@ -90,13 +90,13 @@ export class OlderCopies {
         return;
       }
       if (node?.isStarted === true) startedMs = Math.min(startedMs, world.now);
-      const isLate = world.now - startedMs > PATIENCE_TIMEOUTS * electionTimeoutMs;
+      const isLate = world.now - startedMs > MAX_WAIT_TIMEOUTS * electionTimeoutMs;
       if (host.node !== node || isLate || !this.#isAtWork(witness, host)) {
         this.#watched.delete(id);
         this.#replaceDisk(host);
         return;
       }
-      world.after(electionTimeoutMs / LOOKS_IN_TIMEOUT, look);
+      world.after(electionTimeoutMs / CHECKS_PER_TIMEOUT, look);
     };
     this.#watched.add(id);
     look();

@@ -22,9 +22,9 @@ import { Restores } from './restores.ts';
 
 /** How many times it polls for a moment at which a disk may be replaced. */
 const MOMENT_LOOKS = 60;
-const LOOKS_IN_TIMEOUT = 20;
+const CHECKS_PER_TIMEOUT = 20;
 /** A reinstallation may take this many election timeouts until the node is empty. */
-const PATIENCE_TIMEOUTS = 20;
+const MAX_WAIT_TIMEOUTS = 20;
 
 export class Operator implements DiskKnowledge {
   readonly members: MemberOperator;
@@ -53,7 +53,7 @@ export class Operator implements DiskKnowledge {
     this.copies = new CopiedNodes(cluster);
     this.frozenOwners = new FrozenOwners(cluster);
     this.releases = new ReleaseOperator(cluster, this);
-    cluster.onBeginAnew = (id) => cluster.world.defer(() => this.#restartEmpty(cluster.at(id)));
+    cluster.onRestartEmpty = (id) => cluster.world.defer(() => this.#restartEmpty(cluster.at(id)));
     cluster.onFailure = (id, error) => this.#failed(cluster.at(id), error);
   }
 
@@ -194,7 +194,7 @@ export class Operator implements DiskKnowledge {
     const why = this.whyNotLose(host);
     if (why !== undefined) return nothing(why);
     const { id, node } = host;
-    const done = node?.reinstall(PATIENCE_TIMEOUTS * this.#timeoutMs);
+    const done = node?.reinstall(MAX_WAIT_TIMEOUTS * this.#timeoutMs);
     if (node === undefined || done === undefined) return nothing(`${id} is down`);
     void this.members.met('reinstalled', node, done);
     return { targets: [id] };
@@ -282,7 +282,7 @@ export class Operator implements DiskKnowledge {
       ? 'not all nodes know their cluster yet'
       : (this.whyNotLose(host) ?? this.oldDisks.whyNot(host, old, witness !== undefined));
     if (why !== undefined || host.node === undefined) {
-      const soonMs = this.#timeoutMs / LOOKS_IN_TIMEOUT;
+      const soonMs = this.#timeoutMs / CHECKS_PER_TIMEOUT;
       this.#cluster.world.after(soonMs, () => this.#putBack(host, old, looksLeft - 1));
       return;
     }

@@ -77,7 +77,7 @@ export class PeerLink implements Link {
   }
 
   /** Reconnects, because the peer has outdated information about this node. */
-  connectAnew(): void {
+  reconnect(): void {
     this.#before ??= this.session;
     this.#leave();
     this.#attempt++;

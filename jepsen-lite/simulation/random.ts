@@ -42,7 +42,7 @@ const momentBits = new Uint32Array(moment.buffer);
  * drawn before. If something is left out of a run, unrelated parts therefore stay the same, which
  * makes it possible to shrink failing runs.
  */
-export function randomByMoment(seed: number, purpose: string, now: () => number): () => number {
+export function randomByTime(seed: number, purpose: string, now: () => number): () => number {
   const begin = stateFor(seed, purpose);
   let drawnAt = NaN;
   let state = 0;

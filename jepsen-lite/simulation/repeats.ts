@@ -4,7 +4,7 @@ import { BurstClient } from './burst-client.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedNode } from './node.ts';
-import { RandomSource, randomByMoment } from './random.ts';
+import { RandomSource, randomByTime } from './random.ts';
 import { responseFaults } from './response-faults.ts';
 
 /** The polling interval for new processes, in election timeouts. */
@@ -16,7 +16,7 @@ export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork):
   const { extras = [], settings } = cluster.configuration;
   const { electionTimeoutMs = 1_000 } = settings;
   const diceOf = (purpose: string): RandomSource =>
-    new RandomSource(randomByMoment(seed, purpose, () => world.now));
+    new RandomSource(randomByTime(seed, purpose, () => world.now));
   const stop = new AbortController();
   if (extras.includes('lateMessages')) {
     readAfterStarts(cluster, electionTimeoutMs * POLL_SHARE, stop.signal);

@@ -9,7 +9,7 @@ import { runSimulation, type SimulationResult } from './run.ts';
  * Repeats the run from its seed, including everything that is drawn from it. If the runs differ,
  * the result has a violation.
  */
-export async function again(
+export async function rerun(
   first: SimulationResult,
   wishes: RunOverrides,
 ): Promise<SimulationResult> {

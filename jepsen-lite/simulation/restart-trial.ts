@@ -10,7 +10,7 @@ import { RandomSource, randomFor } from './random.ts';
 /** The restarted node needs this many election timeouts to apply its log. */
 const APPLYING_TIMEOUTS = 80;
 /** Clients must be served within this many election timeouts, enough for several elections. */
-const PATIENCE_TIMEOUTS = 25;
+const MAX_WAIT_TIMEOUTS = 25;
 /** Each command takes less than this share of an election timeout, so the node stays responsive. */
 const LONGEST_STEP = 1 / 6;
 const WRITES = 600;
@@ -57,7 +57,7 @@ export class RestartTrial {
     const isServed = this.#write(others, 1);
     const { world } = this.#cluster;
     const fromMs = world.now;
-    await this.#passes(PATIENCE_TIMEOUTS, isServed);
+    await this.#passes(MAX_WAIT_TIMEOUTS, isServed);
     sometimes.met('leaderLostWhileApplying');
     if (isServed() || this.#isOver()) return;
     const text =
@@ -90,7 +90,7 @@ export class RestartTrial {
     this.#cluster.start(id);
     const again = this.#cluster.at(id).node!;
     again.life.applySlowly(stepMs, APPLYING_TIMEOUTS * this.#timeoutMs);
-    await this.#passes(PATIENCE_TIMEOUTS, () => again.raft.appliedIndex > snapshotIndex + 1);
+    await this.#passes(MAX_WAIT_TIMEOUTS, () => again.raft.appliedIndex > snapshotIndex + 1);
     // Let the other nodes learn that it is behind.
     await this.#passes(3, this.#isOver);
     return again.raft.appliedIndex < lastIndex && !this.#isOver();

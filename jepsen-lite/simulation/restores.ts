@@ -23,7 +23,7 @@ const NEW_CLUSTERS = ['r', 's', 't'] as const;
 const NODES = 3;
 const LOCKS = 5;
 /** Election timeouts that a new cluster has for all its tasks. */
-const PATIENCE_TIMEOUTS = 400;
+const MAX_WAIT_TIMEOUTS = 400;
 
 /** A store whose identity does not depend on the platform's random numbers. */
 class RestoredStore extends MemoryLogStore {
@@ -162,7 +162,7 @@ export class Restores {
     };
     world.wake();
     void work();
-    const deadline = world.now + PATIENCE_TIMEOUTS * electionTimeoutMs;
+    const deadline = world.now + MAX_WAIT_TIMEOUTS * electionTimeoutMs;
     await world.runUntil(deadline, () => locks === LOCKS || violations.isOver);
     if (locks === LOCKS) return;
     violations.report('liveness', `the restored cluster ${name} gave out only ${locks} locks`);

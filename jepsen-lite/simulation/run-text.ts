@@ -2,7 +2,7 @@
 import { describeOperation } from '../history/describe.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
 import { counted } from '../report/numbers.ts';
-import { faultDetail, faultName, idleReasons, wasCarriedOut } from '../report/fault-text.ts';
+import { faultDetail, faultName, idleReasons, hadEffect } from '../report/fault-text.ts';
 import type { Phase, RunRecord, Violation } from './run-record.ts';
 import { outcomeOf } from './outcome.ts';
 import { withAllSituations } from './sometimes.ts';
@@ -10,7 +10,7 @@ import { lacksOf, lacksText } from './vacuity.ts';
 
 const MS_PER_S = 1_000;
 /** The steps of a run are printed if there are at most this many. */
-const MOST_SHOWN = 100;
+const MAX_SHOWN = 100;
 
 /** The result of the run in one line. */
 export function outcomeLine(record: RunRecord): string {
@@ -31,7 +31,7 @@ export function outcomeLine(record: RunRecord): string {
   const { history, faults, durationMs } = record;
   const time = `${seconds(durationMs)}${record.harness === 'simulation' ? ' simulated' : ''}`;
   const done = counted(history.length, 'operation');
-  const happened = faults.filter(wasCarriedOut).length;
+  const happened = faults.filter(hadEffect).length;
   const size = `${done} under ${counted(happened, 'fault')} in ${time}`;
   if (lacks.length === 0) return `${run}: passed, ${size}`;
   const outcome = outcomeOf(record) === 'passed' ? 'passed, but' : 'unknown:';
@@ -40,7 +40,7 @@ export function outcomeLine(record: RunRecord): string {
 
 /** The faults that had no effect, with their reasons; no line if all of them took effect. */
 export function idleFaultLines({ faults }: RunRecord): readonly string[] {
-  const idle = faults.filter((fault) => !wasCarriedOut(fault)).length;
+  const idle = faults.filter((fault) => !hadEffect(fault)).length;
   if (idle === 0) return [];
   const share = `${idle} of ${counted(faults.length, 'fault')}`;
   return [`${share} had no effect: ${idleReasons(faults).join('; ')}`];
@@ -100,8 +100,8 @@ const PHASES: Readonly<Record<Phase['name'], string>> = {
 /** The faults and operations sorted by time, if there are few enough to read. */
 export function eventLines(record: RunRecord): readonly string[] {
   const { history, violation } = record;
-  const faults = record.faults.filter(wasCarriedOut);
-  if (faults.length + history.length > MOST_SHOWN) return [];
+  const faults = record.faults.filter(hadEffect);
+  if (faults.length + history.length > MAX_SHOWN) return [];
   const events = [
     ...faults.map(({ fault, targets, fromMs, note }) => {
       const whom = ` (${targets.join(', ')})`;
@@ -131,8 +131,8 @@ export function runJson(record: RunRecord): Record<string, unknown> {
     outcome: outcomeOf(record),
     violation: violation ?? null,
     operations: history.length,
-    faults: faults.filter(wasCarriedOut).length,
-    faultsWithoutEffect: faults.filter((fault) => !wasCarriedOut(fault)).length,
+    faults: faults.filter(hadEffect).length,
+    faultsWithoutEffect: faults.filter((fault) => !hadEffect(fault)).length,
     testedNothing: lacksOf(record),
     ...(isReal ? realJson(record) : { traceHash: record.traceHash }),
     [isReal ? 'durationMs' : 'simulatedMs']: Math.round(durationMs),

@@ -16,7 +16,7 @@ import { Healing } from './healing.ts';
 import { Neighbour } from './neighbour.ts';
 import { NodeCalls } from './node-calls.ts';
 import { Operator } from './operator.ts';
-import { randomByMoment } from './random.ts';
+import { randomByTime } from './random.ts';
 import { RestartTrial } from './restart-trial.ts';
 import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.ts';
 import { RUN_RECORD_VERSION } from './run-record.ts';
@@ -240,7 +240,7 @@ class SimulationRun {
       life,
       client: number,
       node,
-      randomBy: (calls) => randomByMoment(seed, `workload of client ${number}`, calls),
+      randomBy: (calls) => randomByTime(seed, `workload of client ${number}`, calls),
       pace,
       initialMembers: names,
       timeoutMs: 4 * this.#timeoutMs,

@@ -5,7 +5,7 @@ import type { Fault } from '../faults/fault.ts';
 const SHORTEST_MS = 2;
 
 /** Weaker forms of the same fault, the weakest first. */
-export function calmerFaults(fault: Fault): readonly Fault[] {
+export function weakerFaults(fault: Fault): readonly Fault[] {
   return [...plainer(fault), ...shorter(fault)];
 }
 

@@ -7,7 +7,7 @@
 import type { RunRecord, Violation } from './run-record.ts';
 import type { WholeSchedule } from './run.ts';
 import { shrinkList } from './shrink-list.ts';
-import { calmerFaults } from './shrink-faults.ts';
+import { weakerFaults } from './shrink-faults.ts';
 import {
   eagerSnapshots,
   fewerClients,
@@ -286,7 +286,7 @@ class Shrinking {
 
   /** Whether one of the fault's weaker forms still shows the violation. */
   async #calmer(at: number): Promise<boolean> {
-    for (const calmer of calmerFaults(this.#schedule.faults[at]!)) {
+    for (const calmer of weakerFaults(this.#schedule.faults[at]!)) {
       const faults = this.#schedule.faults.with(at, calmer);
       if (await this.#shows({ ...this.#schedule, faults })) return true;
     }

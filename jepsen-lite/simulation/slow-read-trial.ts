@@ -9,7 +9,7 @@ const DELAY_TIMEOUTS = 1.5;
 /** The follower hears from its leader again within this many election timeouts. */
 const SETTLE_TIMEOUTS = 6;
 /** The follower may need many round trips to catch up before it can read. */
-const PATIENCE_TIMEOUTS = 200;
+const MAX_WAIT_TIMEOUTS = 200;
 
 export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
   const { configuration, network, hosts, sometimes, violations, world } = cluster;
@@ -27,7 +27,7 @@ export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
     network.slow(other, far.id, DELAY_TIMEOUTS * timeoutMs);
   }
   await world.runUntil(world.now + SETTLE_TIMEOUTS * timeoutMs, () => violations.isOver);
-  const patienceMs = PATIENCE_TIMEOUTS * timeoutMs;
+  const patienceMs = MAX_WAIT_TIMEOUTS * timeoutMs;
   let result: string | undefined;
   const done = (error: Error | undefined): void => void (result = error?.message ?? 'ok');
   far.life.run(() => far.raft.readBarrier('linearizable', done, { timeoutMs: patienceMs }));

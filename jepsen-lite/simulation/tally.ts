@@ -1,7 +1,7 @@
 /** Adds up the counts of many runs. */
 import { counted } from '../report/numbers.ts';
-import { situationText } from '../report/words.ts';
-import { wasCarriedOut } from '../report/fault-text.ts';
+import { situationText } from '../report/record-text.ts';
+import { hadEffect } from '../report/fault-text.ts';
 import type { RunRecord } from './run-record.ts';
 import { outcomeOf, type Outcome } from './outcome.ts';
 import { withAllSituations } from './sometimes.ts';
@@ -27,7 +27,7 @@ export function countsOf(record: RunRecord): RunCounts {
     outcome: outcomeOf(record),
     workload: record.workload.name,
     operations: record.history.length,
-    faults: record.faults.filter(wasCarriedOut).length,
+    faults: record.faults.filter(hadEffect).length,
     lacks: lacksOf(record),
     simulatedMs: record.durationMs,
     wallMs: record.wallMs,

@@ -29,7 +29,7 @@ class ChangeList<T> {
 }
 
 /** The state of a node at one moment. */
-export interface NodeMoment {
+export interface NodeSample {
   readonly role: Exclude<NodeRole, 'outside'>;
   readonly term: number;
   readonly commit: number;
@@ -66,7 +66,7 @@ export class Timeline {
     this.#role.note(atMs, 'outside');
   }
 
-  moment(atMs: number, moment: NodeMoment): void {
+  moment(atMs: number, moment: NodeSample): void {
     this.#role.note(atMs, moment.role);
     this.#term.note(atMs, moment.term);
     this.#commit.note(atMs, moment.commit);

@@ -64,9 +64,9 @@ export class SimulatedTransport implements Transport, NetworkNode {
     this.network.join(this.#address, this);
     const { life, certificate } = this;
     const { retryMs } = this.network.options;
-    const connectAnew = (): void => this.#connectAnew();
+    const reconnect = (): void => this.#reconnect();
     this.check =
-      certificate && new CertificateCheck(certificate, handlers, { life, retryMs, connectAnew });
+      certificate && new CertificateCheck(certificate, handlers, { life, retryMs, reconnect });
     this.#handlers = this.check?.handlers ?? handlers;
     this.setPeers(this.#peers);
     return Promise.resolve();
@@ -96,12 +96,12 @@ export class SimulatedTransport implements Transport, NetworkNode {
     this.check?.renewed();
   }
 
-  #connectAnew(): void {
-    for (const link of this.#links.values()) link.connectAnew();
+  #reconnect(): void {
+    for (const link of this.#links.values()) link.reconnect();
   }
 
   identityChanged(): void {
-    this.#connectAnew();
+    this.#reconnect();
     this.network.identityChanged(this);
   }
 

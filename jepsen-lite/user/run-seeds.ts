@@ -1,7 +1,7 @@
 /** Runs simulated clusters that contain a user's own part, one seed after another. */
 import { HoldfastError } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
-import { wasCarriedOut } from '../report/fault-text.ts';
+import { hadEffect } from '../report/fault-text.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';
 import { formatReplay, type ReplayFile, type ReplayFound } from '../simulation/replay-file.ts';
 import { outcomeOf } from '../simulation/outcome.ts';
@@ -202,7 +202,7 @@ function explanation(record: RunRecord, { message }: Violation): readonly string
   const events = eventLines(record);
   if (events.length === 0) {
     const { history, nodes } = record;
-    const faults = record.faults.filter(wasCarriedOut).length;
+    const faults = record.faults.filter(hadEffect).length;
     const size = `${faults} faults, ${history.length} operations, ${nodes.length} nodes`;
     return [`the shrunk run is too long to print: ${size}`];
   }

@@ -2,7 +2,7 @@
 import { append } from '../checkers/append.ts';
 import { revisions } from '../checkers/revisions.ts';
 import type { Registry } from '../../src/client/index.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEYS = ['list/0', 'list/1'];

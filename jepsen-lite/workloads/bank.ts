@@ -8,7 +8,7 @@ import {
 } from '../../src/client/index.ts';
 import { bank } from '../checkers/bank.ts';
 import { revisions } from '../checkers/revisions.ts';
-import { below } from './chance.ts';
+import { below } from './random-choice.ts';
 import { recordsOf } from './listing.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 

@@ -7,7 +7,7 @@ import { append } from '../checkers/append.ts';
 import { snapshotHash } from '../simulation/application.ts';
 import type { RecordingContext } from '../simulation/recorder.ts';
 import { machineClient, type MachineClient } from '../user/machine-client.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import { bytesOf, ListsMachine, valueOf, type AppendCommand } from './lists-machine.ts';
 import type { CreateWorkload } from './workload.ts';
 

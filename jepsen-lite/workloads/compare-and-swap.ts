@@ -6,7 +6,7 @@ import type { RegistryRecord } from '../../src/client/index.ts';
 import { exactlyOnce } from '../checkers/exactly-once.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import { readResult } from './records.ts';
 import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 

@@ -2,12 +2,12 @@
 import type { ElectionEvent, ElectionLeader, Leadership } from '../../src/client/index.ts';
 import { election } from '../checkers/election.ts';
 import { inBackground } from './background.ts';
-import { below } from './chance.ts';
+import { below } from './random-choice.ts';
 import { closeSession, openSession } from './session-use.ts';
 import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEY = 'office/0';
-const PATIENCE_MS = 4_000;
+const MAX_WAIT_MS = 4_000;
 const MAX_PAUSE_MS = 60;
 
 export const electionWorkload: CreateWorkload = () => {
@@ -53,7 +53,7 @@ async function campaign(context: WorkloadContext, nextValue: () => string): Prom
   const leadership = await context.invoke(
     'campaign',
     { key: KEY, value: { session: session.id, value } },
-    () => context.registry.election(KEY).campaign(value, { session, wait: PATIENCE_MS }),
+    () => context.registry.election(KEY).campaign(value, { session, wait: MAX_WAIT_MS }),
     ({ token }) => ({ output: token }),
   );
   if (leadership !== undefined) await lead(context, leadership, nextValue);

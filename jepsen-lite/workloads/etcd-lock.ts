@@ -6,7 +6,7 @@ import type { EtcdCalls } from '../etcd/calls.ts';
 import { EtcdLock } from '../etcd/lock.ts';
 import { fence, guardedCounter } from '../checkers/fence.ts';
 import { lock } from '../checkers/lock.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { GuardedCounter } from './guarded-counter.ts';
 import { increment } from './lock.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';

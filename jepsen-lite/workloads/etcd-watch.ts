@@ -5,7 +5,7 @@
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { etcdWatch, type SeenChange } from '../checkers/etcd-watch.ts';
 import { bytesOf } from '../etcd/keys.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const [BUSY, QUIET] = ['etcd-watch/busy/', 'etcd-watch/quiet/'];

@@ -6,7 +6,7 @@ import type { CheckResult } from '../simulation/run-record.ts';
 import type { Workload } from './workload.ts';
 
 /** A guarantee that the history violates. */
-export interface BrokenPromise {
+export interface ViolatedGuarantee {
   readonly checker: string;
   readonly message: string;
   /** Positions in the history. */
@@ -18,7 +18,7 @@ export interface Evaluation {
   /**
    * The first violated guarantee. The violation that a positive control must cause does not count.
    */
-  readonly broken?: BrokenPromise;
+  readonly broken?: ViolatedGuarantee;
 }
 
 const OPTIONS: CheckOptions = { driftShare: DECLARED_DRIFT };
@@ -28,7 +28,7 @@ export function evaluate(
   history: readonly Operation[],
 ): Evaluation {
   const results: CheckResult[] = [];
-  let broken: BrokenPromise | undefined;
+  let broken: ViolatedGuarantee | undefined;
   for (const checker of workload.checkers) {
     const { name, promise } = checker;
     const found = checker.check(history, OPTIONS);

@@ -6,7 +6,7 @@ import { branches, HoldfastError, op } from '../../src/client/index.ts';
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { RecordingContext } from '../simulation/recorder.ts';
-import { AT_FIRST, whenActive } from './machine-activation.ts';
+import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import { setWorkload } from './set.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
@@ -34,7 +34,7 @@ export const extremesWorkload: CreateWorkload = (first) => {
     promise: 'no request stops a node, and an acknowledged element is never lost',
     machines: { documents },
     async setup(context) {
-      await whenActive(context, { documents }, AT_FIRST);
+      await whenActive(context, { documents }, STARTUP_ATTEMPTS);
       await closeAccess(context).catch(ignoreOurs);
     },
     run: (context: RecordingContext, client) =>

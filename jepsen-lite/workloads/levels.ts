@@ -7,7 +7,7 @@ import { lock } from '../checkers/lock.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { sessions } from '../checkers/sessions.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { lockFinish, lockRounds, type LockPlan } from './lock-rounds.ts';
 import { readResult, writeResult } from './records.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';

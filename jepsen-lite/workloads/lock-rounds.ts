@@ -8,10 +8,10 @@ import {
   type LockOptions,
   type Session,
 } from '../../src/client/index.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import {
   closeSession,
-  isBelievedIn,
+  isPresumedOpen,
   openSession,
   renew,
   SETTLE_MS,
@@ -112,7 +112,7 @@ async function releaseLate(context: WorkloadContext, lock: Lock): Promise<void> 
 
 /** Checks the lock, and records the result in the history. */
 async function isHeld(context: WorkloadContext, key: string, session: Session): Promise<boolean> {
-  const isBelieved = await isBelievedIn(context, session);
+  const isBelieved = await isPresumedOpen(context, session);
   context.note(isBelieved ? 'holding' : 'lost', { key, value: { session: session.id } });
   return isBelieved;
 }

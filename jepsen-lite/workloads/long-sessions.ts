@@ -8,10 +8,10 @@ import { inBackground, type Background } from './background.ts';
 import { openSession } from './session-use.ts';
 import type { WorkloadContext } from './workload.ts';
 
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 const LOOKS = 200;
 
-export class Keeper {
+export class SessionKeeper {
   readonly session: Session;
   readonly #reading: Background;
   readonly #reported = new Set<number>();
@@ -21,9 +21,9 @@ export class Keeper {
     this.#reading = inBackground(context, (signal) => this.#read(context, signal));
   }
 
-  static async open(context: WorkloadContext): Promise<Keeper | undefined> {
+  static async open(context: WorkloadContext): Promise<SessionKeeper | undefined> {
     const session = await openSession(context, { keepAlive: true, trapExits: true });
-    return session === undefined ? undefined : new Keeper(context, session);
+    return session === undefined ? undefined : new SessionKeeper(context, session);
   }
 
   /** Its session has ended, so it receives no further notices. */
@@ -62,7 +62,7 @@ export class Keeper {
     if (stored === undefined || connection === undefined || erased === undefined) return false;
     for (let look = 0; look < LOOKS && !this.isOver; look++) {
       if (this.#reported.has(connection.id)) return true;
-      await context.pause(LOOK_MS);
+      await context.pause(POLL_INTERVAL_MS);
     }
     // After this much time without faults, no notice is still in transit.
     return !this.isOver;

@@ -7,7 +7,7 @@ const ATTEMPTS = 400;
 /**
  * The attempts for a new cluster. One that starts on an older release has no machines for a while.
  */
-export const AT_FIRST = 5;
+export const STARTUP_ATTEMPTS = 5;
 const PAUSE_MS = 100;
 const NOTHING = new Uint8Array(0);
 

@@ -7,8 +7,8 @@ import { compare, op, type Session } from '../../src/client/index.ts';
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { bank } from '../checkers/bank.ts';
 import { revisions } from '../checkers/revisions.ts';
-import { below, pick } from './chance.ts';
-import { AT_FIRST, whenActive } from './machine-activation.ts';
+import { below, pick } from './random-choice.ts';
+import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import { recordsOf } from './listing.ts';
 import { closeSession, openSession } from './session-use.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
@@ -64,7 +64,7 @@ export const machineBankWorkload: CreateWorkload = () => ({
     const accounts = [...INSIDE, ...OUTSIDE];
     const value = Object.fromEntries(accounts.map((name) => [name, OPENING]));
     context.note('accounts', { value });
-    await whenActive(context, { vault }, AT_FIRST);
+    await whenActive(context, { vault }, STARTUP_ATTEMPTS);
   },
   async run(context) {
     while (!context.stopped()) {

@@ -1,8 +1,8 @@
 /** Commands of a state machine beside the registry. Each of them has to count once. */
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { exactlyOnce } from '../checkers/exactly-once.ts';
-import { pick } from './chance.ts';
-import { AT_FIRST, whenActive } from './machine-activation.ts';
+import { pick } from './random-choice.ts';
+import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Addition {
@@ -29,7 +29,7 @@ export const machineCountersWorkload: CreateWorkload = () => ({
   promise: 'a command to a state machine beside the registry counts once',
   checkers: [exactlyOnce],
   machines: { counters },
-  setup: (context) => whenActive(context, { counters }, AT_FIRST),
+  setup: (context) => whenActive(context, { counters }, STARTUP_ATTEMPTS),
   async run(context) {
     while (!context.stopped()) {
       const key = pick(context, KEYS);

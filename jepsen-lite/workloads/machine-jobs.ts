@@ -5,13 +5,13 @@
 import { jobsChecker } from '../checkers/jobs/checker.ts';
 import type { Job } from '../checkers/jobs/records.ts';
 import { inBackground } from './background.ts';
-import { below, pick } from './chance.ts';
-import { AT_FIRST, whenActive } from './machine-activation.ts';
+import { below, pick } from './random-choice.ts';
+import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import { audit, nameOf } from './jobs/audit.ts';
 import { EventFollower } from './jobs/events.ts';
 import { defineJobs, jobs, type Command, type Result } from './jobs/machine.ts';
 import { KEYS, obstruct, removeObstacles } from './jobs/obstacles.ts';
-import { Outside } from './jobs/external-system.ts';
+import { ExternalSystem } from './jobs/external-system.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const MAX_DELAY_MS = 600;
@@ -23,7 +23,7 @@ const EFFECT_TROUBLES = ['fragile', 'flaky', 'hangs'] as const;
 const DELIVERY = { rounds: 100, pauseMs: 100 };
 
 export const machineJobsWorkload: CreateWorkload = () => {
-  const outside = new Outside();
+  const outside = new ExternalSystem();
   const clients = new JobClients();
   const follower = new EventFollower();
   const follow = (context: WorkloadContext) =>
@@ -39,7 +39,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
       propose: (registry) => registry.machine(jobs).propose({ type: 'break', isBroken: false }),
       query: (registry) => registry.machine(jobs).query(),
     },
-    setup: (context) => whenActive(context, { jobs }, AT_FIRST),
+    setup: (context) => whenActive(context, { jobs }, STARTUP_ATTEMPTS),
     async run(context, client) {
       const following = client === 0 ? follow(context) : undefined;
       while (!context.stopped()) {

@@ -1,8 +1,8 @@
 /** Timers that a state machine beside the registry sets and cancels. */
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
 import { timers } from '../checkers/timers.ts';
-import { below } from './chance.ts';
-import { AT_FIRST, whenActive } from './machine-activation.ts';
+import { below } from './random-choice.ts';
+import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Alarm {
@@ -59,7 +59,7 @@ export const machineTimersWorkload: CreateWorkload = (first = 0) => {
     promise: 'a timer of a state machine fires once, never early, and not once it was cancelled',
     checkers: [timers],
     machines: { alarms },
-    setup: (context) => whenActive(context, { alarms }, AT_FIRST),
+    setup: (context) => whenActive(context, { alarms }, STARTUP_ATTEMPTS),
     async run(context) {
       while (!context.stopped()) {
         const name = await setNext(context);

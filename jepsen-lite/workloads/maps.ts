@@ -8,7 +8,7 @@ import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { watch } from '../checkers/watch.ts';
 import { inBackground } from './background.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const MAP = 'flags';

@@ -6,7 +6,7 @@
 import { op, type Session, type WriteOptions } from '../../src/client/index.ts';
 import { sessionLoss } from '../checkers/session-loss.ts';
 import { set } from '../checkers/set.ts';
-import { below } from './chance.ts';
+import { below } from './random-choice.ts';
 import { recordsOf } from './listing.ts';
 import { closeSession, openSession, renew } from './session-use.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';

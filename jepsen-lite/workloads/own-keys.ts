@@ -1,7 +1,7 @@
 /** Keys that each client writes alone, so that it knows exactly what they must contain. */
 import { HoldfastError, op, type PutOptions, type RegistryRecord } from '../../src/client/index.ts';
 import { revisions } from '../checkers/revisions.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { OwnKey, type Change } from './own-key.ts';
 import { readResult, writeResult } from './records.ts';
 import type { OperationResult, CreateWorkload, Invocation, WorkloadContext } from './workload.ts';

@@ -2,7 +2,7 @@
 import { etcdKeys } from '../etcd/keys.ts';
 import { register } from '../checkers/register.ts';
 import { revisions } from '../checkers/revisions.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import type { Consistency, KeyCalls } from './key-calls.ts';
 import { readResult, writeResult } from './records.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from './workload.ts';

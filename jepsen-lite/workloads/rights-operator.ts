@@ -12,7 +12,7 @@ import type {
   Role,
   User,
 } from '../../src/registry/index.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import {
   AREAS,
   firstMissing,
@@ -21,7 +21,7 @@ import {
   rightsIn,
   roleOf,
   tokenOf,
-  tokenWayOf,
+  tokenMethodOf,
   userOf,
   USERS,
 } from './rights-setup.ts';
@@ -81,7 +81,7 @@ export class RightsOperator {
       async () => {
         const { rights, time } = await this.#allRights();
         const { id: user } = userOf(rights, name)!;
-        const login = { id: 0, user, endsAt: time + lifetimeMs, way: tokenWayOf(name) };
+        const login = { id: 0, user, endsAt: time + lifetimeMs, method: tokenMethodOf(name) };
         return tokenOf(name, (await this.#send({ type: 'putLogin', at: rights.at, login })).id);
       },
       ({ id }) => ({ output: { token: id } }),

@@ -1,7 +1,7 @@
 /** Probes which permissions one node enforces, while it restarts, lags, or resyncs. */
 import { prefixEnd } from '../../src/base/index.ts';
 import { ROOT, type RegistryQuery, type Revision } from '../../src/registry/index.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { AREAS, QUOTA } from './rights-setup.ts';
 import { anyKey } from './rights-user.ts';
 import { SingleNode, type Caller } from './single-nodes.ts';

@@ -43,7 +43,7 @@ function secretOf(name: string): Uint8Array {
   return createHash('sha256').update(name).digest();
 }
 
-export function tokenWayOf(name: string): LoginMethod {
+export function tokenMethodOf(name: string): LoginMethod {
   return { type: 'token', ...verifierOf(keysOf(secretOf(name))) };
 }
 
@@ -70,7 +70,7 @@ export function firstMissing(
     if (loginOf(records, user) === undefined) {
       return {
         type: 'putLogin',
-        login: { id: 0, user: user.id, endsAt: 0, way: tokenWayOf(name) },
+        login: { id: 0, user: user.id, endsAt: 0, method: tokenMethodOf(name) },
       };
     }
   }

@@ -3,7 +3,7 @@
  */
 import { branches, op } from '../../src/client/index.ts';
 import { inBackground } from './background.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { readResult, writeResult } from './records.ts';
 import { AREAS } from './rights-setup.ts';
 import type { WorkloadContext } from './workload.ts';

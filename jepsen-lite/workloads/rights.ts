@@ -6,7 +6,7 @@
 import { enforcedRights } from '../checkers/enforced-rights.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { rights } from '../checkers/rights.ts';
-import { pick } from './chance.ts';
+import { pick } from './random-choice.ts';
 import { RightsOperator } from './rights-operator.ts';
 import { RightsProbe } from './rights-probe.ts';
 import { ADMIN, AREAS, USERS } from './rights-setup.ts';
@@ -27,7 +27,7 @@ const LAST_PREPARING_STEPS = 30;
 const MAX_PAUSE_MS = 40;
 const MAX_PROBE_PAUSE_MS = 160;
 const RETRY_PAUSE_MS = 20;
-const LOOK_AGAIN_MS = 25;
+const RECHECK_MS = 25;
 const TOKEN_LIFETIME_MS = 300;
 /** Anonymous users may write these keys even with access closed, if the harness is anonymous. */
 const OUTSIDE = 'rights-';
@@ -55,7 +55,7 @@ class RightsRun {
 
   async work(context: LoginContext, client: number): Promise<void> {
     const isReady = (): boolean => this.#logins !== undefined || context.stopped();
-    while (!isReady()) await context.pause(LOOK_AGAIN_MS);
+    while (!isReady()) await context.pause(RECHECK_MS);
     const name = USERS[(client - 1) % USERS.length]!;
     const login = this.#logins?.get(name);
     if (login === undefined) return;

@@ -1,7 +1,7 @@
 /** A semaphore of three permits, taken one or two at a time. */
 import { semaphore } from '../checkers/lock.ts';
 import { sessions } from '../checkers/sessions.ts';
-import { below } from './chance.ts';
+import { below } from './random-choice.ts';
 import { lockFinish, lockRounds, type LockPlan } from './lock-rounds.ts';
 import type { CreateWorkload } from './workload.ts';
 

@@ -45,7 +45,7 @@ export async function closeSession(context: WorkloadContext, session: Session): 
  * Whether its holder may still believe that the session is open. After a pause, all due events come
  * first, including the session's own deadline.
  */
-export async function isBelievedIn(context: WorkloadContext, session: Session): Promise<boolean> {
+export async function isPresumedOpen(context: WorkloadContext, session: Session): Promise<boolean> {
   await context.pause(0);
   return !session.signal.aborted;
 }

@@ -11,8 +11,8 @@ import {
   type Table,
 } from '../../src/client/index.ts';
 import { sessions } from '../checkers/sessions.ts';
-import { below, pick } from './chance.ts';
-import { Keeper } from './long-sessions.ts';
+import { below, pick } from './random-choice.ts';
+import { SessionKeeper } from './long-sessions.ts';
 import { closeSession, openSession, renew, SETTLE_MS, TTL_MS } from './session-use.ts';
 import type { OperationResult, CreateWorkload, WorkloadContext } from './workload.ts';
 
@@ -27,7 +27,7 @@ interface Shared {
   readonly keys: string[];
   /** Ephemeral keys by their session. They are put once and never deleted. */
   readonly ephemerals: Map<number, string>;
-  readonly keepers: Keeper[];
+  readonly keepers: SessionKeeper[];
   stored: number;
 }
 
@@ -41,7 +41,7 @@ export const sessionsWorkload: CreateWorkload = () => {
     async run(context) {
       const table = await openTable(context);
       if (table === undefined) return;
-      let keeper: Keeper | undefined;
+      let keeper: SessionKeeper | undefined;
       while (!context.stopped()) {
         if (keeper?.isOver !== false) keeper = await nextKeeper(context, shared, keeper);
         await liveOnce(context, table, shared, keeper);
@@ -56,10 +56,10 @@ export const sessionsWorkload: CreateWorkload = () => {
 async function nextKeeper(
   context: WorkloadContext,
   shared: Shared,
-  last: Keeper | undefined,
-): Promise<Keeper | undefined> {
+  last: SessionKeeper | undefined,
+): Promise<SessionKeeper | undefined> {
   await last?.stop();
-  const keeper = await Keeper.open(context);
+  const keeper = await SessionKeeper.open(context);
   if (keeper !== undefined) shared.keepers.push(keeper);
   return keeper;
 }
@@ -78,7 +78,7 @@ async function liveOnce(
   context: WorkloadContext,
   table: Table,
   shared: Shared,
-  keeper: Keeper | undefined,
+  keeper: SessionKeeper | undefined,
 ): Promise<void> {
   const session = await openSession(context, {
     keepAlive: false,
@@ -152,7 +152,7 @@ async function act(
   context: WorkloadContext,
   table: Table,
   shared: Shared,
-  keeper: Keeper | undefined,
+  keeper: SessionKeeper | undefined,
 ): Promise<void> {
   const chance = context.random();
   if (chance < 0.3) {
@@ -173,7 +173,7 @@ async function connect(
   context: WorkloadContext,
   table: Table,
   key: string,
-  { session }: Keeper,
+  { session }: SessionKeeper,
 ): Promise<void> {
   const type = pick(context, ['forward_link', 'monitor', 'monitor'] as const);
   const connection = await context.invoke(

@@ -6,7 +6,7 @@ import { exactlyOnce } from '../checkers/exactly-once.ts';
 import { revisions } from '../checkers/revisions.ts';
 import { watch } from '../checkers/watch.ts';
 import { inBackground } from './background.ts';
-import { below, pick } from './chance.ts';
+import { below, pick } from './random-choice.ts';
 import { writeResult } from './records.ts';
 import { WatchFollower, type WatchSubject } from './watch-follower.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';

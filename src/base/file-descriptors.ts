@@ -1,4 +1,4 @@
-const NONE_LEFT: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
+const EXHAUSTED_CODES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
 /**
  * Matches the system's message only at the end, since a path before it may contain the same words.
  */
@@ -7,7 +7,7 @@ const NONE_LEFT_TEXT = /: too many open files(?: in system)?\.?\s*$/i;
 /** Whether an error, or a cause of it, means that no file descriptors are left. */
 export function lacksDescriptors(error: unknown): boolean {
   if (!(error instanceof Error)) return false;
-  if ('code' in error && NONE_LEFT.has(error.code)) return true;
+  if ('code' in error && EXHAUSTED_CODES.has(error.code)) return true;
   // Databases report only the system's text, not its code.
   return NONE_LEFT_TEXT.test(error.message) || lacksDescriptors(error.cause);
 }

@@ -32,7 +32,7 @@ export * from './newer-format.ts';
 export * from './printable.ts';
 export * from './options.ts';
 export * from './parsed-phrases.ts';
-export { brieflyUsedBytes } from './slab.ts';
+export { allocateShortLived } from './slab.ts';
 export { comesFromProcess, isRejection } from './apply-errors.ts';
 export * from './replica-status.ts';
 export * from './setting-table.ts';

@@ -43,14 +43,14 @@ export function unknownOptions(unknown: readonly string[], known: readonly strin
     return meant[i] === undefined ? `'${name}'` : `'${name}' (did you mean '${meant[i]}'?)`;
   });
   const rule = `there is no option ${names.join(', ')}`;
-  const isListed = meant.includes(undefined) && known.length <= MOST_LISTED;
+  const isListed = meant.includes(undefined) && known.length <= MAX_LISTED;
   return isListed ? `${rule}; the known ones: ${known.join(', ')}` : rule;
 }
 
 /** The minimum length for a prefix match, by which `timeout` suggests `timeoutMs`. */
-const LEAST_SHARED = 3;
+const MIN_SHARED = 3;
 /** An error message lists the known names only if there are at most this many. */
-const MOST_LISTED = 24;
+const MAX_LISTED = 24;
 
 /** The known name that is most similar to this one, if any is similar enough. */
 export function nearestName(name: string, known: readonly string[]): string | undefined {
@@ -61,7 +61,7 @@ export function nearestName(name: string, known: readonly string[]): string | un
   if (best !== undefined && best.edits <= Math.max(1, Math.floor(name.length / 3))) return best.one;
   return known.find((one) => {
     const [short, long] = [lower, one.toLowerCase()].toSorted((a, b) => a.length - b.length);
-    return short!.length >= LEAST_SHARED && long!.startsWith(short!);
+    return short!.length >= MIN_SHARED && long!.startsWith(short!);
   });
 }
 

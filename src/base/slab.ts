@@ -10,7 +10,7 @@ let used = 0;
  * freed once the last of them is gone. Creating an array with its own memory costs as much as
  * writing about a hundred bytes.
  */
-export function brieflyUsedBytes(count: number): Uint8Array {
+export function allocateShortLived(count: number): Uint8Array {
   if (count > MAX_SHARED_BYTES) return new Uint8Array(count);
   if (used + count > SLAB_BYTES) {
     slab = new Uint8Array(SLAB_BYTES);

@@ -6,7 +6,7 @@ import { messageOf } from '../base/index.ts';
 import type { CertificateTexts, HoldfastNode } from '../index.ts';
 import { readTls, type PemTexts, type TlsFlags } from './context.ts';
 
-const LOOK_MS = 5_000;
+const CHECK_INTERVAL_MS = 5_000;
 
 export type RenewedNode = Pick<HoldfastNode, 'certificateExpiresAt' | 'renewCertificates' | 'log'>;
 
@@ -17,7 +17,7 @@ export function watchCertificates(node: RenewedNode, files: TlsFlags, present: P
   const watch = new CertificateFiles(node, files, present);
   // Schedule each poll after the previous one has finished, since a network drive may be slow.
   const plan = (): void => {
-    setTimeout(() => void watch.look().finally(plan), LOOK_MS).unref();
+    setTimeout(() => void watch.check().finally(plan), CHECK_INTERVAL_MS).unref();
   };
   plan();
 }
@@ -37,7 +37,7 @@ export class CertificateFiles {
   }
 
   /** Reads the files, and passes any change to the node. */
-  async look(): Promise<void> {
+  async check(): Promise<void> {
     try {
       const texts = await readTls(this.#files);
       if (texts !== undefined && !this.#isPresent(texts)) this.#renew(texts);

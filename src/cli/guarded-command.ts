@@ -7,13 +7,13 @@ import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { Session } from '../client/index.ts';
 import type { ClientSession } from '../client/sessions/client-session.ts';
-import { elapsedMs, machineMoment, type MachineMoment } from '../system/index.ts';
+import { elapsedMs, readClocks, type ClockReading } from '../system/index.ts';
 import type { LockedProcesses } from './locked-processes.ts';
 
 export interface GuardOrder {
   readonly target: LockedProcesses;
   /** When the last successful renewal of the lock began. */
-  readonly renewedAt: MachineMoment;
+  readonly renewedAt: ClockReading;
   /** How long after `renewedAt` the lock is certainly held. */
   readonly heldForMs: number;
 }
@@ -21,16 +21,16 @@ export interface GuardOrder {
 const GUARD = fileURLToPath(new URL('lock-guard.js', import.meta.url));
 const RENEWALS_PER_TTL = 6;
 /** The fraction of the TTL for which the lock counts as held. The rest allows for clock drift. */
-const SURE_SHARE = 0.95;
+const SAFE_TTL_SHARE = 0.95;
 
 export class CommandGuard {
   readonly #process: ChildProcess;
   readonly #session: Session;
   readonly #timer: NodeJS.Timeout;
   #target: LockedProcesses | undefined;
-  #renewedAt: MachineMoment;
+  #renewedAt: ClockReading;
 
-  private constructor(guard: ChildProcess, session: Session, openedAt: MachineMoment) {
+  private constructor(guard: ChildProcess, session: Session, openedAt: ClockReading) {
     this.#process = guard;
     this.#session = session;
     this.#renewedAt = openedAt;
@@ -40,7 +40,7 @@ export class CommandGuard {
   }
 
   /** Resolves once the guard is ready. `openedAt` is when the request to open the session began. */
-  static async start(session: Session, openedAt: MachineMoment): Promise<CommandGuard> {
+  static async start(session: Session, openedAt: ClockReading): Promise<CommandGuard> {
     // Detached into its own POSIX session, the guard gets none of the terminal's signals.
     const guard = spawn(process.execPath, [GUARD], {
       detached: true,
@@ -81,11 +81,11 @@ export class CommandGuard {
   }
 
   get #heldForMs(): number {
-    return this.#session.ttlMs * SURE_SHARE;
+    return this.#session.ttlMs * SAFE_TTL_SHARE;
   }
 
   async #renew(): Promise<void> {
-    const askedAt = machineMoment();
+    const askedAt = readClocks();
     try {
       await this.#session.keepAlive();
       this.#renewedAt = askedAt;

@@ -8,7 +8,7 @@ import { elapsedMs } from '../system/index.ts';
 import type { GuardOrder } from './guarded-command.ts';
 import { signalAll } from './locked-processes.ts';
 
-const LOOK_MS = 50;
+const CHECK_INTERVAL_MS = 50;
 
 let order: GuardOrder | undefined;
 
@@ -23,7 +23,7 @@ function endCommand(): void {
   const { target } = order;
   signalAll(target, 'SIGKILL');
   if (target.pid !== undefined) process.exit();
-  setInterval(() => signalAll(target, 'SIGKILL'), LOOK_MS);
+  setInterval(() => signalAll(target, 'SIGKILL'), CHECK_INTERVAL_MS);
   setTimeout(() => process.exit(), STARTING_MS);
 }
 
@@ -37,5 +37,5 @@ createInterface({ input: process.stdin })
 setInterval(() => {
   // `elapsedMs` includes time in system suspend, during which the lock can expire.
   if (order !== undefined && elapsedMs(order.renewedAt) > order.heldForMs) endCommand();
-}, LOOK_MS);
+}, CHECK_INTERVAL_MS);
 process.stdout.write('ready\n');

@@ -16,8 +16,8 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
     if (at <= 0 || text === '' || Number.isNaN(value)) {
       throw usageError(`${where}: '${pair}' is not name=number, name=true or name=false`);
     }
-    const doubt = doubtAboutNumber(text);
-    if (doubt !== undefined) throw usageError(`${where}: ${doubt}`);
+    const problem = ambiguousNumberError(text);
+    if (problem !== undefined) throw usageError(`${where}: ${problem}`);
     settings[pair.slice(0, at).trim()] = value;
   }
   return settings;
@@ -27,7 +27,7 @@ export function parseSettings(pairs: readonly string[], where = '--set'): Settin
  * Returns an error message for a number such as `1.000`, which many countries read as a thousand;
  * undefined for an unambiguous number.
  */
-export function doubtAboutNumber(typed: string): string | undefined {
+export function ambiguousNumberError(typed: string): string | undefined {
   const text = typed.trim();
   if (!/^[1-9]\d{0,2}\.\d{3}$/.test(text)) return undefined;
   return `'${text}' may mean ${text.replace('.', '')}: write that, or ${text}0 for the fraction`;
@@ -36,5 +36,5 @@ export function doubtAboutNumber(typed: string): string | undefined {
 /** Writes a parsed value as text again, in a form that is not ambiguous: 80.125 is `80.1250`. */
 export function settingText(value: number | boolean): string {
   const text = String(value);
-  return doubtAboutNumber(text) === undefined ? text : `${text}0`;
+  return ambiguousNumberError(text) === undefined ? text : `${text}0`;
 }

@@ -1,7 +1,7 @@
 /** Expands the paths in flags, arguments, variables and settings as a shell would. */
 import type { Command } from 'commander';
 import { printable } from '../base/index.ts';
-import { doubtAbout } from '../system/typed-path.ts';
+import { findShellSyntax } from '../system/typed-path.ts';
 import { usageError } from './exit.ts';
 
 type Warn = (text: string) => void;
@@ -14,10 +14,10 @@ const toStderr: Warn = (text) => void process.stderr.write(`warning: ${text}\n`)
  * @param origin where the path comes from, such as `--data` or `node.yaml:7`
  * @throws ExitError if the path cannot be expanded
  */
-export function meantPath(origin: string, path: string, warn: Warn = toStderr): string {
-  const doubt = doubtAbout(path);
-  if (doubt === undefined) return path;
-  const { description, meant, isLiteral } = doubt;
+export function expandedPath(origin: string, path: string, warn: Warn = toStderr): string {
+  const suspect = findShellSyntax(path);
+  if (suspect === undefined) return path;
+  const { description, meant, isLiteral } = suspect;
   if (isLiteral) {
     const other = meant === undefined ? '' : `, and not '${printable(meant)}'`;
     warn(
@@ -33,7 +33,7 @@ export function meantPath(origin: string, path: string, warn: Warn = toStderr): 
 /** The path in an environment variable. An empty variable counts as one that is not set. */
 export function pathInVariable(name: string, warn?: Warn): string | undefined {
   const path = process.env[name] ?? '';
-  return path.trim() === '' ? undefined : meantPath(name, path, warn);
+  return path.trim() === '' ? undefined : expandedPath(name, path, warn);
 }
 
 /** Whether an option or argument takes paths, according to its placeholder in the help. */
@@ -41,7 +41,7 @@ export function takesPath(usage: string): boolean {
   return /<(?:files?|directory)(?:\.\.\.)?>$/.test(usage);
 }
 
-/** Applies `meantPath` to the path options and arguments of a command that is about to run. */
+/** Applies `expandedPath` to the path options and arguments of a command that is about to run. */
 export function resolvePaths(command: Command): void {
   // For commands with `--config`, `loadConfig` expands the paths of all sources and collects the
   // warnings.
@@ -62,5 +62,5 @@ export function resolvePaths(command: Command): void {
 
 function resolved(origin: string, value: unknown): unknown {
   if (Array.isArray(value)) return value.map((one) => resolved(origin, one));
-  return typeof value === 'string' ? meantPath(origin, value) : value;
+  return typeof value === 'string' ? expandedPath(origin, value) : value;
 }

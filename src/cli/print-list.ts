@@ -14,7 +14,7 @@ import {
 } from './output.ts';
 
 /** How the items of a list look in each format. An item may have several lines and rows. */
-export interface ListLook<Item> {
+export interface ListLayout<Item> {
   readonly json: (item: Item) => unknown;
   /** The separator between two items in JSON; a comma by default. */
   readonly separator?: string;
@@ -31,24 +31,24 @@ export interface ListLook<Item> {
 export async function printList<Item>(
   format: Format,
   items: Iterable<Item> | AsyncIterable<Item>,
-  look: ListLook<Item>,
+  layout: ListLayout<Item>,
 ): Promise<void> {
   if (format === 'table') {
     const rows: string[][] = [];
     for await (const item of items) {
-      for (const row of look.rows(item)) rows.push(row.map(cellText));
+      for (const row of layout.rows(item)) rows.push(row.map(cellText));
     }
-    for (const line of tableLines(look.columns, rows)) await writeOut(`${line}\n`);
+    for (const line of tableLines(layout.columns, rows)) await writeOut(`${line}\n`);
   } else if (format === 'json') {
     let lead = '[';
     for await (const item of items) {
-      await writeOut(`${lead}${printableJson(JSON.stringify(look.json(item)))}`);
-      lead = look.separator ?? ',';
+      await writeOut(`${lead}${printableJson(JSON.stringify(layout.json(item)))}`);
+      lead = layout.separator ?? ',';
     }
     await writeOut(lead === '[' ? '[]\n' : ']\n');
   } else {
     for await (const item of items) {
-      for (const line of look.lines(item)) await writeOut(`${lineText(line)}\n`);
+      for (const line of layout.lines(item)) await writeOut(`${lineText(line)}\n`);
     }
   }
 }
@@ -58,7 +58,7 @@ function lineText(fields: Row): string {
 }
 
 /** The layout for a list of records with their values. */
-export const RECORDS: ListLook<RegistryRecord> = {
+export const RECORDS: ListLayout<RegistryRecord> = {
   json: recordJson,
   lines: ({ key, value }) => [[key, valueAsText(value)]],
   columns: RECORD_COLUMNS,

@@ -21,7 +21,7 @@ export async function runProgram(program: Command, options: RunOptions = {}): Pr
   const { args = process.argv.slice(2), codeOf = exitCodeOf } = options;
   watchOutput(program.name(), () => printsJson(program));
   throwInsteadOfExit(program);
-  complainInOneLine(program);
+  printErrorsInOneLine(program);
   program.hook('preAction', (_, command) => resolvePaths(command));
   try {
     checkDashValue(program, args);
@@ -71,7 +71,7 @@ function oneLine(text: string, command: string): string {
   return `${complaint}; see ${command} --help`;
 }
 
-function complainInOneLine(program: Command, command = program, parents = ''): void {
+function printErrorsInOneLine(program: Command, command = program, parents = ''): void {
   const name = `${parents}${command.name()}`;
   command.configureOutput({
     outputError: (text, write) => {
@@ -80,5 +80,5 @@ function complainInOneLine(program: Command, command = program, parents = ''): v
       write(printsJson(program) ? `${usageJson(line)}\n` : `${program.name()}: ${shown}\n`);
     },
   });
-  for (const child of command.commands) complainInOneLine(program, child, `${name} `);
+  for (const child of command.commands) printErrorsInOneLine(program, child, `${name} `);
 }

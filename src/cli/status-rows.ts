@@ -48,7 +48,7 @@ export async function readyRows(
   waitMs: number,
   noteOf: (row: StatusRow) => string | null,
 ): Promise<readonly StatusRow[]> {
-  const obstaclesIn = (rows: readonly StatusRow[]): readonly string[] => {
+  const blockersIn = (rows: readonly StatusRow[]): readonly string[] => {
     const late = rows.filter((row) => isReady(row) === false && !(all && isLostSpare(row)));
     if (late.length > 0) {
       return late.map((row) => `${row.id ?? row.endpoint}: ${noteOf(row) ?? 'no leader'}`);
@@ -58,9 +58,9 @@ export async function readyRows(
     // readiness.
     return all ? missingIn(rows) : [];
   };
-  const rows = await pollRows(target, all, waitMs, (now) => obstaclesIn(now).length === 0);
-  const obstacles = obstaclesIn(rows);
-  if (obstacles.length > 0) throw rejected('timeout', `not ready in time: ${obstacles.join('; ')}`);
+  const rows = await pollRows(target, all, waitMs, (now) => blockersIn(now).length === 0);
+  const blockers = blockersIn(rows);
+  if (blockers.length > 0) throw rejected('timeout', `not ready in time: ${blockers.join('; ')}`);
   return rows;
 }
 

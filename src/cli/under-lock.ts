@@ -4,7 +4,7 @@ import { randomUUID } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
 import { HoldfastError } from '../base/index.ts';
 import type { HeldLock, Registry, Session } from '../client/index.ts';
-import { machineMoment } from '../system/index.ts';
+import { readClocks } from '../system/index.ts';
 import { EXIT, errorLine, exitCodeOfSignal, ExitError } from './exit.ts';
 import { CommandGuard } from './guarded-command.ts';
 import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './locked-processes.ts';
@@ -71,7 +71,7 @@ export async function withGuard<T>(
   { ttl, label, signal }: { ttl: number; label: string; signal: AbortSignal },
   body: (session: Session, guard: CommandGuard) => Promise<T>,
 ): Promise<T> {
-  const openedAt = machineMoment();
+  const openedAt = readClocks();
   const session = await registry.openSession({ ttl: `${ttl}ms`, label, signal });
   try {
     const guard = await CommandGuard.start(session, openedAt);

@@ -2,7 +2,7 @@
 import { setFlagsFromString } from 'node:v8';
 
 /** Later versions lack the option, and its successor gained nothing on Node.js 24. */
-const RELEASE_TO_HASTEN = 20;
+const TUNED_NODE_VERSION = 20;
 
 /**
  * Turns off V8's pretenuring. Call it before the first request. V8 records which allocation sites
@@ -22,6 +22,6 @@ export function tuneCollector(): void {
  * threads use more than that, but the total is lower after 2,500 puts.
  */
 export function tuneCompiler(): void {
-  if (Number.parseInt(process.versions.node, 10) !== RELEASE_TO_HASTEN) return;
+  if (Number.parseInt(process.versions.node, 10) !== TUNED_NODE_VERSION) return;
   setFlagsFromString('--interrupt-budget=3000');
 }

@@ -115,7 +115,7 @@ function throughLeader(
 ): Registry {
   const { environment, settings } = options;
   const proof = token === undefined ? undefined : credentialsOf({ token });
-  const open = withLogin(openOthers(options), proof ?? { way: 'actFor', login });
+  const open = withLogin(openOthers(options), proof ?? { method: 'actFor', login });
   const link = new RetryingLink({
     endpoints,
     open,

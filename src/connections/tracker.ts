@@ -13,7 +13,7 @@ import type { TLSSocket } from 'node:tls';
 import { gauge, type Metric, type Sample } from '../metrics/index.ts';
 import { clearTimeout, machineClock, setTimeout } from '../system/index.ts';
 import { AddressGroups } from './address-groups.ts';
-import { CutLog, type Log } from './cut-log.ts';
+import { DisconnectLog, type Log } from './disconnect-log.ts';
 import type { CutCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
 import { ConnectionBudget } from './connection-budget.ts';
@@ -38,7 +38,7 @@ export class ConnectionTracker implements ConnectionOwner {
   /** Called for each connection that presents an untrusted certificate. */
   onUntrusted: ((socket: TLSSocket) => void) | undefined = undefined;
   readonly responses: ResponseScheduler;
-  readonly #log: CutLog;
+  readonly #log: DisconnectLog;
   readonly #all = new Set<TrackedConnection>();
   readonly #pending = new AddressGroups<TrackedConnection>();
   readonly #clients = new AddressGroups<TrackedConnection>();
@@ -64,7 +64,7 @@ export class ConnectionTracker implements ConnectionOwner {
       `the streams, requests and watches of all clients take over ${maxHeapBytes} bytes of heap`,
     );
     this.responses = new ResponseScheduler(this.backlog, this.heap);
-    this.#log = new CutLog(log);
+    this.#log = new DisconnectLog(log);
     const shortestMs = Math.min(clientStallMs, clientIdleMs, this.limits.handshakeTimeoutMs);
     const wantedMs = Math.max(MIN_CHECK_INTERVAL_MS, shortestMs / CHECKS_PER_DEADLINE);
     this.#intervalMs = Math.min(MAX_CHECK_INTERVAL_MS, wantedMs);

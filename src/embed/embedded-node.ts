@@ -108,7 +108,7 @@ export interface EmbeddedNode extends AsyncDisposable {
   stop(): Promise<void>;
 }
 
-export interface NodeSurroundings {
+export interface NodeContext {
   readonly leaderships: Leaderships;
   readonly tls: RenewableTls | undefined;
   readonly log: NodeLogger;
@@ -127,7 +127,7 @@ export abstract class NodeControls implements AsyncDisposable {
   #stopping: Promise<void> | undefined = undefined;
 
   /** `current` returns the current `RaftNode`, which a reinstall replaces. */
-  constructor(current: () => RaftNode, { leaderships, tls, log, connections }: NodeSurroundings) {
+  constructor(current: () => RaftNode, { leaderships, tls, log, connections }: NodeContext) {
     this.id = current().id;
     this.#current = current;
     this.#leaderships = leaderships;

@@ -21,7 +21,7 @@ const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
  * Leader-only methods whose exceptions are caught. That is safe, since they change no replicated
  * state. Uncaught, an exception would stop each new leader in turn.
  */
-const OF_LEADERS: readonly (keyof LeaderSide)[] = [
+const LEADER_METHODS: readonly (keyof LeaderSide)[] = [
   'opening',
   'reject',
   'elected',
@@ -35,7 +35,7 @@ export function guardedMachine(machine: StateMachine): StateMachine {
   const { leaderSide } = machine;
   if (leaderSide === undefined) return view;
   return Object.create(view, {
-    leaderSide: { value: guarded(leaderSide, OF_LEADERS, callGuarded) },
+    leaderSide: { value: guarded(leaderSide, LEADER_METHODS, callGuarded) },
   });
 }
 

@@ -269,7 +269,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
     const rule = `say where to listen, host:port, or give this node an address in peers${lacking}`;
     throw new HoldfastError('invalid-argument', `listen: ${rule}`);
   }
-  const peers = options.peers ?? nodeAlone(options.id, options.advertise ?? listen);
+  const peers = options.peers ?? singleNodePeers(options.id, options.advertise ?? listen);
   // Report an invalid address in `peers` only once, not again as an error of `listen`.
   const isOwn = options.listen !== undefined || addressSchema.safeParse(listen).success;
   const common = { ...others, listen: isOwn ? listen : '127.0.0.1:0', peers };
@@ -281,7 +281,7 @@ function namedOptions(what: string, options: AnyOptions): NamedOptions {
  * Returns the `peers` of a single-node cluster. It is empty if the id or address is invalid, so
  * that the mistake is not reported again as an error in `peers`.
  */
-function nodeAlone(id: string, address: string): Readonly<Record<string, string>> {
+function singleNodePeers(id: string, address: string): Readonly<Record<string, string>> {
   const isRight = nodeIdSchema.safeParse(id).success && addressSchema.safeParse(address).success;
   return isRight ? { [id]: address } : {};
 }

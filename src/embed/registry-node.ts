@@ -21,7 +21,7 @@ import { shownConfiguration } from './configuration.ts';
 import {
   NodeControls,
   type EmbeddedNode,
-  type NodeSurroundings,
+  type NodeContext,
   renewableTls,
 } from './embedded-node.ts';
 import { diagnosticsOf } from './diagnostics.ts';
@@ -29,7 +29,7 @@ import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
 import { NodeLogger, type RaftNode } from '../node/index.ts';
-import { recordDigests } from './last-digests.ts';
+import { recordDigests } from './shutdown-digests.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
@@ -209,7 +209,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
-    around: NodeSurroundings,
+    around: NodeContext,
     etcd: EtcdApiServer | undefined,
     hurry: AbortSignal | undefined,
   ) {

@@ -5,7 +5,7 @@ import {
   NodeControls,
   callOptions,
   type EmbeddedNode,
-  type NodeSurroundings,
+  type NodeContext,
   type WaitOptions,
   renewableTls,
 } from './embedded-node.ts';
@@ -146,7 +146,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     options: Options,
     resolved: ResolvedOptions,
     onHttp: HttpListener['onHttp'],
-    around: NodeSurroundings,
+    around: NodeContext,
   ) {
     const { leaderships, tls, log, connections } = around;
     const environment = options.environment ?? systemEnvironment(log);

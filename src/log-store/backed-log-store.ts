@@ -11,7 +11,7 @@ import type {
   WriteBatch,
 } from './contract.ts';
 import { closedStore, invalidArgument, writeFailure } from './errors.ts';
-import { conflictWithSnapshot, LogSummary } from './recovery.ts';
+import { conflictWithSnapshot, LogSummary } from './log-summary.ts';
 import type { StoredSnapshot } from './record-codec.ts';
 import { SnapshotCatalog } from './snapshot-catalog.ts';
 import { checkDeleteRange, checkWrite, emptyLog } from './write-check.ts';

@@ -41,7 +41,7 @@ export class BlockBackend implements LogBackend {
   #metadata: Metadata | undefined;
   #hasSnapshot = false;
   /** Whether the stored `head` record, which states where the log ends, lags behind the log. */
-  #headWaits = false;
+  #isHeadStale = false;
   #mark: AcknowledgedMark | undefined = undefined;
   /** The term of the last entry; 0 if it is not known. */
   #lastTerm = 0;
@@ -70,7 +70,7 @@ export class BlockBackend implements LogBackend {
     const metadata = this.#decoded('metadata', decodeMetadata);
     const snapshot = this.#decoded('snapshot', decodeStoredSnapshot);
     this.#log = this.#emptyLog();
-    this.#headWaits = false;
+    this.#isHeadStale = false;
     this.#lastTerm = 0;
     const head = this.#decoded('head', decodeHead);
     const mark = this.#readMark(storeId);
@@ -82,7 +82,7 @@ export class BlockBackend implements LogBackend {
     };
     await this.#medium.scanBlocks((first, bytes) => {
       if (first < (head?.first ?? 0)) this.#log.addCompacted(first, bytes);
-      else this.#takeUp(first, bytes, visitAll);
+      else this.#recoverBlock(first, bytes, visitAll);
     });
     this.#metadata = metadata;
     this.#hasSnapshot = snapshot !== undefined;
@@ -123,7 +123,7 @@ export class BlockBackend implements LogBackend {
     });
   }
 
-  #takeUp(first: number, bytes: Uint8Array, visit: (entry: Entry) => void): void {
+  #recoverBlock(first: number, bytes: Uint8Array, visit: (entry: Entry) => void): void {
     const expected = this.#log.last === undefined ? first : this.#log.last + 1;
     if (first !== expected) {
       throw corruptData('entry', `the block after it begins at ${first}`, expected);
@@ -267,11 +267,11 @@ export class BlockBackend implements LogBackend {
     const headWaits = onlyAppends && (detectsLostTail ?? headMayWait) === true;
     if (!headWaits) records.push(this.#head(bounds));
     // If this commit fails, the stored head is unknown, and `close` must not write another.
-    this.#headWaits = false;
+    this.#isHeadStale = false;
     const held = this.#held(bounds.last);
     this.#mark?.lower(held, change.truncateFrom !== undefined);
     const over = (): void => {
-      this.#headWaits = headWaits;
+      this.#isHeadStale = headWaits;
       this.#log.settle(plan);
       this.#mark?.write(held);
     };
@@ -344,7 +344,7 @@ export class BlockBackend implements LogBackend {
 
   commitSnapshot(snapshot: StoredSnapshot): void | Promise<void> {
     this.#hasSnapshot = true;
-    this.#headWaits = false;
+    this.#isHeadStale = false;
     const record: StoredRecord = { name: 'snapshot', bytes: encodeStoredSnapshot(snapshot) };
     const records = [record, this.#head(this.#log.bounds)];
     return this.#write({ records, removed: [], added: [] });
@@ -364,14 +364,14 @@ export class BlockBackend implements LogBackend {
   }
 
   async close(): Promise<void> {
-    if (this.#headWaits) await this.#tryToWriteHead();
+    if (this.#isHeadStale) await this.#tryToWriteHead();
     this.#mark?.close();
     this.#mark = undefined;
     await this.#medium.close();
   }
 
   async #writeHead(): Promise<void> {
-    this.#headWaits = false;
+    this.#isHeadStale = false;
     await this.#write({ records: [this.#head(this.#log.bounds)], removed: [], added: [] });
   }
 

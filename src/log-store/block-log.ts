@@ -128,12 +128,12 @@ export class BlockLog {
   /** Bytes written since compacted blocks were last removed. */
   #writtenBytes = 0;
   readonly #readBlock: (first: number) => Uint8Array;
-  readonly #mostCleared: number | undefined;
+  readonly #maxCleared: number | undefined;
 
-  /** `readBlock` must throw for a missing block. `mostCleared` is `BlockMedium.mostCleared`. */
+  /** `readBlock` must throw for a missing block. `maxCleared` is `BlockMedium.maxCleared`. */
   constructor(readBlock: (first: number) => Uint8Array, mostCleared: number | undefined) {
     this.#readBlock = readBlock;
-    this.#mostCleared = mostCleared;
+    this.#maxCleared = mostCleared;
   }
 
   /** Adds a stored block. Blocks must be added in order. */
@@ -204,7 +204,7 @@ export class BlockLog {
     // before the log's first entry, and an empty log has none.
     const cleared = isEmpty
       ? this.#oldestCompacted(keptFrom, Infinity, Infinity)
-      : this.#oldestCompacted(keptFrom, this.#clearable(added), this.#mostCleared ?? Infinity);
+      : this.#oldestCompacted(keptFrom, this.#clearable(added), this.#maxCleared ?? Infinity);
     if (cleared.length > 0) removed.push(rangeOf(cleared));
     const bounds = this.#boundsAfter(keptFrom, keptTo, added);
     return { removed, cleared: cleared.length, keptFrom, keptTo, added, bounds };
@@ -232,7 +232,7 @@ export class BlockLog {
 
   /** How many bytes of compacted blocks may be removed together with a write of `added`. */
   #clearable(added: readonly Block[]): number {
-    if (this.#mostCleared !== undefined) return Infinity;
+    if (this.#maxCleared !== undefined) return Infinity;
     const due = CLEARED_PER_BYTE * (this.#writtenBytes + sizeOfAll(added));
     return due < CLEARED_BYTES ? 0 : due;
   }

@@ -17,7 +17,7 @@ const { setTimeout } = globalThis;
 const NUMBER = /^\d+$/;
 /** The bytes of a deleted file that are freed in one step, which takes a few ms. */
 const FREED_AT_ONCE_BYTES = 8 * 1024 * 1024;
-const REST_MS = 20;
+const PAUSE_MS = 20;
 
 /** Implements the snapshot methods of `BlockMedium`. */
 export class SnapshotFiles {
@@ -111,7 +111,7 @@ async function free(file: FileHandle): Promise<void> {
     while (size > FREED_AT_ONCE_BYTES) {
       size -= FREED_AT_ONCE_BYTES;
       await file.truncate(size);
-      await new Promise((resolve) => setTimeout(resolve, REST_MS).unref());
+      await new Promise((resolve) => setTimeout(resolve, PAUSE_MS).unref());
     }
   } finally {
     await file.close();

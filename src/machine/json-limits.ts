@@ -46,14 +46,14 @@ export function checkJsonLimits(
     else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
       parts += 1;
       depth += 1;
-      if (depth > maxDepth) throw beyond(what, `is nested deeper than ${maxDepth} levels`);
+      if (depth > maxDepth) throw limitError(what, `is nested deeper than ${maxDepth} levels`);
     }
   }
   if (parts <= MAX_JSON_PARTS) return parts;
   const others = partsBefore > 0 ? ', with those before it in its transaction' : '';
-  throw beyond(what, `has more than ${MAX_JSON_PARTS} objects, arrays and properties${others}`);
+  throw limitError(what, `has more than ${MAX_JSON_PARTS} objects, arrays and properties${others}`);
 }
 
-function beyond(what: string, why: string): HoldfastError {
+function limitError(what: string, why: string): HoldfastError {
   return new HoldfastError('invalid-value', `${what} ${why}`);
 }

@@ -6,7 +6,7 @@ import { HoldfastError } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
 import type { EffectLimits, LocalMachine } from '../embed/index.ts';
 import type { EffectFailure, ListedEffect } from './effects/effect.ts';
-import { handleForThread, handlingOver, type Handling } from './effects/handler-thread.ts';
+import { handleForThread, remoteHandling, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { DefinedHostedMachine } from './hosted-machine.ts';
@@ -66,7 +66,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
    * On the node's Worker thread: forwards the effects to a handler at the other end of the port.
    */
   forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void> {
-    return this.#handle(handlingOver(port, limits));
+    return this.#handle(remoteHandling(port, limits));
   }
 
   async #handle(handling: Handling<E>): Promise<void> {

@@ -306,7 +306,7 @@ export class Engine {
     this.raft.applied(index);
     this.saver.serveRequests();
     this.delay.onSettled(this.proposals.takeSettled());
-    this.proposals.tidy();
+    this.proposals.dropFinished();
     this.reads.applied(index);
     this.leaderSide.tick();
     this.context.options.onApplied?.(index);

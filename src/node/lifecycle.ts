@@ -70,7 +70,7 @@ export class Lifecycle {
   #engine: Engine | undefined;
   #mainLoop: MainLoop | undefined;
   #fatal: HoldfastError | undefined;
-  #sitsOut: string | undefined;
+  #campaignBlocker: string | undefined;
   /** Set when a peer reports that this store is out of date. */
   #outdatedBy: OutdatedBy | undefined;
 
@@ -151,15 +151,16 @@ export class Lifecycle {
     return this.#fatal ?? new HoldfastError('stopped', `node ${id} is not running`);
   }
 
-  /** Why this node must not lead, as given to `sitOut`; undefined if it may. */
-  get sitsOut(): string | undefined {
-    return this.#sitsOut;
+  /** Why this node must not lead, as given to `suspendCampaigns`; undefined if it may. */
+  get campaignBlocker(): string | undefined {
+    return this.#campaignBlocker;
   }
 
-  sitOut(reason: string | undefined): void {
+  suspendCampaigns(reason: string | undefined): void {
     const engine = this.#engine;
-    if (this.#phase !== 'running' || engine === undefined || reason === this.#sitsOut) return;
-    this.#sitsOut = reason;
+    if (this.#phase !== 'running' || engine === undefined || reason === this.#campaignBlocker)
+      return;
+    this.#campaignBlocker = reason;
     this.#runtime.post(() => {
       if (reason === undefined) engine.permit.allow('operator');
       else engine.permit.forbid('operator');
@@ -212,7 +213,7 @@ export class Lifecycle {
     }
     recovered = await withFirstTerm(this.#options.store, recovered);
     this.#checkStillStarting();
-    this.#takePart(recovered, isNew);
+    this.#startEngine(recovered, isNew);
     if (!seeksCluster) await transport.start(this.#handlers());
     this.#checkStillStarting();
     this.#peers!.announce();
@@ -240,9 +241,9 @@ export class Lifecycle {
       const self = {
         storeId: this.#storeId,
         seed,
-        mayFound: isNew,
+        mayBootstrap: isNew,
         agreed: storedAgreement(recovered.metadata),
-        connectAnew: () => this.#options.transport.identityChanged(),
+        reconnect: () => this.#options.transport.identityChanged(),
       };
       this.#bootstrap = new Bootstrap(this.#options, self, resolve);
       this.#peers!.announce();
@@ -277,7 +278,7 @@ export class Lifecycle {
     });
   }
 
-  #takePart(recovered: RecoveredLog, isNew: boolean): void {
+  #startEngine(recovered: RecoveredLog, isNew: boolean): void {
     const { stateMachine, environment, notes } = this.#options;
     const peers = this.#peers!;
     const { snapshot } = recovered;
@@ -365,7 +366,7 @@ export class Lifecycle {
       arriving: (peer) => {
         if (peers.isOfThisCluster(peer)) this.#mainLoop?.arriving(peer);
       },
-      transferred: (way, id, bytes) => this.instruments[way].add(id, bytes),
+      transferred: (direction, id, bytes) => this.instruments[direction].add(id, bytes),
       peerLost: (id) => {
         peers.lost(id);
         this.#bootstrap?.peerLost(id);

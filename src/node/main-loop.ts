@@ -15,17 +15,17 @@ export interface MainLoopHooks {
   readonly leaderChanged: () => void;
 }
 
-const LEADER_REST_MS = 80;
+const LEADER_SLEEP_MS = 80;
 /**
  * The longest sleep of a follower. With the default settings it exceeds the heartbeat interval, and
  * each heartbeat postpones the timer. So an idle follower runs half as many iterations.
  */
-const FOLLOWER_REST_MS = 120;
+const FOLLOWER_SLEEP_MS = 120;
 /**
  * A follower sleeps at most this fraction of the election timeout, so that stalls are detected when
  * that timeout is short.
  */
-const FOLLOWER_REST_SHARE = 0.3;
+const FOLLOWER_SLEEP_SHARE = 0.3;
 
 interface Arrival {
   readonly message: PeerMessage;
@@ -92,16 +92,16 @@ export class MainLoop {
     const { raft, context, leaderSide } = this.#engine;
     const { tickMs } = context.runtime.settings;
     if (this.#hasWaiting()) return this.#tickedAt + tickMs;
-    const restMs = Math.min(this.#longestRestMs(), leaderSide.restMs);
-    const mostTicks = Math.max(1, Math.floor(restMs / tickMs));
-    return this.#tickedAt + Math.min(raft.ticksUntilDue, mostTicks) * tickMs;
+    const restMs = Math.min(this.#maxSleepMs(), leaderSide.idleMs);
+    const maxTicks = Math.max(1, Math.floor(restMs / tickMs));
+    return this.#tickedAt + Math.min(raft.ticksUntilDue, maxTicks) * tickMs;
   }
 
-  #longestRestMs(): number {
+  #maxSleepMs(): number {
     const { raft, context } = this.#engine;
-    if (raft.role !== 'follower') return LEADER_REST_MS;
-    const shareMs = FOLLOWER_REST_SHARE * context.runtime.settings.electionTimeoutMs;
-    return Math.max(LEADER_REST_MS, Math.min(FOLLOWER_REST_MS, shareMs));
+    if (raft.role !== 'follower') return LEADER_SLEEP_MS;
+    const shareMs = FOLLOWER_SLEEP_SHARE * context.runtime.settings.electionTimeoutMs;
+    return Math.max(LEADER_SLEEP_MS, Math.min(FOLLOWER_SLEEP_MS, shareMs));
   }
 
   #hasWaiting(): boolean {
@@ -112,23 +112,23 @@ export class MainLoop {
   run(): void {
     const now = this.#engine.context.runtime.environment.now();
     // Ticks come first: a lease may only be trusted once all elapsed time is counted.
-    this.#passTime(now);
+    this.#advanceTicks(now);
     this.#scheduler.runCompletions();
-    this.#hearPeers();
+    this.#drainInbox();
     this.#submitCalls(now);
-    this.#carryOutAndApply();
+    this.#handleOutputAndApply();
     this.#failCallsIfRemoved();
     this.#engine.calls.forwardReceiver.flush();
     this.#engine.context.options.transport.flush();
     this.#runChecks();
   }
 
-  #carryOutAndApply(): void {
+  #handleOutputAndApply(): void {
     const { raft, applier, reads, leaderSide, calls } = this.#engine;
     const before = applier.index;
     let unfinished: boolean;
     do {
-      this.#carryOut();
+      this.#drainOutput();
       // Applying may take long, so flush the queued messages first.
       if (applier.hasWork) this.#engine.context.options.transport.flush();
       unfinished = applier.run();
@@ -136,24 +136,24 @@ export class MainLoop {
       else if (leaderSide.isActive) reads.confirmed();
       // Applying may have made a command due, which is proposed and written in this iteration.
     } while (!unfinished && raft.hasOutput());
-    if (unfinished) this.#carryOut();
+    if (unfinished) this.#drainOutput();
     // Committed entries no longer count against `maxUncommittedBytes`, so queued commands may fit
     // now.
     const hasCapacity = calls.queues.propose.length > 0 && applier.index > before;
     if (unfinished || hasCapacity) this.#scheduler.schedule();
   }
 
-  #passTime(now: number): void {
+  #advanceTicks(now: number): void {
     const { raft, context } = this.#engine;
     const { tickMs, electionTimeoutMs } = context.runtime.settings;
     const due = Math.floor((now - this.#tickedAt) / tickMs);
     if (due <= 0) return;
     this.#tickedAt += due * tickMs;
-    const hasStalled = due > this.#longestRestMs() / tickMs + 1;
+    const hasStalled = due > this.#maxSleepMs() / tickMs + 1;
     // Cap the ticks made up after a stall: this many already expire every lease and timeout.
-    const mostTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
-    for (let i = Math.min(due, mostTicks); i > 0; i--) {
-      if (hasStalled) this.#excuseSilence();
+    const maxTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
+    for (let i = Math.min(due, maxTicks); i > 0; i--) {
+      if (hasStalled) this.#markPeersAlive();
       raft.tick();
     }
     for (const part of this.#engine.parts) part.tick?.(now);
@@ -174,15 +174,15 @@ export class MainLoop {
    * Treats all connected peers as just heard. Their messages may be waiting in the sockets of this
    * stalled process, so a stall must not count as their silence. It still counts against leases.
    */
-  #excuseSilence(): void {
+  #markPeersAlive(): void {
     const { peers, raft } = this.#engine;
     for (const { id } of peers.all()) raft.peerSending(id);
   }
 
-  #hearPeers(): void {
+  #drainInbox(): void {
     const arrivals = this.#inbox;
     this.#inbox = [];
-    for (const { message, peer } of arrivals) this.#hear(message, peer);
+    for (const { message, peer } of arrivals) this.#handleMessage(message, peer);
     const lost = this.#lostPeers;
     this.#lostPeers = [];
     for (const id of lost) {
@@ -193,7 +193,7 @@ export class MainLoop {
     if (lost.length > 0) this.#engine.peers.announce();
   }
 
-  #hear(message: PeerMessage, peer: PeerIdentity): void {
+  #handleMessage(message: PeerMessage, peer: PeerIdentity): void {
     const { raft, clock, peers, calls, comparisons } = this.#engine;
     const { received } = this.#engine.context.runtime.instruments;
     received.add(message.type);
@@ -247,7 +247,7 @@ export class MainLoop {
     reads.submit(now, applier.isReadable ? applier.index : undefined);
   }
 
-  #carryOut(): void {
+  #drainOutput(): void {
     const { raft, applier } = this.#engine;
     while (raft.hasOutput()) {
       this.#perform(raft.takeOutput());

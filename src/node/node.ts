@@ -250,8 +250,8 @@ class HoldfastNode implements RaftNode {
     });
   }
 
-  sitOut(reason: string | undefined): void {
-    this.#lifecycle.sitOut(reason);
+  suspendCampaigns(reason: string | undefined): void {
+    this.#lifecycle.suspendCampaigns(reason);
   }
 
   metrics(): readonly Metric[] {
@@ -278,14 +278,14 @@ class HoldfastNode implements RaftNode {
     const blockedLoop = engine.context.runtime.stalls?.recent;
     const missing = engine.missingMembers.missing ?? engine.missingMembers.fault;
     const fault = leader === undefined ? engine.ownMembership.fault : undefined;
-    const trouble =
-      this.#lifecycle.sitsOut ?? unhealthy ?? engine.catchUp.restoring ?? fault?.reason;
+    const warning =
+      this.#lifecycle.campaignBlocker ?? unhealthy ?? engine.catchUp.restoring ?? fault?.reason;
     const takesPart = phase === 'running' && isMember && leader !== undefined;
     return {
       id,
       ...(missing === undefined ? {} : { missing }),
       ...(fault?.code === 'removed-node' ? { removed: true } : {}),
-      ready: takesPart && trouble === undefined && catchUp === undefined,
+      ready: takesPart && warning === undefined && catchUp === undefined,
       address,
       storeId,
       store: store.kind,
@@ -303,7 +303,7 @@ class HoldfastNode implements RaftNode {
       clusterId: engine.peers.clusterId,
       membership,
       transferTo: raft.transferTo,
-      unhealthy: trouble,
+      unhealthy: warning,
       pendingCommands: engine.calls.pendingCommands,
       level: engine.level.status(),
       ...(slowDisk === undefined ? {} : { slowDisk }),

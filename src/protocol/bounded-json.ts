@@ -57,13 +57,13 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
     if (byte === QUOTE) {
       at = endOfJsonString(bytes, at);
     } else if (byte === OPEN_ARRAY || byte === OPEN_OBJECT) {
-      if (members.push(0) > maxDepth) throw beyond(`nested over ${maxDepth} deep`);
+      if (members.push(0) > maxDepth) throw limitError(`nested over ${maxDepth} deep`);
       values += 1;
     } else if (byte === CLOSE_ARRAY || byte === CLOSE_OBJECT) {
       members.pop();
     } else if (byte === COLON) {
       const count = (members.pop() ?? 0) + 1;
-      if (count > MAX_MEMBERS) throw beyond(`with an object of over ${MAX_MEMBERS} members`);
+      if (count > MAX_MEMBERS) throw limitError(`with an object of over ${MAX_MEMBERS} members`);
       members.push(count);
     } else if (byte === COMMA) {
       values += 1;
@@ -74,12 +74,12 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
       // Count numbers too, which bounds invalid JSON that has many numbers without commas.
       values = Math.max(values, ++scalars);
     }
-    if (values > maxValues) throw beyond(`with over ${maxValues} values`);
+    if (values > maxValues) throw limitError(`with over ${maxValues} values`);
   }
   return quotes;
 }
 
-function beyond(bound: string): MalformedBytesError {
+function limitError(bound: string): MalformedBytesError {
   return new MalformedBytesError(`JSON ${bound}`);
 }
 
@@ -87,7 +87,7 @@ function endOfNumber(bytes: Buffer, start: number): number {
   let end = start + 1;
   while (end < bytes.length && IN_NUMBER.has(bytes[end]!)) {
     if (++end - start <= MAX_NUMBER_BYTES) continue;
-    throw beyond(`with a number of over ${MAX_NUMBER_BYTES} digits`);
+    throw limitError(`with a number of over ${MAX_NUMBER_BYTES} digits`);
   }
   return end;
 }

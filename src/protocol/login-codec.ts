@@ -10,7 +10,7 @@ export type LoginStep =
   /** The response is a challenge. `name` is the user's name, or the id of the token. */
   | {
       readonly type: 'begin';
-      readonly way: SecretType;
+      readonly method: SecretType;
       readonly name: string;
       readonly nonce: Uint8Array;
     }
@@ -29,7 +29,7 @@ export type LoginResponse =
     }
   | { readonly type: 'accepted'; readonly proof: Uint8Array };
 
-const WAYS: readonly SecretType[] = ['password', 'token'];
+const LOGIN_METHODS: readonly SecretType[] = ['password', 'token'];
 const BEGIN = 1;
 const PROVE = 2;
 const ACT_FOR = 3;
@@ -39,7 +39,7 @@ const ACCEPTED = 2;
 export function writeLoginStep(writer: ByteWriter, step: LoginStep): void {
   if (step.type === 'prove') writer.u8(PROVE).bytes(step.proof);
   else if (step.type === 'actFor') writer.u8(ACT_FOR).varint(step.login);
-  else writer.u8(BEGIN).u8(WAYS.indexOf(step.way)).text(step.name).bytes(step.nonce);
+  else writer.u8(BEGIN).u8(LOGIN_METHODS.indexOf(step.method)).text(step.name).bytes(step.nonce);
 }
 
 /** Reads a login step. Returns undefined for a step or secret type added by a later release. */
@@ -47,9 +47,9 @@ export function readLoginStep(reader: ByteReader): LoginStep | undefined {
   const type = reader.u8();
   if (type === PROVE) return { type: 'prove', proof: reader.bytes() };
   if (type === ACT_FOR) return { type: 'actFor', login: reader.varint() };
-  const way = type === BEGIN ? WAYS[reader.u8()] : undefined;
-  if (way === undefined) return undefined;
-  return { type: 'begin', way, name: reader.text(), nonce: reader.bytes() };
+  const method = type === BEGIN ? LOGIN_METHODS[reader.u8()] : undefined;
+  if (method === undefined) return undefined;
+  return { type: 'begin', method, name: reader.text(), nonce: reader.bytes() };
 }
 
 export function encodeLoginResponse(response: LoginResponse): Uint8Array {

@@ -45,7 +45,7 @@ export interface RaftOptions extends TickSettings {
    * Converts the cluster-wide `Membership.electionTimeoutMs` to tick settings, which then override
    * the `TickSettings` of these options.
    */
-  readonly pacesOf?: (electionTimeoutMs: number) => TickSettings;
+  readonly tickSettingsOf?: (electionTimeoutMs: number) => TickSettings;
   /**
    * Whether the store has been used before. A restarted node withholds its vote for an election
    * timeout, except from the target of a transfer. Default: false. It must be correct if lease

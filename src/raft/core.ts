@@ -274,8 +274,9 @@ export class Core {
     const before = this.options.electionTicks;
     const { electionTimeoutMs } = this.membership;
     const given = this.#givenOptions;
-    const paces = electionTimeoutMs === undefined ? {} : given.pacesOf?.(electionTimeoutMs);
-    this.options = { ...given, ...paces };
+    const tickSettings =
+      electionTimeoutMs === undefined ? {} : given.tickSettingsOf?.(electionTimeoutMs);
+    this.options = { ...given, ...tickSettings };
     const { electionTicks } = this.options;
     if (electionTicks === before) return;
     this.#drawElectionTimeout();

@@ -174,13 +174,13 @@ const senders: { readonly [T in Message['type']]: 'leader' | 'askedMember' | 'an
  * Whether the message's term is the sender's current term. A pre-vote request, and its grant, carry
  * the next term instead.
  */
-function isInItsTerm(message: Message): boolean {
+function carriesSenderTerm(message: Message): boolean {
   if (message.type === 'preVoteRequest') return false;
   return message.type !== 'preVoteResponse' || !message.granted;
 }
 
 /** Whether a vote request would disrupt a live leader, and must be ignored (thesis 4.2.3). */
-function disturbs(core: Core, message: Message): boolean {
+function isDisruptive(core: Core, message: Message): boolean {
   return message.type === 'voteRequest' && !message.transfer && core.hasLiveLeader;
 }
 
@@ -191,8 +191,8 @@ export function receive(core: Core, message: Message): string | undefined {
   if (sender === 'askedMember' && !isMember(core.membership, message.from)) {
     return 'comes from a node that is no member';
   }
-  if (message.term > core.term && isInItsTerm(message)) {
-    if (disturbs(core, message)) return 'asks for a vote while a leader is at work';
+  if (message.term > core.term && carriesSenderTerm(message)) {
+    if (isDisruptive(core, message)) return 'asks for a vote while a leader is at work';
     becomeFollower(core, message.term, sender === 'leader' ? message.from : undefined);
   }
   if (message.term < core.term) {

@@ -5,7 +5,7 @@ import { startLeading } from './leading.ts';
 import { voteOutcome } from './quorum.ts';
 import type { CandidateRole, PreCandidateRole } from './roles.ts';
 import { becomeCandidate, becomeFollower, becomePreCandidate } from './transitions.ts';
-import { isBehind, leadsInstead, noteIfNeeded, yields } from './yielding.ts';
+import { isBehind, outranksLaggingCandidate, noteIfNeeded, yields } from './yielding.ts';
 import type {
   NodeId,
   PreVoteRequest,
@@ -117,7 +117,7 @@ export function handlePreVoteRequest(core: Core, message: PreVoteRequest): void 
 function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   const { log, role } = core;
   if (message.lastTerm !== log.lastTerm || message.lastIndex !== log.lastIndex) return false;
-  if (leadsInstead(core, message)) return true;
+  if (outranksLaggingCandidate(core, message)) return true;
   const isOutranked = isBehind(core) && message.behind !== true;
   return role.type === 'preCandidate' && !isOutranked && core.id < message.from;
 }

@@ -12,7 +12,7 @@ import { snapshotIndexOf, statusOf } from './status.ts';
 import type { LogIndex, Message, NodeId, Role, Term } from './types.ts';
 
 /** A copy of the state at one check. The object is reused, since checks are frequent. */
-class Moment {
+class ObservedState {
   role: Role = 'follower';
   term: Term = NO_TERM;
   votedFor: NodeId | undefined = undefined;
@@ -27,7 +27,7 @@ class Moment {
   readonly followers: Progress[] = [];
   readonly matches: LogIndex[] = [];
 
-  look(core: Core): void {
+  capture(core: Core): void {
     const { role, log } = core;
     this.role = role.type;
     this.term = core.term;
@@ -39,10 +39,10 @@ class Moment {
     this.lastTerm = log.lastTerm;
     this.snapshotIndex = snapshotIndexOf(core);
     this.leaderRole = role.type === 'leader' ? role : undefined;
-    this.#lookAtFollowers();
+    this.#captureFollowers();
   }
 
-  #lookAtFollowers(): void {
+  #captureFollowers(): void {
     let count = 0;
     if (this.leaderRole !== undefined) {
       for (const progress of this.leaderRole.progress.values()) {
@@ -74,16 +74,16 @@ function effectsOnRole({ role }: Core): readonly unknown[] {
 
 export class InvariantChecker {
   readonly #core: Core;
-  readonly #hold: Hold;
-  #before = new Moment();
-  #now = new Moment();
+  readonly #assert: Assert;
+  #before = new ObservedState();
+  #now = new ObservedState();
 
   constructor(core: Core) {
     this.#core = core;
-    this.#hold = (condition, message) => {
+    this.#assert = (condition, message) => {
       if (!condition) invariant(condition, message, statusOf(core));
     };
-    this.#before.look(core);
+    this.#before.capture(core);
     this.check();
   }
 
@@ -97,65 +97,65 @@ export class InvariantChecker {
     if (message.term >= this.#core.term || isRejection) return undefined;
     const before = effectsOfMessages(this.#core);
     const rule = `${message.type} of an earlier term changes nothing`;
-    return () => this.#hold(effectsOfMessages(this.#core) === before, rule);
+    return () => this.#assert(effectsOfMessages(this.#core) === before, rule);
   }
 
   check(): void {
     const [core, before, now] = [this.#core, this.#before, this.#now];
-    checkLog(core, this.#hold);
-    checkRole(core, this.#hold);
-    now.look(core);
-    checkSince(core, before, now, this.#hold);
+    checkLog(core, this.#assert);
+    checkRole(core, this.#assert);
+    now.capture(core);
+    checkSince(core, before, now, this.#assert);
     this.#before = now;
     this.#now = before;
   }
 }
 
-type Hold = (condition: boolean, message: string) => void;
+type Assert = (condition: boolean, message: string) => void;
 
-function checkLog(core: Core, hold: Hold): void {
+function checkLog(core: Core, assert: Assert): void {
   const { log, memberships } = core;
-  hold(core.appliedIndex <= core.commitIndex, 'only what is committed is applied');
-  hold(core.commitIndex <= log.lastIndex, 'the commit index is in the log');
-  hold(log.persistedIndex <= log.lastIndex, 'only what is in the log is durable');
-  hold(log.firstIndex <= log.lastIndex + 1, 'the log begins at or before its end');
-  hold(log.firstIndex <= (core.snapshot?.index ?? 0) + 1, 'a snapshot covers what was compacted');
-  hold(core.appliedIndex <= log.persistedIndex, 'only what is durable here is applied');
-  hold(log.memoryFirst <= log.persistedIndex + 1, 'what is not durable is in memory');
-  hold(log.lastTerm <= core.term, 'no entry is of a later term than the node');
-  hold(log.termAt(core.commitIndex) !== undefined, 'the term at the commit index is known');
-  hold(memberships.index <= log.lastIndex, 'the membership in force is in the log');
+  assert(core.appliedIndex <= core.commitIndex, 'only what is committed is applied');
+  assert(core.commitIndex <= log.lastIndex, 'the commit index is in the log');
+  assert(log.persistedIndex <= log.lastIndex, 'only what is in the log is durable');
+  assert(log.firstIndex <= log.lastIndex + 1, 'the log begins at or before its end');
+  assert(log.firstIndex <= (core.snapshot?.index ?? 0) + 1, 'a snapshot covers what was compacted');
+  assert(core.appliedIndex <= log.persistedIndex, 'only what is durable here is applied');
+  assert(log.memoryFirst <= log.persistedIndex + 1, 'what is not durable is in memory');
+  assert(log.lastTerm <= core.term, 'no entry is of a later term than the node');
+  assert(log.termAt(core.commitIndex) !== undefined, 'the term at the commit index is known');
+  assert(memberships.index <= log.lastIndex, 'the membership in force is in the log');
 }
 
-function checkRole(core: Core, hold: Hold): void {
+function checkRole(core: Core, assert: Assert): void {
   const { role } = core;
   switch (role.type) {
     case 'follower':
-      hold(role.leader !== core.id, 'nobody follows itself');
+      assert(role.leader !== core.id, 'nobody follows itself');
       return;
     case 'preCandidate':
     case 'candidate':
-      hold(core.campaignAllowed, 'campaigns only where it is allowed');
-      hold(
+      assert(core.campaignAllowed, 'campaigns only where it is allowed');
+      assert(
         role.type === 'preCandidate' || core.votedFor === core.id,
         'a candidate votes for itself',
       );
       return;
     case 'leader':
-      checkLeader(core, role, hold);
+      checkLeader(core, role, assert);
       return;
   }
 }
 
-function checkLeader(core: Core, role: LeaderRole, hold: Hold): void {
+function checkLeader(core: Core, role: LeaderRole, assert: Assert): void {
   const { log, membership } = core;
-  hold(core.votedFor === core.id, 'a leader voted for itself');
-  hold(log.lastTerm === core.term, 'a leader has an entry of its term');
-  hold(
+  assert(core.votedFor === core.id, 'a leader voted for itself');
+  assert(log.lastTerm === core.term, 'a leader has an entry of its term');
+  assert(
     role.termStart < log.firstIndex || log.termAt(role.termStart) === core.term,
     'the term starts with an entry of its own',
   );
-  hold(
+  assert(
     isVoter(membership, core.id) || core.memberships.index > core.commitIndex || role.retiring,
     'a leader is a voter until its removal is committed',
   );
@@ -163,53 +163,53 @@ function checkLeader(core: Core, role: LeaderRole, hold: Hold): void {
   for (let i = Math.max(core.commitIndex, role.termStart) + 1; i <= log.lastIndex; i++) {
     uncommitted += log.entryInMemory(logIndex(i))!.data.length;
   }
-  hold(role.uncommittedBytes === uncommitted, 'uncommitted bytes are those of the entries');
+  assert(role.uncommittedBytes === uncommitted, 'uncommitted bytes are those of the entries');
   for (const [id, progress] of role.progress) {
-    hold(id !== core.id && isMember(membership, id), 'progress is kept of the other members');
-    hold(progress.match <= log.lastIndex, 'nobody holds more than the leader');
-    hold(progress.match < progress.next, 'what is held is not sent again');
-    hold(progress.next <= log.lastIndex + 1, 'nothing is sent that is not there');
-    hold(
+    assert(id !== core.id && isMember(membership, id), 'progress is kept of the other members');
+    assert(progress.match <= log.lastIndex, 'nobody holds more than the leader');
+    assert(progress.match < progress.next, 'what is held is not sent again');
+    assert(progress.next <= log.lastIndex + 1, 'nothing is sent that is not there');
+    assert(
       progress.state.type === 'replicate' || progress.inflight.messages === 0,
       'only a pipeline has messages in flight',
     );
-    hold(
+    assert(
       progress.inflight.messages > 0 || progress.inflight.bytes === 0,
       'no bytes are in flight without a message',
     );
   }
-  hold(
+  assert(
     role.progress.size ===
       Object.keys(membership.members).length - (isMember(membership, core.id) ? 1 : 0),
     'every other member is tracked',
   );
 }
 
-function checkSince(core: Core, before: Moment, now: Moment, hold: Hold): void {
+function checkSince(core: Core, before: ObservedState, now: ObservedState, assert: Assert): void {
   const { log } = core;
-  hold(now.term >= before.term, 'terms never fall');
-  hold(
+  assert(now.term >= before.term, 'terms never fall');
+  assert(
     now.term > before.term || before.votedFor === undefined || now.votedFor === before.votedFor,
     'one vote a term',
   );
-  hold(now.commitIndex >= before.commitIndex, 'the commit index never falls');
-  hold(now.appliedIndex >= before.appliedIndex, 'nothing is applied twice');
-  hold(now.snapshotIndex >= before.snapshotIndex, 'snapshots are never replaced by older ones');
+  assert(now.commitIndex >= before.commitIndex, 'the commit index never falls');
+  assert(now.appliedIndex >= before.appliedIndex, 'nothing is applied twice');
+  assert(now.snapshotIndex >= before.snapshotIndex, 'snapshots are never replaced by older ones');
   const commitTerm = log.termAt(before.commitIndex);
-  hold(commitTerm === undefined || commitTerm === before.commitTerm, 'what is committed stays');
+  assert(commitTerm === undefined || commitTerm === before.commitTerm, 'what is committed stays');
   if (before.leaderRole === undefined || before.leaderRole !== now.leaderRole) {
-    hold(
+    assert(
       now.role !== 'leader' || before.role === 'candidate' || before.role === 'leader',
       'a leader was a candidate',
     );
     return;
   }
-  hold(now.term === before.term, 'a leader stays in its term');
-  hold(
+  assert(now.term === before.term, 'a leader stays in its term');
+  assert(
     now.lastIndex >= before.lastIndex && log.termAt(before.lastIndex) === before.lastTerm,
     'a leader only appends (section 5.3)',
   );
   before.followers.forEach((progress, i) => {
-    hold(progress.match >= before.matches[i]!, 'what a follower holds it keeps');
+    assert(progress.match >= before.matches[i]!, 'what a follower holds it keeps');
   });
 }

@@ -57,7 +57,7 @@ export function startLeading(core: Core): void {
  * Returns the latest tick such that a quorum has been heard from in it or later. Both a response
  * and a partly received message count.
  */
-function quorumSignTick(core: Core, role: LeaderRole): number {
+function quorumContactTick(core: Core, role: LeaderRole): number {
   const { voters, outgoing } = core.membership;
   return quorumValue(voters, outgoing, (id) => {
     const progress = role.progress.get(id);
@@ -71,7 +71,7 @@ function quorumSignTick(core: Core, role: LeaderRole): number {
  * may have been elected (thesis 6.2).
  */
 function hasQuorumContact(core: Core, role: LeaderRole): boolean {
-  return core.tickCount - quorumSignTick(core, role) < core.options.electionTicks;
+  return core.tickCount - quorumContactTick(core, role) < core.options.electionTicks;
 }
 
 export function tickLeader(core: Core, role: LeaderRole): void {
@@ -96,7 +96,7 @@ export function leaderTicksUntilDue(core: Core, role: LeaderRole): number {
   for (const { state } of role.progress.values()) if (state.type === 'snapshot') return 1;
   const { electionTicks, heartbeatTicks } = core.options;
   const untilHeartbeat = role.lastHeartbeatTick + heartbeatTicks - core.tickCount;
-  const untilContactLost = quorumSignTick(core, role) + electionTicks - core.tickCount;
+  const untilContactLost = quorumContactTick(core, role) + electionTicks - core.tickCount;
   return Math.max(1, Math.min(untilHeartbeat, untilContactLost));
 }
 
@@ -109,9 +109,9 @@ function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   if (state.type !== 'snapshot') return;
   const { electionTicks, heartbeatTicks } = core.options;
   const elapsed = core.tickCount - state.stepTick;
-  const isLate = state.step === 'waiting' && elapsed >= state.patience * electionTicks;
+  const isLate = state.step === 'waiting' && elapsed >= state.backoff * electionTicks;
   if (!isLate && (state.step !== 'resting' || elapsed < heartbeatTicks)) return;
-  if (isLate) state.patience = Math.min(2 * state.patience, MAX_RESEND_BACKOFF);
+  if (isLate) state.backoff = Math.min(2 * state.backoff, MAX_RESEND_BACKOFF);
   state.step = 'idle';
   role.replicationDue = true;
 }

@@ -41,7 +41,8 @@ function rejectionOf(
 ): Rejection | undefined {
   const { membership } = core;
   if (role.transfer !== undefined) return 'transferring';
-  if (isRaiseAlone(membership, target)) return isUnsettled(core) ? 'changeInProgress' : undefined;
+  if (isVersionChangeOnly(membership, target))
+    return isUnsettled(core) ? 'changeInProgress' : undefined;
   if (changeInProgress(core, role)) return 'changeInProgress';
   if (target.voters.length === 0) return 'noVoters';
   if (!isWellFormed(target) || replacesVotersDisk(membership, target)) return 'invalid';
@@ -72,7 +73,7 @@ function isUnsettled(core: Core): boolean {
  * member. All quorums stay the same, so such a change need not wait for an entry of this term to
  * commit, and may be the first entry after an election.
  */
-function isRaiseAlone(current: Membership, target: MembershipTarget): boolean {
+function isVersionChangeOnly(current: Membership, target: MembershipTarget): boolean {
   return !isJoint(current) && raisesVersions(current, target) && sameMembers(current, target);
 }
 

@@ -7,16 +7,16 @@ import { waitForCommit } from './yielding.ts';
  * After this many election timeouts without a complete message, partial messages are ignored: a
  * peer whose messages never complete counts as dead.
  */
-const PATIENCE_TIMEOUTS = 10;
+const MAX_PARTIAL_TIMEOUTS = 10;
 
 /**
  * Records that part of a message from this peer has arrived. A follower postpones its campaign, and
  * a leader postpones stepping down. This is safe: votes, leases and reads depend on complete
  * messages only, so other nodes can still elect a leader at any time.
  */
-export function heardPart(core: Core, from: NodeId): void {
+export function notePartialMessage(core: Core, from: NodeId): void {
   const { role, tickCount, options } = core;
-  const longestTicks = PATIENCE_TIMEOUTS * options.electionTicks;
+  const longestTicks = MAX_PARTIAL_TIMEOUTS * options.electionTicks;
   if (role.type === 'leader') {
     const progress = role.progress.get(from);
     if (progress === undefined || tickCount - progress.lastReplyTick >= longestTicks) return;

@@ -6,7 +6,7 @@ import { invariant } from '../base/index.ts';
 import { logIndex } from './entry.ts';
 import type { LogIndex, Metadata, PersistToken } from './types.ts';
 
-interface WriteUnderWay {
+interface InflightWrite {
   readonly token: PersistToken;
   readonly metadata: Metadata | undefined;
   /** The last index that this write makes durable. A later truncation lowers it. */
@@ -21,7 +21,7 @@ interface LogTrim {
 
 export class PersistTracker {
   #lastToken = 0;
-  readonly #underWay: WriteUnderWay[] = [];
+  readonly #inflight: InflightWrite[] = [];
   /** The last index included in an issued write. Invariant: at most the log's last index. */
   #issuedIndex: LogIndex;
   /** The last index known to be durable. Invariant: at most `#issuedIndex`. */
@@ -48,7 +48,7 @@ export class PersistTracker {
 
   /** Whether no write is in flight. */
   get idle(): boolean {
-    return this.#underWay.length === 0;
+    return this.#inflight.length === 0;
   }
 
   /**
@@ -65,7 +65,7 @@ export class PersistTracker {
     this.#persistedIndex = logIndex(Math.min(this.#persistedIndex, last));
     // Lower the index of each write in flight. Otherwise its completion would mark the new entries
     // that reuse the truncated indexes as durable (the ABA problem).
-    for (const write of this.#underWay) write.covers = logIndex(Math.min(write.covers, last));
+    for (const write of this.#inflight) write.covers = logIndex(Math.min(write.covers, last));
   }
 
   compactThrough(index: LogIndex): void {
@@ -89,7 +89,7 @@ export class PersistTracker {
   /** Issues the token of the next write, which makes the log durable through `lastIndex`. */
   issue(metadata: Metadata | undefined, lastIndex: LogIndex): LogTrim & { token: PersistToken } {
     const token = ++this.#lastToken as PersistToken;
-    this.#underWay.push({ token, metadata, covers: lastIndex });
+    this.#inflight.push({ token, metadata, covers: lastIndex });
     this.#issuedIndex = lastIndex;
     const trim = { token, truncateFrom: this.#truncateFrom, compactThrough: this.#compactThrough };
     this.#truncateFrom = undefined;
@@ -101,8 +101,8 @@ export class PersistTracker {
   complete(token: PersistToken): Metadata | undefined {
     invariant(token <= this.#lastToken, 'completion of a write never issued', { token });
     let metadata: Metadata | undefined;
-    while (this.#underWay.length > 0 && this.#underWay[0]!.token <= token) {
-      const write = this.#underWay.shift()!;
+    while (this.#inflight.length > 0 && this.#inflight[0]!.token <= token) {
+      const write = this.#inflight.shift()!;
       this.#persistedIndex = logIndex(Math.max(this.#persistedIndex, write.covers));
       metadata = write.metadata ?? metadata;
     }

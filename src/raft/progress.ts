@@ -39,7 +39,7 @@ export interface SnapshotState {
    * How long to wait for the response to a chunk, in election timeouts. Doubles on each expiry,
    * since the link may be slow.
    */
-  patience: number;
+  backoff: number;
 }
 export type ProgressState = ProbeState | ReplicateState | SnapshotState;
 
@@ -55,7 +55,7 @@ export class Progress {
   readonly inflight: InflightWindow;
   /** The tick of the follower's last response in this term. */
   lastReplyTick: number;
-  /** The last tick in which part of an incomplete message arrived; see `heardPart`. */
+  /** The last tick in which part of an incomplete message arrived; see `notePartialMessage`. */
   lastPartTick: number = -Infinity;
   /** The tick in which `match` last advanced, or an append was sent while none was in flight. */
   lastAdvanceTick: number;
@@ -115,7 +115,7 @@ export class Progress {
   }
 
   becomeSnapshot(snapshot: SnapshotMeta, tick: number): void {
-    const state = { snapshot, offset: 0, step: 'idle', stepTick: tick, patience: 1 } as const;
+    const state = { snapshot, offset: 0, step: 'idle', stepTick: tick, backoff: 1 } as const;
     this.state = { type: 'snapshot', ...state };
     this.inflight.reset();
   }

@@ -8,7 +8,7 @@ import { InvariantChecker } from './invariants.ts';
 import { appendMark, propose } from './leader-log.ts';
 import { giveUpLeadership } from './leading.ts';
 import { changeMembership } from './membership-changes.ts';
-import { heardPart } from './patience.ts';
+import { notePartialMessage } from './patience.ts';
 import { leaseReadIndex, requestRead } from './reads.ts';
 import { flushLeader, handleFollowerFetch, handleUnreachable } from './replication.ts';
 import {
@@ -302,7 +302,7 @@ export class Raft {
 
   /** Reports that part of a long message from this peer has arrived, so the peer is alive. */
   peerSending(id: NodeId): void {
-    heardPart(this.#core, id);
+    notePartialMessage(this.#core, id);
   }
 
   /** Reports that the connection to this peer is lost, along with the messages in flight. */

@@ -112,7 +112,7 @@ export function beginReadRound(core: Core, role: LeaderRole): void {
  * enough for a quorum. Returns undefined if all must get it: during joint consensus, or if too few
  * have responded recently.
  */
-export function askedFirst(core: Core, role: LeaderRole): readonly NodeId[] | undefined {
+export function preferredFollowers(core: Core, role: LeaderRole): readonly NodeId[] | undefined {
   const { voters, outgoing } = core.membership;
   if (outgoing.length > 0) return undefined;
   const needed = majority(voters.length) - (voters.includes(core.id) ? 1 : 0);
@@ -209,9 +209,9 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
   if (!termHasCommitted(core, role)) return undefined;
   const { voters, outgoing } = core.membership;
   const sentTick = quorumValue(voters, outgoing, (id) =>
-    id === core.id ? core.tickCount : promisedTick(core, role, id),
+    id === core.id ? core.tickCount : promiseStartTick(core, role, id),
   );
-  const leaseTicks = leastPromise(core) - core.options.leaseMarginTicks;
+  const leaseTicks = minPromiseTicks(core) - core.options.leaseMarginTicks;
   return core.tickCount - sentTick < leaseTicks ? core.commitIndex : undefined;
 }
 
@@ -221,7 +221,7 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
  * acknowledgements count only once the leader's membership is durable there: an older membership
  * could have a shorter timeout, and let it vote earlier, now or after a restart.
  */
-function promisedTick({ memberships }: Core, role: LeaderRole, id: NodeId): number {
+function promiseStartTick({ memberships }: Core, role: LeaderRole, id: NodeId): number {
   const progress = role.progress.get(id);
   if (progress === undefined) return -Infinity;
   // A follower that matches through `termStart` has no later entries from other leaders, and so no
@@ -234,7 +234,7 @@ function promisedTick({ memberships }: Core, role: LeaderRole, id: NodeId): numb
  * Returns the fewest ticks for which any voter withholds its vote. A voter's first tick may come
  * right after the leader's message, so that tick is not counted.
  */
-function leastPromise(core: Core): number {
+function minPromiseTicks(core: Core): number {
   const { electionTimeoutMs } = core.membership;
   return electionTimeoutMs === undefined ? shortestPromise(core) : core.options.electionTicks - 1;
 }

@@ -5,7 +5,7 @@ import type { Core } from './core.ts';
 import type { EntryBatch } from './entry.ts';
 import { NO_INDEX, batchOf, logIndex } from './entry.ts';
 import type { Progress } from './progress.ts';
-import { askedFirst, beginReadRound, noteReply } from './reads.ts';
+import { preferredFollowers, beginReadRound, noteReply } from './reads.ts';
 import type { LeaderRole } from './roles.ts';
 import { requestSnapshotChunk, startSnapshot } from './snapshot-sending.ts';
 import { giveUpLeadership } from './leading.ts';
@@ -35,7 +35,7 @@ interface SharedBatch {
 export function flushLeader(core: Core, role: LeaderRole): void {
   beginReadRound(core, role);
   if (role.announceRoundTo !== 'nobody') {
-    const first = role.announceRoundTo === 'majority' ? askedFirst(core, role) : undefined;
+    const first = role.announceRoundTo === 'majority' ? preferredFollowers(core, role) : undefined;
     role.announceRoundTo = 'nobody';
     if (first === undefined) role.responseOrder.sentToAll(role.rounds.round);
     for (const [id, progress] of role.progress) {
@@ -166,14 +166,14 @@ export function handleFollowerFetch(
     (entry, i) => entry.index === request.from + i && core.log.matches(entry.index, entry.term),
   );
   if (isCurrent && entries.length > 0)
-    sendAppend(core, role, id, progress, toppedUp(core, entries));
+    sendAppend(core, role, id, progress, extendFromMemory(core, entries));
 }
 
 /**
  * Extends fetched entries with the following ones from memory, up to `maxAppendBytes`. A probing
  * leader sends one append per round trip, so each append should be full.
  */
-function toppedUp(core: Core, fetched: readonly Entry[]): EntryBatch {
+function extendFromMemory(core: Core, fetched: readonly Entry[]): EntryBatch {
   const { log, options } = core;
   const batch = batchOf(fetched);
   const next = logIndex(fetched[fetched.length - 1]!.index + 1);
@@ -263,7 +263,7 @@ export function handleHeartbeatResponse(
       role.replicationDue = true;
       return;
     case 'replicate':
-      nudge(core, role, message.from, progress);
+      probeIfStalled(core, role, message.from, progress);
       if (progress.match < core.log.lastIndex) role.replicationDue = true;
       return;
     case 'snapshot':
@@ -276,7 +276,7 @@ export function handleHeartbeatResponse(
  * Sends an empty append when acknowledgements are overdue. The follower's response shows whether
  * the appends in flight arrived or were lost.
  */
-function nudge(core: Core, role: LeaderRole, to: NodeId, progress: Progress): void {
+function probeIfStalled(core: Core, role: LeaderRole, to: NodeId, progress: Progress): void {
   if (!progress.stalled(core.tickCount, core.options.heartbeatTicks)) return;
   progress.lastAdvanceTick = core.tickCount;
   sendEmpty(core, role, to, progress);

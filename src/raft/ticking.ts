@@ -30,12 +30,12 @@ export function tick(core: Core): void {
   if (!isAlone(core)) {
     if (core.electionElapsed < core.electionTimeout || isBoundByFormerSettings(core)) return;
     if (yields(core)) {
-      waitOn(core);
+      timeOutWithoutCampaign(core);
       return;
     }
   }
   if (core.mayCampaign) startPreVote(core);
-  else waitOn(core);
+  else timeOutWithoutCampaign(core);
 }
 
 /** Returns the ticks until a tick has an effect: see `Raft.ticksUntilDue`. */
@@ -70,7 +70,7 @@ function isOnlyVoter({ id, membership }: Core): boolean {
  * forgets its leader: it may be partitioned or removed, and its clients must learn that it has no
  * leader.
  */
-function waitOn(core: Core): void {
+function timeOutWithoutCampaign(core: Core): void {
   core.resetElectionTimer();
   if (core.role.type === 'follower') becomeFollower(core, core.term, undefined);
 }

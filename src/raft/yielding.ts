@@ -75,7 +75,7 @@ export function lacksEntries(core: Core): boolean {
   return role.ticksWithoutCommit < COMMIT_WAIT_TIMEOUTS * options.electionTicks || isBehind(core);
 }
 
-function othersMayLead({ sinceLeader, options }: Core): boolean {
+function hadRecentLeader({ sinceLeader, options }: Core): boolean {
   return sinceLeader < YIELDING_TIMEOUTS * options.electionTicks;
 }
 
@@ -84,15 +84,15 @@ function othersMayLead({ sinceLeader, options }: Core): boolean {
  * no node has heard from a leader. All nodes then lag, and none yields.
  */
 export function yields(core: Core): boolean {
-  return core.hasFollowed && !core.isNeeded && othersMayLead(core) && isBehind(core);
+  return core.hasFollowed && !core.isNeeded && hadRecentLeader(core) && isBehind(core);
 }
 
 /**
  * Whether this node rejects a pre-vote because the sender's state machine lags, while its own does
  * not and it can campaign itself.
  */
-export function leadsInstead(core: Core, { behind }: PreVoteRequest): boolean {
-  return behind === true && !isBehind(core) && core.mayCampaign && othersMayLead(core);
+export function outranksLaggingCandidate(core: Core, { behind }: PreVoteRequest): boolean {
+  return behind === true && !isBehind(core) && core.mayCampaign && hadRecentLeader(core);
 }
 
 /**

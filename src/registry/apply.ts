@@ -48,7 +48,7 @@ import { NO_SESSION } from './schema/basics.ts';
  * How many compacted changes are freed before each command while much garbage is waiting. It is
  * more than one command makes under the default limits, so that cleanup catches up.
  */
-const CLEANED_WHEN_SHORT = 4096;
+const URGENT_CLEANUP_BATCH = 4096;
 
 /**
  * Applies one command. It first cleans up some compacted history, then removes the keys that have
@@ -67,13 +67,13 @@ export function beginCommand(
   // Time is stored in whole ms, because it is encoded as a varint. It never decreases.
   store.time = Math.max(store.time, Math.floor(time));
   store.index = index;
-  compaction.clean(state.budget.hasMuchGarbage ? CLEANED_WHEN_SHORT : undefined);
-  if (state.dueEntry === undefined) return carryOut(state, decoded, index);
+  compaction.clean(state.budget.hasMuchGarbage ? URGENT_CLEANUP_BATCH : undefined);
+  if (state.dueEntry === undefined) return runCommand(state, decoded, index);
   const command = 'code' in decoded ? undefined : decoded.command;
-  return after(expireDue(state, command, fireOrSkipTimer), () => carryOut(state, decoded, index));
+  return after(expireDue(state, command, fireOrSkipTimer), () => runCommand(state, decoded, index));
 }
 
-function carryOut(state: RegistryState, decoded: ParsedCommand, index: number): Progress {
+function runCommand(state: RegistryState, decoded: ParsedCommand, index: number): Progress {
   const result = 'code' in decoded ? decoded : admit(state, decoded, index);
   if (result.type !== 'unfinished') return limitHistory(state, result);
   return after(result.steps, (done) => limitHistory(state, done));

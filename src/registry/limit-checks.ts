@@ -74,9 +74,9 @@ export function checkKey(key: ByteString, rules: KeyRules): RegistryError | unde
 export function checkKnownKey(
   key: ByteString,
   rules: KeyRules,
-  isThere: boolean,
+  exists: boolean,
 ): RegistryError | undefined {
-  return isThere ? checkUnreserved(key, rules) : checkKey(key, rules);
+  return exists ? checkUnreserved(key, rules) : checkKey(key, rules);
 }
 
 function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryError | undefined {

@@ -31,7 +31,7 @@ const SPARE_SHARE = 0.7;
 
 interface MeasuredState {
   readonly store: { readonly memory: StateMemory };
-  readonly heapBesideStore: number;
+  readonly heapOutsideStore: number;
 }
 
 export class MemoryBudget {
@@ -50,7 +50,7 @@ export class MemoryBudget {
     const { limit } = this;
     if (limit === undefined) return Infinity;
     const { live, history, resultBytes } = this.#state.store.memory;
-    const heap = live.heapBytes + history.heapBytes + resultBytes + this.#state.heapBesideStore;
+    const heap = live.heapBytes + history.heapBytes + resultBytes + this.#state.heapOutsideStore;
     const total = heap + live.valueBytes + history.valueBytes;
     return Math.min(share * limit.heapBytes - heap, share * limit.totalBytes - total);
   }

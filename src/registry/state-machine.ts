@@ -25,7 +25,7 @@ import { beginningAt } from './snapshot/seed.ts';
 import { drain, SnapshotReader } from './snapshot/snapshot-reader.ts';
 import { OpenSnapshots } from './snapshot/open-snapshots.ts';
 import { toAsyncIterable, writeInPlace, writeSnapshot } from './snapshot/snapshot-writer.ts';
-import type { LoginEnds } from './store/login-ends.ts';
+import type { LoginExpiryDates } from './store/login-expiry-dates.ts';
 import type { LeaderDates } from './store/leader-dates.ts';
 import { ResultPool } from './result-pool.ts';
 import type { LimitedUse } from './store/quota-tallies.ts';
@@ -48,7 +48,7 @@ import { NO_SESSION, type ByteString, type Revision, type SessionId } from './sc
 /** Bytes that a hash tree hashes in one slice. */
 const TREE_SLICE_BYTES = 128 * 1024;
 /** The number of changes that each call of `freeMemory` cleans up. */
-const CLEANED_TOGETHER = 1024;
+const CLEANUP_BATCH = 1024;
 
 /**
  * The locking registry as a deterministic state machine. It structurally matches the node's
@@ -86,7 +86,7 @@ export class RegistryStateMachine {
     hosted.observer = observer;
     this.#state = new RegistryState(INITIAL_LIMITS, undefined, undefined, undefined, hosted);
     this.#taken = this.#state.store.revision;
-    this.#keepUntaken(this.#state);
+    this.#pinUnreadEvents(this.#state);
     this.leaderSide = new RegistryLeaderSide(() => this.#state, limits);
     this.#entries = new EntryApplier(this.#state, this.#pool, this.leaderSide.leases);
   }
@@ -95,7 +95,7 @@ export class RegistryStateMachine {
    * Pins history until `takeEvents` has returned it, so that a watch that keeps up misses no event.
    * `historyRevisions` and the memory limit still bound the pinned history.
    */
-  #keepUntaken(state: RegistryState): void {
+  #pinUnreadEvents(state: RegistryState): void {
     const kept = (): Revision =>
       state.budget.hasMuchGarbage
         ? state.store.revision
@@ -147,7 +147,7 @@ export class RegistryStateMachine {
 
   /** Frees some compacted history. Commands do so too, but there may be none to apply. */
   freeMemory(): void {
-    if (this.isWhole) this.#state.compaction.clean(CLEANED_TOGETHER);
+    if (this.isWhole) this.#state.compaction.clean(CLEANUP_BATCH);
   }
 
   /** The approximate memory that the state takes; see `StateMachine.memory`. */
@@ -222,7 +222,7 @@ export class RegistryStateMachine {
   }
 
   /** The wall-clock dates at which logins expire. */
-  get loginEnds(): Pick<LoginEnds, 'dateOf' | 'sorted'> {
+  get loginEnds(): Pick<LoginExpiryDates, 'dateOf' | 'sorted'> {
     return this.#state.loginEnds;
   }
 
@@ -492,7 +492,7 @@ export class RegistryStateMachine {
     this.#entries = new EntryApplier(state, this.#pool, this.leaderSide.leases);
     state.tree.onWork = this.#treeListener;
     this.#taken = state.store.revision;
-    this.#keepUntaken(state);
+    this.#pinUnreadEvents(state);
     this.leaderSide.deposed();
     this.onPlaceDecided(this.#placeListener);
     this.#placeListener(undefined);

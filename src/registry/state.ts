@@ -5,7 +5,7 @@ import type { RegistryContext } from './node-contract.ts';
 import { Compaction } from './store/compaction.ts';
 import { EndedSessions } from './store/ended-sessions.ts';
 import { HashTree } from './hash-tree/hash-tree.ts';
-import { LoginEnds } from './store/login-ends.ts';
+import { LoginExpiryDates } from './store/login-expiry-dates.ts';
 import type { KeyEntry } from './store/key-version.ts';
 import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { LeaderDates } from './store/leader-dates.ts';
@@ -50,7 +50,7 @@ export class RegistryState {
   readonly tree: HashTree;
   /** Recently ended sessions, as this replica saw them. Not part of the replicated state. */
   readonly ended: EndedSessions = new EndedSessions();
-  readonly loginEnds: LoginEnds = new LoginEnds(this);
+  readonly loginEnds: LoginExpiryDates = new LoginExpiryDates(this);
   clock: WallClock = UNDATED;
   /** State machines of users. */
   readonly machines: HostedMachines;
@@ -140,14 +140,14 @@ export class RegistryState {
 
   /** The approximate memory that the state takes; see `StateMachine.memory`. */
   get memory(): { readonly heapBytes: number; readonly valueBytes: number } {
-    const { store, heapBesideStore } = this;
+    const { store, heapOutsideStore: heapBesideStore } = this;
     if (heapBesideStore === 0) return store.memory;
     const { heapBytes, valueBytes } = store.memory;
     return { heapBytes: heapBytes + heapBesideStore, valueBytes };
   }
 
   /** The heap that machines and permissions take. It depends on the state alone. */
-  get heapBesideStore(): number {
+  get heapOutsideStore(): number {
     const { machines, rights } = this;
     return machines.heapBytes + (rights.at === 0 ? 0 : HEAP_PER_BYTE * rights.bytes);
   }

@@ -29,7 +29,7 @@ export interface BootstrapView {
 }
 
 /** Returns what prevents a bootstrap, in human-readable form; undefined if nothing does. */
-export function bootstrapObstacle(view: BootstrapView): string | undefined {
+export function bootstrapBlocker(view: BootstrapView): string | undefined {
   const { id, address, discovered, neighbors, nowMs } = view;
   const responses = neighbors.flatMap(({ result }) => (result && 'id' in result ? [result] : []));
   const members = responses.filter(({ hasCluster }) => hasCluster);

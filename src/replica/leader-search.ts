@@ -22,7 +22,7 @@ const DIAL_MS = 1_000;
 const MEMBERS_FIRST_MS = 2_000;
 const DISCOVER_MS = 1_000;
 /** A leader looks this often for other clusters among the discovered addresses. */
-const LOOK_AROUND_MS = 10_000;
+const FOREIGN_SCAN_MS = 10_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 /**
  * A discovered address counts as listed for this long, since a name service may return only a few
@@ -80,11 +80,11 @@ export class Search {
   /**
    * On the leader: polls the discovered addresses that send it no offers, to detect other clusters.
    */
-  lookAround(replicas: readonly string[]): void {
+  scanForOtherClusters(replicas: readonly string[]): void {
     this.leader = undefined;
     this.#ledAtMs = this.#host.environment.now();
-    this.#discover(LOOK_AROUND_MS);
-    this.#askEach(({ address }) => !replicas.includes(address), LOOK_AROUND_MS);
+    this.#discover(FOREIGN_SCAN_MS);
+    this.#askEach(({ address }) => !replicas.includes(address), FOREIGN_SCAN_MS);
     this.neighbors.forgetSilent(this.#ledAtMs);
   }
 

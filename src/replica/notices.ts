@@ -2,8 +2,8 @@
 import type { Environment, LogLevel } from '../node/index.ts';
 
 /** Warnings wait this long, since an ordinary start or hand-over takes less. */
-const PATIENCE_MS = 8_000;
-const HAND_OVER_PATIENCE_MS = 3_000;
+const WARN_AFTER_MS = 8_000;
+const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;
 const REPEAT_MS = 600_000;
 /** Another cluster is reported for this long after it was last seen. */
@@ -33,13 +33,13 @@ export class Notices {
   }
 
   waits(reason: string, forMs: number): void {
-    if (forMs < PATIENCE_MS) return;
+    if (forMs < WARN_AFTER_MS) return;
     const line = `not ready after ${seconds(forMs)}: ${reason}`;
     this.#log('waits', WAITS_AGAIN_MS, 'warn', line);
   }
 
   handsOver(passedMs: number, forMs: number): void {
-    if (passedMs < HAND_OVER_PATIENCE_MS) return;
+    if (passedMs < HAND_OVER_WARN_MS) return;
     const line = `stopping: waits up to ${seconds(forMs)} (handOver) for a successor`;
     this.#log('handsOver', Infinity, 'warn', line);
   }

@@ -8,7 +8,7 @@ import { HoldfastError, messageOf } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
-import { bootstrapObstacle, SETTLE_MS } from './bootstrap-rule.ts';
+import { bootstrapBlocker, SETTLE_MS } from './bootstrap-rule.ts';
 import type { ReplicaHost, ReplicaSettings } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
@@ -23,7 +23,7 @@ const QUICK_OFFER_MS = 100;
  */
 const LATE_SHARE = 0.75;
 /** A replica that holds no data waits this long for the leader to learn that it leaves. */
-const FAREWELL_MS = 1_000;
+const LEAVE_NOTICE_MS = 1_000;
 /**
  * A replica that is not ready, and got no data, gives up on its cluster after this long without a
  * response from the leader.
@@ -57,7 +57,7 @@ export class Replica {
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
   /** Since when nothing has prevented a bootstrap. */
-  #unopposedSinceMs = Infinity;
+  #unblockedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
   #cancelTimer: () => void = () => undefined;
   #isOver = false;
@@ -128,7 +128,7 @@ export class Replica {
       return { id, address, hasCluster: false, clusterId, known: neighbors.known(nowMs) };
     }
     const response = { id, address, hasCluster: true, clusterId };
-    if (!this.#met(offer)) return { ...response, known: [] };
+    if (!this.#recordPeer(offer)) return { ...response, known: [] };
     const known = this.#memberAddresses().map((member) => ({ address: member, silentMs: 0 }));
     return { ...response, known, placement: this.#slot.raft?.autopilot?.place(offer) };
   }
@@ -159,7 +159,7 @@ export class Replica {
   }
 
   /** Records where another replica runs. Returns false if it belongs to another cluster. */
-  #met({ id, address, clusterId }: Pick<Offer, 'id' | 'address' | 'clusterId'>): boolean {
+  #recordPeer({ id, address, clusterId }: Pick<Offer, 'id' | 'address' | 'clusterId'>): boolean {
     const own = this.clusterId;
     if (own === '' || clusterId === '') return true;
     if (clusterId === own) this.#slot.raft?.autopilot?.peerAt(id, address);
@@ -202,7 +202,7 @@ export class Replica {
       if (leader !== undefined) this.#search.leader = leader;
       this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
     } else {
-      this.#search.lookAround((own?.replicas() ?? []).map(({ address }) => address));
+      this.#search.scanForOtherClusters((own?.replicas() ?? []).map(({ address }) => address));
       this.#placed(placement, this.clusterId);
     }
     if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
@@ -219,7 +219,7 @@ export class Replica {
 
   #responded(response: OfferResponse): boolean {
     const { placement, clusterId } = response;
-    if (this.#isOver || !this.#met(response) || placement === undefined) return false;
+    if (this.#isOver || !this.#recordPeer(response) || placement === undefined) return false;
     this.#placed(placement, clusterId);
     return true;
   }
@@ -278,7 +278,7 @@ export class Replica {
     const nowMs = this.#host.environment.now();
     const hasLeader = isLeader || this.#search.leader !== undefined;
     if (this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
-    if (hasLeader || this.#hasCluster) this.#unopposedSinceMs = Infinity;
+    if (hasLeader || this.#hasCluster) this.#unblockedSinceMs = Infinity;
     else this.#bootstrapIfAlone(nowMs);
     if (!hasLeader && this.#hasCluster) {
       this.#waitsFor = 'no leader of its cluster responds: a majority of the voters must run';
@@ -294,11 +294,11 @@ export class Replica {
     const { discovered, neighbors } = this.#search;
     const mayCreate = (environment.date?.() ?? 0) < createUntil;
     const view = { id, address, mayCreate, discovered, neighbors: neighbors.all(), nowMs };
-    const obstacle = bootstrapObstacle(view);
+    const blocker = bootstrapBlocker(view);
     this.#placement = undefined;
-    this.#waitsFor = obstacle ?? 'it is about to bootstrap a cluster';
-    this.#unopposedSinceMs = obstacle ? Infinity : Math.min(this.#unopposedSinceMs, nowMs);
-    if (nowMs - this.#unopposedSinceMs < SETTLE_MS) return;
+    this.#waitsFor = blocker ?? 'it is about to bootstrap a cluster';
+    this.#unblockedSinceMs = blocker ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
+    if (nowMs - this.#unblockedSinceMs < SETTLE_MS) return;
     this.#placedAtMs = nowMs;
     this.#slot.start({ type: 'bootstrap' });
   }
@@ -306,7 +306,7 @@ export class Replica {
   #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {
     const passedMs = this.#host.environment.now() - sinceMs;
     const { hasData } = this.#slot;
-    const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? FAREWELL_MS : 0);
+    const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? LEAVE_NOTICE_MS : 0);
     if (passedMs < limitMs && !this.#hasFixedLeader) {
       if (hasData) this.#notices.handsOver(passedMs, forMs);
       return;

@@ -161,7 +161,7 @@ export class RegistryService {
       },
       named: (client, login) => users.named(client, login),
       watches: (range, client) => options.audit?.watches(range, client),
-      unheard: (open, response, client) => options.audit?.ended(open, response, client),
+      undelivered: (open, response, client) => options.audit?.ended(open, response, client),
       query: (request, login) => {
         const response = options.registry.queryInSteps(request, login);
         options.node.clock.read(options.environment.now());

@@ -4,7 +4,7 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from './timers.t
 /** The longest delay that Node's timers support. Longer delays take several timers. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
 /** While alarms are set, the clock is polled at this interval, to detect a suspend. */
-const LOOK_MS = 100;
+const POLL_INTERVAL_MS = 100;
 /** A gap between two polls above this many ms means that the machine or the process was paused. */
 const LONG_GAP_MS = 1_000;
 
@@ -22,9 +22,12 @@ export class Alarms {
   readonly #clock: Pick<MachineClock, 'now' | 'leaptAtMs'>;
   readonly #pending = new Set<Alarm>();
   readonly #listeners = new Set<() => void>();
-  #lookout: NodeJS.Timeout | undefined = undefined;
-  #lookedAtMs = 0;
-  /** The last stall of the event loop, detected by a poll that was more than `LOOK_MS` late. */
+  #pollTimer: NodeJS.Timeout | undefined = undefined;
+  #polledAtMs = 0;
+  /**
+   * The last stall of the event loop, detected by a poll that was more than `POLL_INTERVAL_MS`
+   * late.
+   */
   #stall = { endMs: -Infinity, lengthMs: 0 };
 
   constructor(clock: Pick<MachineClock, 'now' | 'leaptAtMs'>) {
@@ -48,9 +51,9 @@ export class Alarms {
       callback();
     };
     const alarm: Alarm = { dueMs, timer: setTimeout(check, wholeDelay(delayMs)), check };
-    if (delayMs > LOOK_MS) {
+    if (delayMs > POLL_INTERVAL_MS) {
       this.#pending.add(alarm);
-      this.#lookOut();
+      this.#schedulePoll();
     }
     return () => {
       clearTimeout(alarm.timer);
@@ -64,7 +67,7 @@ export class Alarms {
    */
   readonly onWake = (listener: () => void): (() => void) => {
     this.#listeners.add(listener);
-    this.#lookOut();
+    this.#schedulePoll();
     return () => this.#listeners.delete(listener);
   };
 
@@ -73,34 +76,34 @@ export class Alarms {
    * otherwise 0. Stalls are measured only while an alarm or a listener is registered.
    */
   readonly stallSince = (sinceMs: number): number => {
-    if (this.#lookout !== undefined) this.#noteStall(this.#clock.now());
+    if (this.#pollTimer !== undefined) this.#noteStall(this.#clock.now());
     return this.#stall.endMs > sinceMs ? this.#stall.lengthMs : 0;
   };
 
   #noteStall(nowMs: number): void {
-    const lengthMs = nowMs - this.#lookedAtMs - LOOK_MS;
-    if (lengthMs > LOOK_MS) this.#stall = { endMs: nowMs, lengthMs };
+    const lengthMs = nowMs - this.#polledAtMs - POLL_INTERVAL_MS;
+    if (lengthMs > POLL_INTERVAL_MS) this.#stall = { endMs: nowMs, lengthMs };
   }
 
-  #lookOut(): void {
-    if (this.#lookout !== undefined) return;
-    this.#lookedAtMs = this.#clock.now();
+  #schedulePoll(): void {
+    if (this.#pollTimer !== undefined) return;
+    this.#polledAtMs = this.#clock.now();
     // The poll must not keep the process alive.
-    this.#lookout = setInterval(() => this.#look(), LOOK_MS).unref();
+    this.#pollTimer = setInterval(() => this.#poll(), POLL_INTERVAL_MS).unref();
   }
 
   /** Polls the clock. After a suspend, alarms that are due fire at once. */
-  #look(): void {
+  #poll(): void {
     const nowMs = this.#clock.now();
-    const lastMs = this.#lookedAtMs;
+    const lastMs = this.#polledAtMs;
     this.#noteStall(nowMs);
-    this.#lookedAtMs = nowMs;
+    this.#polledAtMs = nowMs;
     if (this.#pending.size === 0 && this.#listeners.size === 0) {
-      clearInterval(this.#lookout);
-      this.#lookout = undefined;
+      clearInterval(this.#pollTimer);
+      this.#pollTimer = undefined;
     }
-    const hasStoodStill = nowMs - lastMs > LONG_GAP_MS || this.#clock.leaptAtMs > lastMs;
-    if (!hasStoodStill) return;
+    const wasPaused = nowMs - lastMs > LONG_GAP_MS || this.#clock.leaptAtMs > lastMs;
+    if (!wasPaused) return;
     for (const alarm of this.#pending) {
       if (alarm.dueMs > nowMs) continue;
       clearTimeout(alarm.timer);

@@ -3,7 +3,7 @@ export { addAbortListener, checkOnRead, removeAbortListener } from './abort.ts';
 export { Alarms, alarms, MAX_TIMER_MS } from './alarms.ts';
 export { callGuarded, publishGuarded, unawaited } from './callbacks.ts';
 export { type ClockSources, MachineClock, machineClock } from './machine-clock.ts';
-export { elapsedMs, machineMoment, type MachineMoment } from './machine-moment.ts';
+export { elapsedMs, readClocks, type ClockReading } from './clock-reading.ts';
 export { processMemory, usedHeapBytes, type ProcessMemory } from './process-memory.ts';
 export {
   clearTimeout,

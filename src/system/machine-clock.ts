@@ -1,5 +1,5 @@
 import { performance } from 'node:perf_hooks';
-import { readUptimeMs } from './machine-moment.ts';
+import { readUptimeMs } from './clock-reading.ts';
 import { dateNow } from './timers.ts';
 
 /** The clocks that a `MachineClock` reads, all in ms. */
@@ -23,13 +23,13 @@ const UPTIME_MS = 100;
  * The shortest suspend that is detected. A smaller jump may be due to the resolution of the uptime
  * (10 ms on Linux, 16 ms on Windows).
  */
-const LEAST_SLEEP_MS = 50;
+const MIN_SLEEP_MS = 50;
 /** A wall clock jump above this triggers a reading of the uptime, which takes 30 µs. */
 const SUSPICIOUS_MS = 20;
 /** The smallest jump of only the wall clock or only the uptime that sets `leaptAtMs`. */
-const LEAST_LEAP_MS = 1_000;
+const MIN_JUMP_MS = 1_000;
 /** Readings of several clocks count as simultaneous if they are at most this far apart. */
-const TOGETHER_MS = 1;
+const SIMULTANEOUS_MS = 1;
 const ATTEMPTS = 5;
 
 /**
@@ -90,12 +90,12 @@ export class MachineClock {
     const uptimeStepMs = uptimeMs - this.#asleepMs - before.uptimeMs;
     const wallStepMs = wallMs - before.wallMs;
     const sleptMs = Math.min(uptimeStepMs, wallStepMs);
-    const hasSlept = sleptMs >= LEAST_SLEEP_MS;
+    const hasSlept = sleptMs >= MIN_SLEEP_MS;
     if (hasSlept) this.#asleepMs += sleptMs;
     const aloneMs = Math.max(uptimeStepMs, wallStepMs) - (hasSlept ? sleptMs : 0);
-    if (aloneMs >= LEAST_LEAP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
+    if (aloneMs >= MIN_JUMP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
     // Keep the old uptime offset after a small step, so that rounding errors do not accumulate.
-    const isSameUptime = Math.abs(uptimeStepMs) < LEAST_SLEEP_MS;
+    const isSameUptime = Math.abs(uptimeStepMs) < MIN_SLEEP_MS;
     this.#ahead = { uptimeMs: isSameUptime ? before.uptimeMs : uptimeMs - this.#asleepMs, wallMs };
   }
 
@@ -113,7 +113,7 @@ export class MachineClock {
       const afterMs = monotonic();
       uptimeMs = Math.max(uptimeMs, uptimeNowMs - afterMs);
       wallMs = Math.max(wallMs, wallNowMs - afterMs);
-      if (afterMs - beforeMs <= TOGETHER_MS) break;
+      if (afterMs - beforeMs <= SIMULTANEOUS_MS) break;
     }
     return { uptimeMs, wallMs };
   }

@@ -8,7 +8,7 @@ import { HoldfastError, printable } from '../base/index.ts';
 import { warnOnce } from './warnings.ts';
 
 /** A path that was probably not meant literally. */
-export interface DoubtfulPath {
+export interface SuspectPath {
   /** For messages, such as `'~/data' begins with ~`. */
   readonly description: string;
   /** The path as a shell would have expanded it; undefined if that is unknown. */
@@ -55,7 +55,7 @@ function valueOf(reference: string): string | undefined {
  * Describes the shell syntax in a path, and the path probably meant. Returns undefined for an
  * ordinary path.
  */
-export function doubtAbout(path: string): DoubtfulPath | undefined {
+export function findShellSyntax(path: string): SuspectPath | undefined {
   const causes = new Set<string>();
   let isKnown = true;
   let meant = path;
@@ -71,12 +71,12 @@ export function doubtAbout(path: string): DoubtfulPath | undefined {
   return {
     description: `'${printable(path)}' ${[...causes].join(' and ')}`,
     meant: isKnown && meant !== '' ? meant : undefined,
-    isLiteral: existsSync(oddPartOf(path)),
+    isLiteral: existsSync(suspectPrefixOf(path)),
   };
 }
 
 /** The path up to the end of its last part that a rule matches. */
-function oddPartOf(path: string): string {
+function suspectPrefixOf(path: string): string {
   const matches = RULES.flatMap(({ pattern }) => [...path.matchAll(pattern)]);
   const end = Math.max(...matches.map((match) => match.index + match[0].length));
   const rest = path.slice(end).search(/[/\\]/);
@@ -91,9 +91,9 @@ function oddPartOf(path: string): string {
  * exists
  */
 export function checkPath(option: string, path: unknown): void {
-  const doubt = typeof path === 'string' ? doubtAbout(path) : undefined;
-  if (doubt === undefined) return;
-  const { description, meant, isLiteral } = doubt;
+  const suspect = typeof path === 'string' ? findShellSyntax(path) : undefined;
+  if (suspect === undefined) return;
+  const { description, meant, isLiteral } = suspect;
   const rule = `${option}: ${description}, and paths are taken literally`;
   if (meant !== undefined && existsSync(meant)) {
     const text = `${rule}; did you mean '${printable(meant)}', which exists?`;

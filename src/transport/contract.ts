@@ -209,7 +209,7 @@ export interface TransportHandlers {
    */
   arriving?(peer: PeerIdentity): void;
   /** Reports the size of a message that was sent to a peer or received from it. */
-  transferred?(way: 'sentBytes' | 'receivedBytes', peer: NodeId, bytes: number): void;
+  transferred?(direction: 'sentBytes' | 'receivedBytes', peer: NodeId, bytes: number): void;
   /**
    * Called when messages in flight to this peer may have been lost. The peer counts as disconnected
    * until `peerSeen` is called again.

@@ -7,7 +7,7 @@ export class LogOnce {
     this.#notice = notice;
   }
 
-  say(line: string): void {
+  log(line: string): void {
     if (line === this.#last) return;
     this.#last = line;
     this.#notice(line);

@@ -50,13 +50,13 @@ function readIndex(reader: ByteReader): LogIndex {
 }
 
 /** Whether this protocol version allows extra fields in a message. The first version does not. */
-function takesMore(version: number): boolean {
+function allowsExtraFields(version: number): boolean {
   return version > FIRST_PROTOCOL_VERSION;
 }
 
 /** Whether an optional trailing field follows. Senders of an older release omit such fields. */
 function hasMore(reader: ByteReader, version: number): boolean {
-  return takesMore(version) && reader.remaining > 0;
+  return allowsExtraFields(version) && reader.remaining > 0;
 }
 
 function readApplied(reader: ByteReader, version: number): { readonly applied?: LogIndex } {
@@ -68,11 +68,11 @@ function readApplied(reader: ByteReader, version: number): { readonly applied?: 
  * later release can add fields there, and this release skips them.
  */
 export function writeBeforePayload(writer: ByteWriter, version: number): void {
-  if (takesMore(version)) writer.varint(0);
+  if (allowsExtraFields(version)) writer.varint(0);
 }
 
 function readPayload(reader: ByteReader, version: number): Uint8Array {
-  if (takesMore(version)) reader.skipBytes();
+  if (allowsExtraFields(version)) reader.skipBytes();
   return reader.raw(reader.remaining);
 }
 
@@ -81,7 +81,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
     kind: 0,
     write(writer, { term, lastIndex, lastTerm, behind }, version) {
       writer.varint(term).varint(lastIndex).varint(lastTerm);
-      if (behind === true && takesMore(version)) writer.boolean(behind);
+      if (behind === true && allowsExtraFields(version)) writer.boolean(behind);
     },
     read(reader, { from, to, version }) {
       const term = readTerm(reader);
@@ -156,7 +156,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
         .boolean(result.type === 'accepted');
       if (result.type === 'accepted') writer.varint(result.matchIndex);
       else writer.varint(result.hintIndex).varint(result.hintTerm);
-      if (applied === undefined || !takesMore(version)) return;
+      if (applied === undefined || !allowsExtraFields(version)) return;
       writer.varint(applied);
       if (unobserved === true) writer.boolean(unobserved);
     },
@@ -200,7 +200,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
     kind: 7,
     write(writer, { term, round, applied }, version) {
       writer.varint(term).varint(round);
-      if (applied !== undefined && takesMore(version)) writer.varint(applied);
+      if (applied !== undefined && allowsExtraFields(version)) writer.varint(applied);
     },
     read(reader, { from, to, version }) {
       const term = readTerm(reader);
@@ -242,7 +242,7 @@ export const MESSAGE_FIELDS: FieldsOfEveryType = {
     kind: 10,
     write(writer, { term, informed }, version) {
       writer.varint(term);
-      if (informed === true && takesMore(version)) writer.boolean(informed);
+      if (informed === true && allowsExtraFields(version)) writer.boolean(informed);
     },
     read(reader, { from, to, version }) {
       const term = readTerm(reader);

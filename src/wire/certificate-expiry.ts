@@ -3,7 +3,7 @@ import type { X509Certificate } from 'node:crypto';
 import { oneLine } from '../base/index.ts';
 import { certificatesIn } from './join-token.ts';
 
-export interface CertificateEnd {
+export interface CertificateExpiry {
   /** The time of expiry, in ms since 1970. */
   readonly at: number;
   /** The subject of the CA that expires; undefined when the certificate itself does. */
@@ -23,7 +23,7 @@ const MAX_CHAIN = 10;
  * above it. `cert` may contain the chain, and `ca` the CAs that this node trusts. Undefined if
  * there is no certificate.
  */
-export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefined {
+export function firstExpiry(cert: string, ca: string = ''): CertificateExpiry | undefined {
   const [own, ...sent] = certificatesIn(cert);
   if (own === undefined) return undefined;
   const trusted = certificatesIn(ca);
@@ -32,7 +32,7 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
   // No trusted CA signed this node's certificate, but peers and clients still need certificates
   // from one. None of them can connect once the last trusted CA has expired, so count that expiry
   // too.
-  if (!leadsToTrusted && trusted.length > 0) authorities.push(lastToEnd(trusted));
+  if (!leadsToTrusted && trusted.length > 0) authorities.push(lastToExpire(trusted));
   const ends = authorities.map((one) => ({ at: endOf(one), authority: nameOf(one) }));
   return [{ at: endOf(own), authority: undefined }, ...ends].reduce((first, one) => {
     return one.at < first.at ? one : first;
@@ -42,7 +42,7 @@ export function firstEnd(cert: string, ca: string = ''): CertificateEnd | undefi
 /**
  * Returns an expiry warning, phrased to follow "this node's"; undefined until `WARN_MS` before it.
  */
-export function endWarning(end: CertificateEnd | undefined, now: number): string | undefined {
+export function expiryWarning(end: CertificateExpiry | undefined, now: number): string | undefined {
   if (end === undefined || end.at - now > WARN_MS) return undefined;
   const { at, authority } = end;
   const days = Math.floor((at - now) / DAY_MS);
@@ -65,13 +65,13 @@ function authoritiesOf(own: X509Certificate, known: readonly X509Certificate[]):
     const signer = one;
     const issuers = known.filter((by) => signer.checkIssued(by) && signer.verify(by.publicKey));
     if (issuers.length === 0) break;
-    one = lastToEnd(issuers);
+    one = lastToExpire(issuers);
     found.push(one);
   }
   return found;
 }
 
-function lastToEnd(certificates: readonly X509Certificate[]): X509Certificate {
+function lastToExpire(certificates: readonly X509Certificate[]): X509Certificate {
   return certificates.reduce((last, one) => (endOf(one) > endOf(last) ? one : last));
 }
 

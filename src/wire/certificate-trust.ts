@@ -23,7 +23,7 @@ const MAX_CHAIN = 10;
 /**
  * The longest wait between two expiry checks, since timers do not follow changes of the wall clock.
  */
-const LONGEST_WAIT_MS = 10_000;
+const MAX_WAIT_MS = 10_000;
 /**
  * The most client certificates that a server remembers. At this limit it forgets them all and
  * invalidates its session tickets, which forces full handshakes.
@@ -85,7 +85,7 @@ export function whenTrustEnds(
   const wait = (): void => {
     const leftMs = endsAt - dateNow();
     if (leftMs <= 0) end('its certificate, or an authority above that, has expired');
-    else timer = setTimeout(wait, Math.min(leftMs, LONGEST_WAIT_MS)).unref();
+    else timer = setTimeout(wait, Math.min(leftMs, MAX_WAIT_MS)).unref();
   };
   const forget = tls.onRenewal?.(() => {
     const trusted = fingerprintsOf(tls);

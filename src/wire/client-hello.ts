@@ -21,9 +21,9 @@ export const FIRST_CLIENT_PROTOCOL_VERSION = 5;
 const MAX_NAME_CHARS = 100;
 /** The most characters that a node keeps of a client's program name and host name. */
 const MAX_PROGRAM_CHARS = 255;
-const SPOKEN = `this side speaks ${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
+const SUPPORTED = `this side speaks ${FIRST_CLIENT_PROTOCOL_VERSION} to ${CLIENT_PROTOCOL_VERSION}`;
 
-function isSpoken(version: number): boolean {
+function isSupported(version: number): boolean {
   return version >= FIRST_CLIENT_PROTOCOL_VERSION && version <= CLIENT_PROTOCOL_VERSION;
 }
 
@@ -169,8 +169,8 @@ export function decodeClientWelcome(
   }
   const fields = new FieldReader(bytes);
   const clientProtocolVersion = fields.number(WelcomeField.clientProtocolVersion);
-  if (!isSpoken(clientProtocolVersion)) {
-    throw new MalformedBytesError(`client protocol version ${clientProtocolVersion}, ${SPOKEN}`);
+  if (!isSupported(clientProtocolVersion)) {
+    throw new MalformedBytesError(`client protocol version ${clientProtocolVersion}, ${SUPPORTED}`);
   }
   const welcome = {
     nodeId: oneLine(fields.text(WelcomeField.nodeId)),
@@ -190,9 +190,9 @@ export function decodeClientWelcome(
 /** Why a client may not use a node of this cluster; undefined when it may. */
 export function checkClient(hello: ClientHello, clusterName: string): Rejection | undefined {
   const { clientProtocolVersion } = hello;
-  if (!isSpoken(clientProtocolVersion)) {
+  if (!isSupported(clientProtocolVersion)) {
     const found = `client protocol version ${clientProtocolVersion}`;
-    return { code: 'wrong-version', reason: `${found}, ${SPOKEN}` };
+    return { code: 'wrong-version', reason: `${found}, ${SUPPORTED}` };
   }
   if (hello.clusterName !== '' && hello.clusterName !== clusterName) {
     const wanted = oneLine(hello.clusterName, MAX_NAME_CHARS);

@@ -3,7 +3,7 @@ import { messageOf } from '../base/index.ts';
 import { dateNow } from '../system/index.ts';
 
 /** OpenSSL's errors about a certificate's validity period, which a wrong clock also causes. */
-const ABOUT_TIME: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
+const VALIDITY_ERRORS: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CERT_HAS_EXPIRED']);
 
 /**
  * Formats a socket error as one line. A host name with several addresses yields one error for each
@@ -12,7 +12,7 @@ const ABOUT_TIME: ReadonlySet<unknown> = new Set(['CERT_NOT_YET_VALID', 'CERT_HA
 export function failureText(error: unknown): string {
   if (error instanceof AggregateError) return error.errors.map(failureText).join('; ');
   const message = messageOf(error);
-  const isAboutTime = error instanceof Error && 'code' in error && ABOUT_TIME.has(error.code);
+  const isAboutTime = error instanceof Error && 'code' in error && VALIDITY_ERRORS.has(error.code);
   if (!isAboutTime) return message;
   return `${message}, or the clock of this machine is wrong: ${new Date(dateNow()).toISOString()}`;
 }

@@ -5,7 +5,7 @@
 import { sign, verify, X509Certificate, type KeyObject } from 'node:crypto';
 import { dateNow } from '../system/index.ts';
 
-export const TOKEN_LIFE_MS = 3_600_000;
+export const TOKEN_TTL_MS = 3_600_000;
 
 export interface TokenClaims {
   /** The node that may join. */

@@ -91,10 +91,10 @@ export class OutgoingBatch {
   end(kind: number, payload: Uint8Array = NOTHING, tail: readonly Uint8Array[] = NO_TAIL): number {
     const headSize = this.#writer.length - this.#fieldsFrom + payload.length;
     if (tail.length > 0 || payload.length >= COPY_BELOW_BYTES) {
-      return this.#endAlone(kind, headSize, payload, tail);
+      return this.#endSingleFrame(kind, headSize, payload, tail);
     }
     if (headSize + FRAME_HEADER_BYTES > this.#maxFrameBytes) return this.#leaveOutFrame();
-    if (this.#seriesBytes + payload.length > this.#maxFrameBytes) this.#standAlone();
+    if (this.#seriesBytes + payload.length > this.#maxFrameBytes) this.#detachFrame();
     const { memory } = this.#writer.raw(payload);
     const isFirst = this.#seriesFrom < 0;
     const headerBytes = isFirst ? FRAME_HEADER_BYTES : BATCHED_HEADER_BYTES;
@@ -166,7 +166,7 @@ export class OutgoingBatch {
   }
 
   /** Moves the current frame out of the series, and gives it a header of its own. */
-  #standAlone(): void {
+  #detachFrame(): void {
     if (this.#seriesFrom < 0) return;
     const fields = this.#writer.finishFrom(this.#fieldsFrom).slice();
     this.#writer.truncate(this.#fieldsFrom - BATCHED_HEADER_BYTES);
@@ -175,13 +175,13 @@ export class OutgoingBatch {
     this.#writer.raw(fields);
   }
 
-  #endAlone(
+  #endSingleFrame(
     kind: number,
     headSize: number,
     payload: Uint8Array,
     tail: readonly Uint8Array[],
   ): number {
-    this.#standAlone();
+    this.#detachFrame();
     let size = headSize;
     for (const piece of tail) size += piece.length;
     if (size + FRAME_HEADER_BYTES > this.#maxFrameBytes) return this.#leaveOutFrame();

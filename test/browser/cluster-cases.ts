@@ -7,7 +7,7 @@ import { hostname, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { DiskShim, setTrouble } from '../../jepsen-lite/real/disk-shim/shim.ts';
+import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { connect, type Registry } from '../../src/client/index.ts';
 import { Holdfast, MemoryLogStore } from '../../src/index.ts';
@@ -116,11 +116,11 @@ test('[NODE-403] the live page names the node whose disk is slow, and what it co
     const other = cluster.ids.find((id) => id !== leader)!;
     await page.goto(`http://${cluster.endpoint(other)}/`);
     await shows(page, 'h1', 'All 3 nodes work');
-    setTrouble(troubleFile(leader), { type: 'slow', latencyMs: 300 });
+    setShimFault(troubleFile(leader), { type: 'slow', latencyMs: 300 });
     await write();
     await shows(page, 'h1', `${leader} needs attention`);
     await shows(page, '#notes', `${leader}: slow disk: every write of the cluster waits`);
-    setTrouble(troubleFile(leader), undefined);
+    setShimFault(troubleFile(leader), undefined);
     await write();
     await shows(page, 'h1', 'All 3 nodes work');
   } finally {

@@ -41,13 +41,13 @@ afterEach(() => rmSync(directory, { recursive: true }));
 test('[CONF-15] files that are replaced one after the other are taken once they fit', async () => {
   save(directory, '1');
   const files = watch(directory);
-  await files.look();
+  await files.check();
   for (const name of ['tls.crt', 'tls.key']) {
     writeFileSync(join(directory, 'new'), '2');
     renameSync(join(directory, 'new'), join(directory, name));
-    await files.look();
+    await files.check();
   }
-  await files.look();
+  await files.check();
   assert.deepEqual(taken, ['2']);
   assert.deepEqual(lines, [
     'info new connections use the new certificate, valid until 1970-01-01T00:00:00.000Z',
@@ -63,18 +63,18 @@ test('[CONF-15] a secret of Kubernetes is taken when its link changes', async ()
   link('..1');
   for (const name of ['tls.crt', 'tls.key']) symlinkSync(`..data/${name}`, join(directory, name));
   const files = watch(directory);
-  await files.look();
+  await files.check();
   save(join(directory, '..2'), '2');
   link('..2');
-  await files.look();
+  await files.check();
   assert.deepEqual(taken, ['2']);
 });
 
 test('[CONF-15] a pair that does not fit, or is missing, is logged once', async () => {
   const files = watch(directory);
-  for (let i = 0; i < 4; i++) await files.look();
+  for (let i = 0; i < 4; i++) await files.check();
   save(directory, '2', '3');
-  for (let i = 0; i < 4; i++) await files.look();
+  for (let i = 0; i < 4; i++) await files.check();
   assert.deepEqual(taken, []);
   assert.equal(lines.length, 2);
   assert.match(lines[0] ?? '', /^error cannot read the PEM file.*the present one stays in use/);

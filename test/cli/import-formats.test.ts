@@ -111,7 +111,7 @@ test('[CLI-171] without a header, quotes that may belong to a value are kept', a
   const doubts: string[] = [];
   const doubtful = 'b\tplain\na\t"x, y"\n';
   const onDoubt = (text: string): void => void doubts.push(text);
-  await reads(doubtful, { a: '"x, y"', b: 'plain' }, { onDoubt });
+  await reads(doubtful, { a: '"x, y"', b: 'plain' }, { onWarning: onDoubt });
   assert.match(doubts.join(), /^line 2: quotes are kept .* --quotes remove$/);
   await reads(doubtful, { a: 'x, y', b: 'plain' }, { quotes: 'remove' });
 });

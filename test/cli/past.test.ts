@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout } from 'node:timers/promises';
 import { test } from 'node:test';
-import { parseMoment } from '../../src/cli/moment.ts';
+import { parseTimeSpan } from '../../src/cli/point-in-time.ts';
 import { oneNode } from './one-node.ts';
 
 const { ok, rejected, start } = oneNode();
@@ -10,7 +10,7 @@ const { ok, rejected, start } = oneNode();
 test('[PAST-9] --at takes a time of day, a full time, or a duration ago', () => {
   const now = new Date(2026, 11, 20, 12, 30, 15);
   const spans = ['03:12', '12:30', '12:31', '3:12:05', '2026-12-20T03:12:00', '5m'].map((text) => {
-    const { from, to } = parseMoment(text, now);
+    const { from, to } = parseTimeSpan(text, now);
     return [from.getDate(), from.getHours(), from.getMinutes(), Number(to) - Number(from)];
   });
   assert.deepEqual(spans, [
@@ -22,7 +22,7 @@ test('[PAST-9] --at takes a time of day, a full time, or a duration ago', () => 
     [20, 12, 25, 0],
   ]);
   for (const text of ['25:00', 'noon', '', '2026-13-45T99:99', '2026-12-21T00:00:00']) {
-    assert.throws(() => parseMoment(text, now), /--at takes a time/);
+    assert.throws(() => parseTimeSpan(text, now), /--at takes a time/);
   }
 });
 

@@ -15,7 +15,7 @@ import {
 } from '../../src/index.ts';
 import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
-import { restoreBeside } from '../../src/cli/commands/snapshot.ts';
+import { restoreAtomically } from '../../src/cli/commands/snapshot.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 let directory = '';
@@ -110,7 +110,7 @@ test('[CLI-206] recover says that a node was started meanwhile, and keeps its da
   const replace = (supervisor: () => Promise<unknown>): Promise<unknown> => {
     const options = { id: 'a', peers: 'a=127.0.0.1:1', data, store: 'file' };
     const clearTarget = (): Promise<unknown> => rename(data, kept).then(supervisor);
-    return restoreBeside(`${data}.rescued.hfb`, options, clearTarget, kept);
+    return restoreAtomically(`${data}.rescued.hfb`, options, clearTarget, kept);
   };
   const startsNode = async (): Promise<void> => {
     await mkdir(data);

@@ -48,7 +48,7 @@ test('[LOCK-103] a lock that can no longer be watched counts as lost', async () 
   const claim = await new LockClaims().enter('n', place.session);
   const lock = new HeldLockHandle(locks, NO_SESSION, claim, { ...place, revision: 1 });
   const losses: HoldfastError[] = [];
-  const watching = locks.watchOver(lock, NO_SESSION, (error) => losses.push(error));
+  const watching = locks.watchForLoss(lock, NO_SESSION, (error) => losses.push(error));
   await time.advance(10);
   assert.deepEqual(
     losses.map(({ code, outcome }) => [code, outcome]),

@@ -14,7 +14,7 @@ function responding(payload: Uint8Array): Link {
   const response: LinkResult = {
     response: { type: 'ok', id: 1, payload },
     sentAtMs: 0,
-    doubted: false,
+    wasInDoubt: false,
   };
   return {
     nodeId: 'a',

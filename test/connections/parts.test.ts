@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { AddressGroups } from '../../src/connections/address-groups.ts';
-import { CutLog } from '../../src/connections/cut-log.ts';
+import { DisconnectLog } from '../../src/connections/disconnect-log.ts';
 import { ConnectionBudget, type Account } from '../../src/connections/connection-budget.ts';
 import { PacedRequests } from '../../src/connections/paced-requests.ts';
 import { PacedWork } from '../../src/connections/paced-work.ts';
@@ -11,7 +11,7 @@ const MB = 1_000_000;
 
 test('[CONN-7] repeats are counted in one line, and so are very many kinds', () => {
   const lines: string[] = [];
-  const log = new CutLog((_level, line) => void lines.push(line));
+  const log = new DisconnectLog((_level, line) => void lines.push(line));
   for (let i = 0; i < 100; i++) log.write({ level: 'warn', kind: 'a', line: `cut ${i}`, burst: 2 });
   log.flush();
   assert.deepEqual(lines.splice(0), [

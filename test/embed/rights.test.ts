@@ -39,8 +39,8 @@ async function close(server: RunningServer): Promise<number> {
   let user: number | undefined;
   // Changes of rights are rejected until the cluster has reached its newest level.
   while (user === undefined) user = await change(server, { type: 'putUser', at, user: admin });
-  const way = { type: 'certificate', name: 'admin' } as const;
-  await change(server, { type: 'putLogin', at, login: { id: 0, user, endsAt: 0, way } });
+  const method = { type: 'certificate', name: 'admin' } as const;
+  await change(server, { type: 'putLogin', at, login: { id: 0, user, endsAt: 0, method } });
   const role = await allow(server, 'c');
   await change(server, { type: 'setGuest', at, roles: [role], secret: new Uint8Array(0) });
   return role;

@@ -35,9 +35,9 @@ test('[ETCD-6] a watch from the future gets no progress notice', () => {
   };
   const one = KeyWatch.of({ client, sink, advanced: nothing, ended: nothing }, 0n, request)!;
   void one.begin();
-  node!.news({ type: 'watchStarted', id: 1, revision: START - 1 });
+  node!.onUpdate({ type: 'watchStarted', id: 1, revision: START - 1 });
   const payload = encodeEvents([{ revision: (START - 1) as Revision, events: [] }]);
-  node!.news({ type: 'watchEvents', id: 1, payload });
+  node!.onUpdate({ type: 'watchEvents', id: 1, payload });
   assert.deepEqual(
     received.map(({ header }) => header?.revision),
     [LATEST],

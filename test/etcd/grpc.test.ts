@@ -31,7 +31,7 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     closed: () => undefined,
   };
   const apiServer = new GrpcServer({
-    welcome: () => peer,
+    onConnection: () => peer,
     maxMessageBytes: () => MAX_MESSAGE_BYTES,
     availability: () => 'open',
     isClosed: () => false,

@@ -107,7 +107,7 @@ test('[ETCD-30] a watch whose user has lost the right sends clients the reason',
 test('[ETCD-30] a login waits while many passwords are being checked', async () => {
   const busy = new HoldfastError('overloaded', 'try again');
   const responses = [() => Promise.reject(busy), () => Promise.resolve('token')];
-  const logins = { passFor: () => responses.shift()!() };
+  const logins = { issueToken: () => responses.shift()!() };
   const client = { node: { logins }, headers: { at: () => ({}) } } as unknown as Client;
   const method = AUTH['Authenticate'] as UnaryMethod;
   const scope = {} as CallScope;

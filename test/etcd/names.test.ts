@@ -46,8 +46,8 @@ test('[API-770] two users who differ only in the form stay apart', () => {
   const rig = new RightsRig();
   const [composed, decomposed] = [utf8ToByteString(COMPOSED), utf8ToByteString(DECOMPOSED)];
   const admin = resultOf(rig.putUser({ name: composed, roles: [ROOT_ROLE] }), 'rights').id;
-  const way = { type: 'certificate', name: composed } as const;
-  rig.do({ type: 'putLogin', at: rig.rights.at, login: { id: 0, user: admin, endsAt: 0, way } });
+  const method = { type: 'certificate', name: composed } as const;
+  rig.do({ type: 'putLogin', at: rig.rights.at, login: { id: 0, user: admin, endsAt: 0, method } });
   assert.equal(rig.rights.certificateLogin(decomposed)?.user, admin);
   const own = rig.rights.records;
   const other = resultOf(rig.putUser({ name: decomposed }), 'rights').id;
@@ -56,7 +56,7 @@ test('[API-770] two users who differ only in the form stay apart', () => {
     [admin, `CN=${composed}`],
     [other, decomposed],
   ] as const) {
-    const login = { id: 0, user, endsAt: 0, way: { ...way, name } };
+    const login = { id: 0, user, endsAt: 0, method: { ...method, name } };
     rig.do({ type: 'putLogin', at: rig.rights.at, login });
   }
   assert.equal(matchCertificate(rig.rights, [DECOMPOSED, `CN=${DECOMPOSED}`])?.login.user, other);

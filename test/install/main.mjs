@@ -13,7 +13,7 @@ import { mkdirSync, statSync, symlinkSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { judgeProjects } from './projects.mjs';
+import { checkProjects } from './projects.mjs';
 import { checkRuntimes } from './runtimes.mjs';
 
 const checkout = fileURLToPath(new URL('../..', import.meta.url));
@@ -77,7 +77,7 @@ function filesOf(folder) {
 }
 
 /** Installs a package in an empty project and uses it there. Returns its files. */
-async function judge(name, specifier) {
+async function checkInstall(name, specifier) {
   const project = join(directory, name);
   mkdirSync(project);
   writeFileSync(join(project, 'package.json'), '{ "private": true, "type": "module" }\n');
@@ -129,11 +129,11 @@ async function main() {
   await run(clone, 'npm', 'pack', '--pack-destination', directory);
   const tarball = readdirSync(directory).find((file) => file.endsWith('.tgz'));
 
-  const packed = await judge('tarball', join(directory, tarball));
-  await judgeProjects(run, directory, join(directory, tarball));
+  const packed = await checkInstall('tarball', join(directory, tarball));
+  await checkProjects(run, directory, join(directory, tarball));
   await checkRuntimes(run, directory, join(directory, tarball));
   await checkBundle(join(directory, 'tarball'));
-  const fetched = await judge('git', `git+file://${repository}`);
+  const fetched = await checkInstall('git', `git+file://${repository}`);
   if (!packed.has('dist/bundle/main.js')) throw new Error('the package lacks the joined command');
   if (!packed.has('dist/bundle/check/main.js'))
     throw new Error('the package lacks the joined check');

@@ -22,7 +22,7 @@ const TOOLS = ['typescript@5.9', '@types/node@20', 'tsx', 'jest@30', 'vitest', .
  * @param run runs a command in a folder and returns what it prints
  * @param tarball the packed package
  */
-export async function judgeProjects(run, directory, tarball) {
+export async function checkProjects(run, directory, tarball) {
   const project = join(directory, 'projects');
   mkdirSync(project);
   cpSync(FILES, project, { recursive: true });
@@ -51,7 +51,7 @@ export async function judgeProjects(run, directory, tarball) {
     await prints(`esbuild, format ${format}`, 'node', bundle);
   }
   await checkSingleFiles(run, prints, project, directory);
-  await judgeThread(run, prints, project, join(directory, 'bundles'));
+  await checkThread(run, prints, project, join(directory, 'bundles'));
   await run(project, 'npx', 'vitest', 'run', '--globals');
   console.log('projects: works with Vitest');
   const jest = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs'];
@@ -74,7 +74,7 @@ async function checkSingleFiles(run, prints, project, directory) {
 }
 
 /** A node on its own thread, with a state machine whose effect the program handles. */
-async function judgeThread(run, prints, project, bundles) {
+async function checkThread(run, prints, project, bundles) {
   await prints('a thread under tsx', 'node_modules/.bin/tsx', 'thread/main.ts', 'tsx.mjs');
   const settings = ['--bundle', '--platform=node', '--format=esm', '--log-level=error'];
   const output = [`--outdir=${bundles}`, '--out-extension:.js=.mjs'];

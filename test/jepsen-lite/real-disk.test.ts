@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { parseTrace } from '../../jepsen-lite/real/crash-images/trace.ts';
-import { setTrouble, troubleHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
+import { setShimFault, shimFaultHits } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { DiskFaults } from '../../jepsen-lite/real/disk-faults.ts';
 import { diskFixture } from './support/disk-fixture.ts';
 
@@ -52,12 +52,12 @@ test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', as
   });
   t.after(() => child.kill('SIGKILL'));
   const ask = tellerOf(child);
-  const during = async (how: Parameters<typeof setTrouble>[1]): Promise<Reported> => {
-    setTrouble(troubleFile, how);
+  const during = async (how: Parameters<typeof setShimFault>[1]): Promise<Reported> => {
+    setShimFault(troubleFile, how);
     return await ask();
   };
   assert.deepEqual(outcome(await during(undefined)), ['ok', 'ok', 5]);
-  assert.equal(troubleHits(troubleFile), 0);
+  assert.equal(shimFaultHits(troubleFile), 0);
   const slow = await during({ type: 'slow', latencyMs: 80 });
   assert.deepEqual(outcome(slow), ['ok', 'ok', 10]);
   assert.ok(slow.ms >= 80, `${slow.ms} ms`);
@@ -65,15 +65,15 @@ test('[REAL-7] a disk is slow, fails, is full or stuck until the fault ends', as
   assert.deepEqual(outcome(unwritten), ['EIO', 'ok', 10]);
   assert.deepEqual(outcome(await during({ type: 'error', written: true })), ['ok', 'EIO', 15]);
   assert.deepEqual(outcome(await during({ type: 'full' })), ['ENOSPC', 'ok', 15]);
-  const before = troubleHits(troubleFile);
+  const before = shimFaultHits(troubleFile);
   assert.equal(before, 4, 'a hit for each call that met trouble');
   for (const type of ['stuck', 'stuckSync'] as const) {
-    const hits = troubleHits(troubleFile);
+    const hits = shimFaultHits(troubleFile);
     let isBack = false;
     const stuck = during({ type }).finally(() => (isBack = true));
-    while (troubleHits(troubleFile) === hits) await new Promise(setImmediate);
+    while (shimFaultHits(troubleFile) === hits) await new Promise(setImmediate);
     assert.equal(isBack, false, 'it is held back');
-    setTrouble(troubleFile, undefined);
+    setShimFault(troubleFile, undefined);
     assert.equal((await stuck).write, 'ok');
   }
 });

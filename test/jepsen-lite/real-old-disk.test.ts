@@ -7,10 +7,10 @@ import { mkdirSync, mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { legsOfAll } from '../../jepsen-lite/real/stages.ts';
+import { stagesOfAll } from '../../jepsen-lite/real/stages.ts';
 import { reportsDamage } from '../../jepsen-lite/real/process-supervisor.ts';
 import { OldDisks } from '../../jepsen-lite/real/old-disks.ts';
-import { coreOf, stepBack } from '../../jepsen-lite/real/restore-membership.ts';
+import { coreOf, nextRestoreStep } from '../../jepsen-lite/real/restore-membership.ts';
 import { workloads } from '../../jepsen-lite/workloads/index.ts';
 import { createStore } from '../../src/cli/store-choice.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
@@ -87,17 +87,17 @@ test('[REAL-9] an old copy replaces a disk only if nothing depends on the lost d
 });
 
 test('[REAL-10] all workloads that must pass share the time; none has less than a round', () => {
-  const most = legsOfAll({ seed: 5, faultsMs: 600_000, roundMs: 20_000 });
+  const most = stagesOfAll({ seed: 5, faultsMs: 600_000, roundMs: 20_000 });
   const names = most.map(({ workload }) => workload().name);
   const wanted = Object.keys(workloads).filter((name) => name !== 'lock-unfenced');
   assert.deepEqual(names.toSorted(), wanted.toSorted());
   assert.equal(new Set(most.map(({ seed }) => seed)).size, most.length);
-  const few = legsOfAll({ seed: 5, faultsMs: 70_000, roundMs: 20_000 });
+  const few = stagesOfAll({ seed: 5, faultsMs: 70_000, roundMs: 20_000 });
   assert.deepEqual(
     few.map(({ workload, faultsMs }) => [workload().name, faultsMs]),
     names.slice(0, 3).map((name) => [name, 23_333]),
   );
-  assert.equal(legsOfAll({ seed: 5, faultsMs: 1_000, roundMs: 20_000 }).length, 1);
+  assert.equal(stagesOfAll({ seed: 5, faultsMs: 1_000, roundMs: 20_000 }).length, 1);
 });
 
 test('[REAL-11] a majority with good disks is healed first; then each node returns', () => {
@@ -111,17 +111,17 @@ test('[REAL-11] a majority with good disks is healed first; then each node retur
     hasAll: true,
     isFound: true,
   };
-  assert.equal(stepBack(voter), undefined);
-  assert.equal(stepBack({ ...voter, isRunning: false }), 'start');
-  assert.equal(stepBack({ ...voter, isFound: false }), 'wait');
-  assert.equal(stepBack({ ...voter, role: undefined }), 'readmit');
+  assert.equal(nextRestoreStep(voter), undefined);
+  assert.equal(nextRestoreStep({ ...voter, isRunning: false }), 'start');
+  assert.equal(nextRestoreStep({ ...voter, isFound: false }), 'wait');
+  assert.equal(nextRestoreStep({ ...voter, role: undefined }), 'readmit');
   const demoted = { ...voter, role: 'learner', isFound: false };
-  assert.equal(stepBack(demoted), 'promote', 'demoted, and then its disk was lost');
-  assert.equal(stepBack({ ...demoted, hasAll: false }), 'wait');
+  assert.equal(nextRestoreStep(demoted), 'promote', 'demoted, and then its disk was lost');
+  assert.equal(nextRestoreStep({ ...demoted, hasAll: false }), 'wait');
   const spare = { ...voter, isInitialMember: false };
-  assert.equal(stepBack(spare), 'remove');
-  assert.equal(stepBack({ ...spare, role: undefined }), 'empty');
-  assert.equal(stepBack({ ...spare, role: undefined, isRunning: false }), undefined);
+  assert.equal(nextRestoreStep(spare), 'remove');
+  assert.equal(nextRestoreStep({ ...spare, role: undefined }), 'empty');
+  assert.equal(nextRestoreStep({ ...spare, role: undefined, isRunning: false }), undefined);
 });
 
 test('[REAL-11] an abort of the driver does not count as damage, nor does any other error', () => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { seedRuns } from '../../jepsen-lite/cli/seed-runs.ts';
 import type { SeedOrder, SeedReport } from '../../jepsen-lite/cli/seed-report.ts';
-import { again } from '../../jepsen-lite/simulation/rerun.ts';
+import { rerun } from '../../jepsen-lite/simulation/rerun.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 const WISHES = { faultsMs: 300, nodes: 1, clients: 2, workload: 'register' };
@@ -43,7 +43,7 @@ test('[KIT-9] ending the iteration ends the threads; an error in a run is thrown
 
 test('[KIT-9] a repeated run finds influences besides the seed', async () => {
   const first = await runSimulation({ seed: 1, wishes: WISHES });
-  assert.equal((await again(first, WISHES)).record.violation, undefined);
+  assert.equal((await rerun(first, WISHES)).record.violation, undefined);
   const otherwise = await runSimulation({ seed: 1, wishes: { ...WISHES, clients: 3 } });
-  assert.equal((await again(otherwise, WISHES)).record.violation?.check, 'determinism');
+  assert.equal((await rerun(otherwise, WISHES)).record.violation?.check, 'determinism');
 });

@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { exactlyOnce } from '../../jepsen-lite/checkers/exactly-once.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
-import { AT_FIRST, whenActive } from '../../jepsen-lite/workloads/machine-activation.ts';
+import { STARTUP_ATTEMPTS, whenActive } from '../../jepsen-lite/workloads/machine-activation.ts';
 import type { Workload } from '../../jepsen-lite/workloads/workload.ts';
 import type { HoldfastError } from '../../src/base/index.ts';
 import { defineStateMachine, ofType } from '../../src/machine/index.ts';
@@ -33,7 +33,7 @@ function dropsUnderLoad(): Workload {
     promise: 'a dropped machine never returns, and replicas stay equal',
     checkers: [exactlyOnce],
     machines,
-    setup: (context) => whenActive(context, machines, AT_FIRST),
+    setup: (context) => whenActive(context, machines, STARTUP_ATTEMPTS),
     async run(context) {
       while (!context.stopped()) {
         for (const [key, machine] of Object.entries(machines)) {

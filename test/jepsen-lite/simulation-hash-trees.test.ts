@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { registryApplication, type Application } from '../../jepsen-lite/simulation/application.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
-import { below } from '../../jepsen-lite/workloads/chance.ts';
+import { below } from '../../jepsen-lite/workloads/random-choice.ts';
 import type { Workload, WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
 import { HoldfastError } from '../../src/index.ts';
 

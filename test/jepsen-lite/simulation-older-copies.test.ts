@@ -1,7 +1,7 @@
 /** Simulated nodes that restart with an older copy of their disk. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bothWays } from '../../jepsen-lite/faults/partition-links.ts';
+import { bothDirections } from '../../jepsen-lite/faults/partition-links.ts';
 import type { Fault } from '../../jepsen-lite/faults/fault.ts';
 import { drawConfiguration } from '../../jepsen-lite/simulation/configuration.ts';
 import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
@@ -14,7 +14,7 @@ async function runOf(...others: readonly Fault[]): Promise<RunRecord> {
   const wishes = { workload: 'register', faultsMs: 4_000, nodes: 3, clients: 1, extras: [] };
   // Nodes of the first release do not report their log position.
   const configuration = { ...drawConfiguration(seed, wishes), newestLevels: undefined };
-  const links = bothWays(['n2'], ['n1', 'n3']);
+  const links = bothDirections(['n2'], ['n1', 'n3']);
   const faults: readonly Fault[] = [
     { type: 'transfer', atMs: 0, forMs: 0, to: 'n1' },
     { type: 'oldDisk', atMs: 1_000, forMs: 1_000, node: 'n3' },
@@ -33,7 +33,7 @@ test('[JEPSEN-400] a leader that knows better rejects a node on an older disk', 
 });
 
 test('[JEPSEN-400] an older disk is replaced if no leader can reject it in time', async () => {
-  const links = bothWays(['n1'], ['n3']);
+  const links = bothDirections(['n1'], ['n3']);
   const cut = { type: 'partition', shape: 'pair', flapMs: 0, links } as const;
   const { sometimes } = await runOf({ ...cut, atMs: 2_001, forMs: 500 });
   assert.equal(sometimes.oldDisk, 1);

@@ -205,7 +205,7 @@ function responding(response: CallResult): RaftNode {
     leaderQuery: never,
     changeMembership: never,
     transfer: never,
-    sitOut: never,
+    suspendCampaigns: never,
     saveSnapshot: never,
     saveForRestart: never,
     compareStates: never,

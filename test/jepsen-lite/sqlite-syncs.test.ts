@@ -10,7 +10,7 @@ import { createInterface } from 'node:readline';
 import { test } from 'node:test';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
 import { parseTrace, type Step } from '../../jepsen-lite/real/crash-images/trace.ts';
-import { setTrouble, type DiskShim } from '../../jepsen-lite/real/disk-shim/shim.ts';
+import { setShimFault, type DiskShim } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { entries } from '../../src/log-store/conformance/rig.ts';
 import { diskFixture, type DiskFixture } from './support/disk-fixture.ts';
 
@@ -96,7 +96,7 @@ test('[LOG-28] sqlite: closing writes everything again after a failed sync', (t)
   const fixture = diskFixture(t);
   const { directory, troubleFile, shim } = fixture;
   if (shim === undefined) return;
-  setTrouble(`${troubleFile}.later`, { type: 'error', written: true });
+  setShimFault(`${troubleFile}.later`, { type: 'error', written: true });
   const steps = stepsOf(FAIL, fixture, shim);
   const journal = join(directory, 'log.db-wal');
   const failed = steps.findIndex(({ type }) => type === 'progress');
@@ -139,10 +139,10 @@ test('[LOG-29] sqlite: a stuck disk delays only the write', async (t) => {
   for await (const line of createInterface({ input: child.stdout })) {
     said.push(line);
     if (line === 'ready') {
-      setTrouble(troubleFile, { type: 'stuckSync' });
+      setShimFault(troubleFile, { type: 'stuckSync' });
       child.stdin.write('\n');
     } else {
-      setTrouble(troubleFile, undefined);
+      setShimFault(troubleFile, undefined);
     }
   }
   assert.deepEqual(said, ['ready', 'ten turns', 'written']);

@@ -196,7 +196,7 @@ async function killedChild(
   const count = 8;
   const options = { test: ignoreCase, create, module, exportName };
   const child = new Child(options, { type: 'work', directory, seed, count });
-  await child.said('never said');
+  await child.waitForLine('never said');
   await child.ended('killed');
   const logs = readdirSync(directory, { recursive: true, encoding: 'utf8' }).filter(isLog);
   // The last operation is a snapshot; without it, or with all, the entries are the same.

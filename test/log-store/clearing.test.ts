@@ -72,7 +72,7 @@ test('[LOG-27] level: few writes remove compacted entries and free their space',
     }
   }
   const create = (path: string): BackedLogStore => {
-    const medium = new Watched({ path: join(path, 'db'), sync: false, tidyAfterBytes: 2 ** 24 });
+    const medium = new Watched({ path: join(path, 'db'), sync: false, compactAfterBytes: 2 ** 24 });
     return new BackedLogStore(new BlockBackend(medium));
   };
   await withRig(create, async (rig, directory) => {

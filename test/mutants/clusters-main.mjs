@@ -19,7 +19,7 @@ function cpuMs() {
 
 async function explore([budgetMs]) {
   const { Cluster } = await import(`${KIT}/exploration/cluster.js`);
-  const { beginningOf } = await import(`${KIT}/exploration/initial-state.js`);
+  const { initialStateOf } = await import(`${KIT}/exploration/initial-state.js`);
   const { optionsText, settingOf } = await import(`${KIT}/exploration/budget.js`);
   const { Search } = await import(`${KIT}/exploration/search.js`);
   for (const plan of PLANS) {
@@ -27,7 +27,7 @@ async function explore([budgetMs]) {
     const cluster = new Cluster(setting);
     const endMs = cpuMs() + budgetMs / PLANS.length;
     const search = new Search(cluster, { ms: Infinity, bytes: Infinity });
-    const { finding } = await search.run(beginningOf(cluster, setting), () => cpuMs() < endMs);
+    const { finding } = await search.run(initialStateOf(cluster, setting), () => cpuMs() < endMs);
     if (finding !== undefined) console.log(`violation ${finding.check}, ${optionsText(plan)}`);
   }
 }

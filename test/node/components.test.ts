@@ -248,7 +248,7 @@ test('[NODE-6] an index reused by a later term settles each caller by its own en
   };
   const apply = (index: number, term: number): void => {
     proposals.applied(index as LogIndex, term as Term, bytes('r'));
-    proposals.tidy();
+    proposals.dropFinished();
   };
   append(10, 1, 'a10', 'a11', 'a12');
   append(10, 3, 'b10');

@@ -62,7 +62,7 @@ test('[NODE-138] a node that must not lead is not ready', async () => {
   await cluster.startAll();
   const follower = cluster.follower();
   await cluster.world.until('it is ready', () => faultsOf(follower) === '');
-  follower.node.sitOut('it is not to be trusted');
+  follower.node.suspendCampaigns('it is not to be trusted');
   assert.equal(faultsOf(follower), 'store');
 });
 

@@ -202,7 +202,7 @@ test('[NODE-72] a voter stands down while the others are connected; a leader nev
 test('[NODE-73] a node that sits out does not lead, until it may again', async () => {
   const cluster = new Cluster(['a', 'b', 'c']);
   const first = await cluster.startAll();
-  first.node.sitOut('an operator says so');
+  first.node.suspendCampaigns('an operator says so');
   assert.equal(cluster.status(first.id).unhealthy, 'an operator says so');
   await cluster.world.until('another leads', () => {
     const leader = cluster.currentLeader();
@@ -216,7 +216,7 @@ test('[NODE-73] a node that sits out does not lead, until it may again', async (
   cluster.start(third!.id);
   await cluster.world.run(5_000);
   assert.notEqual(cluster.currentLeader(), first);
-  first.node.sitOut(undefined);
+  first.node.suspendCampaigns(undefined);
   assert.equal(cluster.status(first.id).unhealthy, undefined);
   // A transfer is rejected while another transfer or an election is in progress.
   for (let asked = 0; asked < 20 && cluster.currentLeader() !== first; asked++) {

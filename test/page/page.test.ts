@@ -12,7 +12,7 @@ import type {
 import type { ReplicasView } from '../../src/gateways/http/page/data.ts';
 import { editable, valueOf } from '../../src/gateways/http/page/editing.ts';
 import { headlineOf, problemOf } from '../../src/gateways/http/page/health.ts';
-import { readMoment } from '../../src/gateways/http/page/moment.ts';
+import { parseTime } from '../../src/gateways/http/page/parse-time.ts';
 import { itemsIn, Pages } from '../../src/gateways/http/page/pages.ts';
 import { roundTop } from '../../src/gateways/http/page/plot.ts';
 import { holderText, isLate, waitText } from '../../src/gateways/http/page/reasons.ts';
@@ -99,7 +99,7 @@ test('[REPLICA-54] the headline names another cluster, a spare, and a lack of vo
       replicas: { ...well, ...replicas },
       ...more,
     });
-    return `${headline.lamp}: ${headline.title}`;
+    return `${headline.severity}: ${headline.title}`;
   };
   assert.equal(title({}), 'good: The node works');
   assert.equal(title({ wantedVoters: 3 }), 'warn: Only 1 of 3 voters');
@@ -141,7 +141,7 @@ test('[PAGE-3] times are read as people type them', () => {
     soon: undefined,
   };
   for (const [text, expected] of Object.entries(cases)) {
-    assert.equal(readMoment(text, now), expected, text);
+    assert.equal(parseTime(text, now), expected, text);
   }
 });
 
@@ -209,7 +209,7 @@ test('the headline says whether the cluster works, and what its next failure mea
   const lost = { reachable: false };
   const three = view('a', node('a'), node('b'), node('c'));
   assert.deepEqual(headlineOf(three), {
-    lamp: 'good',
+    severity: 'good',
     title: 'All 3 nodes work',
     sentence: 'a leads in term 7.',
   });
@@ -219,23 +219,23 @@ test('the headline says whether the cluster works, and what its next failure mea
   const none = headlineOf(view(undefined, node('a'), node('b', lost), node('c', lost)));
   assert.match(none.sentence, /Of 3 nodes 1 can be reached; it takes 2/);
   const slow = headlineOf(view('a', node('a'), node('b', { unhealthy: 'slow disk' }), node('c')));
-  assert.deepEqual([slow.lamp, slow.title], ['warn', 'b needs attention']);
+  assert.deepEqual([slow.severity, slow.title], ['warn', 'b needs attention']);
   const two = [node('a', { unhealthy: 'slow disk' }), node('b', { unhealthy: 'slow disk' })];
   assert.equal(headlineOf(view('a', ...two, node('c'))).title, 'a, b need attention');
   const full = node('a', { stateBytes: 95, stateLimitBytes: 100 });
   assert.equal(problemOf(full, [full]), 'has 95 % of the memory for its state in use');
   assert.equal(headlineOf(view('a', full)).title, 'a needs attention');
   const removed = headlineOf({ ...view(undefined, node('a')), node: 'a', removed: true });
-  assert.deepEqual([removed.lamp, removed.title], ['warn', 'a was removed from the cluster']);
+  assert.deepEqual([removed.severity, removed.title], ['warn', 'a was removed from the cluster']);
   const most = { name: 'worker.js', host: 'web-3', sessions: 90 };
   const leak = { ...view('a', node('a')), sessionUse: { open: 95, limit: 100, most } };
   assert.match(headlineOf(leak).sentence, /^95 of 100 .* 90 of them by worker\.js on web-3\. Once/);
   const used = headlineOf({ ...leak, sessionUse: { open: 100, limit: 100 } });
-  assert.deepEqual([used.lamp, used.title], ['bad', 'All sessions are in use']);
+  assert.deepEqual([used.severity, used.title], ['bad', 'All sessions are in use']);
   const ends = node('a', { certificate: 'certificate ends in 3 days' });
   assert.equal(problemOf(ends, [ends]), 'certificate ends in 3 days');
   const near = headlineOf({ ...view('a', node('a')), nearLimits: ['one: 9 of 10', 'two: 3 of 3'] });
-  assert.deepEqual([near.lamp, near.sentence], ['warn', 'one: 9 of 10, two: 3 of 3.']);
+  assert.deepEqual([near.severity, near.sentence], ['warn', 'one: 9 of 10, two: 3 of 3.']);
 });
 
 test('figures are short', () => {

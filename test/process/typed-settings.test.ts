@@ -5,7 +5,7 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { meantPath } from '../../src/cli/paths.ts';
+import { expandedPath } from '../../src/cli/paths.ts';
 import { FileLogStore, Holdfast, inspectBackup, MemoryLogStore } from '../../src/index.ts';
 import { runCli } from '../cli/run-cli.ts';
 
@@ -47,9 +47,9 @@ async function withVariables<T>(set: Record<string, string>, run: () => Promise<
 }
 
 test('[CLI-774] a path is read as a shell would have read it, or rejected', () => {
-  for (const form of FORMS) assert.equal(meantPath('--data', form, unwarned), data, form);
+  for (const form of FORMS) assert.equal(expandedPath('--data', form, unwarned), data, form);
   for (const plain of ['-', "ada's data", 'a~b/~c', '/mnt/c$/50%/a#1', "james'"]) {
-    assert.equal(meantPath('--data', plain, unwarned), plain);
+    assert.equal(expandedPath('--data', plain, unwarned), plain);
   }
   const unknown = [
     ['${HOLDFAST_UNSET}/data', 'has a variable'],
@@ -60,7 +60,7 @@ test('[CLI-774] a path is read as a shell would have read it, or rejected', () =
     ['/srv/m\ufffdller', 'is not valid UTF-8'],
   ] as const;
   for (const [form, cause] of unknown) {
-    assert.throws(() => meantPath('--data', form), new RegExp(`--data: '.*' ${cause}, which`));
+    assert.throws(() => expandedPath('--data', form), new RegExp(`--data: '.*' ${cause}, which`));
   }
 });
 
@@ -70,7 +70,7 @@ test('[CLI-774] a directory that really has such a name stays in use, with a war
   for (const path of ['"kept"', '$kept/new']) {
     const warnings: string[] = [];
     assert.equal(
-      meantPath('--data', path, (text) => warnings.push(text)),
+      expandedPath('--data', path, (text) => warnings.push(text)),
       path,
     );
     assert.match(warnings.join(), /^--data: .* of that name exists: it is used/);

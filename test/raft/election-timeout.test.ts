@@ -8,7 +8,7 @@ import { heartbeatResponse, HEARTBEAT_TICKS, LoneCore, voteRequest } from './lon
 const VOTERS = ['a', 'b', 'c'];
 
 /** A timeout of n ms is n ticks long. */
-const pacesOf = (timeoutMs: number): TickSettings => ({
+const tickSettingsOf = (timeoutMs: number): TickSettings => ({
   electionTicks: timeoutMs,
   heartbeatTicks: HEARTBEAT_TICKS,
   leaseMarginTicks: 1,
@@ -16,7 +16,12 @@ const pacesOf = (timeoutMs: number): TickSettings => ({
 
 /** A leader of term 2 with its first entry committed at index 2. */
 function settledLeader(): LoneCore {
-  const core = new LoneCore({ voters: VOTERS, log: [1], term: 1, options: { pacesOf } }).lead();
+  const core = new LoneCore({
+    voters: VOTERS,
+    log: [1],
+    term: 1,
+    options: { tickSettingsOf },
+  }).lead();
   return core.accept('b', 2, 1).accept('c', 2, 1);
 }
 
@@ -63,7 +68,7 @@ test('[RAFT-120] a restarted node keeps to the timeout in its log', () => {
   const leader = settledLeader();
   leader.do((raft) => changeTimeout(raft, 40));
   const { membership } = leader.raft;
-  const options = { pacesOf, isRestarted: true };
+  const options = { tickSettingsOf, isRestarted: true };
   const core = new LoneCore({ voters: VOTERS, log: [1], term: 1, options, membership });
   core.chance = 0.999;
   core.tick(39).step(voteRequest('b', 2, 9, 1));
@@ -92,7 +97,11 @@ test('[RAFT-120] the promises of others bind a restarted node, unless a timeout 
   const announcedPromises = { ticksOf: () => undefined, longestTicks: 30 };
   const { membership } = settledLeader().do((raft) => changeTimeout(raft, 20)).raft;
   const started = (isRestarted: boolean, more = {}): LoneCore =>
-    new LoneCore({ voters: VOTERS, options: { pacesOf, announcedPromises, isRestarted }, ...more });
+    new LoneCore({
+      voters: VOTERS,
+      options: { tickSettingsOf, announcedPromises, isRestarted },
+      ...more,
+    });
   const cores = [started(false), started(true), started(true, { membership })];
   assert.deepEqual(cores.map(votesAfter), [0, 30, 20]);
 });

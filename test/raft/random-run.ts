@@ -102,7 +102,7 @@ function randomOptions(rng: Rng): Partial<RaftOptions> {
     electionTicks,
     heartbeatTicks,
     leaseMarginTicks,
-    pacesOf: (timeoutMs) => ({
+    tickSettingsOf: (timeoutMs) => ({
       electionTicks: timeoutMs,
       heartbeatTicks: Math.min(heartbeatTicks, timeoutMs - 2),
       leaseMarginTicks,

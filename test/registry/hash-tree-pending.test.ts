@@ -15,7 +15,7 @@ function put(state: RegistryState, key: string, stored: string): void {
 function built(): RegistryState {
   const state = new RegistryState(resolveLimits());
   for (const name of ['1', '2', '3']) put(state, `a/${name}`, name);
-  state.tree.moveOn();
+  state.tree.advance();
   state.tree.step(ENDLESS);
   return state;
 }
@@ -26,7 +26,7 @@ function rootOf({ tree }: RegistryState): number[] {
 }
 
 function update(state: RegistryState): number[] {
-  state.tree.moveOn();
+  state.tree.advance();
   state.tree.step(ENDLESS);
   return rootOf(state);
 }
@@ -67,7 +67,7 @@ test('[H1] [TREE-9] a key is noted once for each update, however often it change
   // More changes than the tree queues before it is discarded.
   for (let i = 0; i < 100_000; i++) put(state, 'a/1', String(i));
   assert.equal(state.tree.state.type, 'ready');
-  state.tree.moveOn();
+  state.tree.advance();
   assert.equal(state.tree.step(1), false, 'one key is one step');
 });
 
@@ -85,7 +85,7 @@ test('[TREE-13] a key that was deleted and removed before a scan reached it coun
     state.store.remove(state.store.find('a/299')!, 'request', 'a');
     state.commit();
     put(state, 'b', 'v');
-    if (state === scanned) state.tree.moveOn();
+    if (state === scanned) state.tree.advance();
     state.compaction.compactTo(state.store.revision);
     state.compaction.clean();
   }
@@ -109,7 +109,7 @@ test('[TREE-10] a tree is discarded when it would keep too much history', () => 
   const limits = resolveLimits({ historyBytes: 10_000 });
   const state = new RegistryState(limits);
   put(state, 'k', 'v');
-  state.tree.moveOn();
+  state.tree.advance();
   const { compactRevision } = state.tree;
   for (let i = 0; i < 60; i++) {
     put(state, 'k', String(i));

@@ -187,8 +187,8 @@ test('[SM-131] the leader ends a login when its time is over, and tries again', 
   const at = 0 as Revision;
   const { id } = resultOf(rig.do({ type: 'putUser', at, user }), 'rights');
   const [late, , soon] = [9000, 0, 7000].map((endsAt) => {
-    const way = { type: 'certificate', name: `${endsAt}` } as const;
-    const login = { id: 0, user: id, endsAt, way };
+    const method = { type: 'certificate', name: `${endsAt}` } as const;
+    const login = { id: 0, user: id, endsAt, method };
     return resultOf(rig.do({ type: 'putLogin', at, login }), 'rights').id;
   });
   resultOf(rig.do({ type: 'setGuest', at, roles: [], secret: new Uint8Array(0) }), 'rights');

@@ -101,7 +101,7 @@ test('[SM-126] a session belongs to the user who opened it, whatever the login',
   const ann = rig.userWith('ann', all);
   const bob = rig.userWith('bob', all);
   const { id } = rig.rights.userNamed('ann')!;
-  const other = idOf(rig.putLogin({ user: id, way: { type: 'certificate', name: 'other' } }));
+  const other = idOf(rig.putLogin({ user: id, method: { type: 'certificate', name: 'other' } }));
   const session = opened(rig, ann);
   const write = (login: number, sequence = 0): RegistryResult =>
     rig.do(put('k', 'secret'), { login, session, sequence });
@@ -128,8 +128,8 @@ test('[SM-127] what an ended login asks for is rejected, and done after the next
   rig.closed();
   const ann = rig.userWith('ann', [keys(['write'], '')]);
   const session = opened(rig, ann);
-  const way = { type: 'certificate', name: 'next' } as const;
-  const next = idOf(rig.putLogin({ id: ann, user: rig.rights.userOf(ann)!, way }));
+  const method = { type: 'certificate', name: 'next' } as const;
+  const next = idOf(rig.putLogin({ id: ann, user: rig.rights.userOf(ann)!, method }));
   const header = { session, sequence: 1 };
   rejected(rig.do(put('k'), { ...header, login: ann }), 'not-logged-in');
   assert.equal(rig.get('k'), undefined);

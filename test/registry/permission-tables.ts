@@ -214,12 +214,12 @@ export const COMMANDS: Table<RegistryCommand> = {
   putUser: [[{ type: 'putUser', at: revision, user: USER_RECORD }, 'admin']],
   dropUser: [[{ type: 'dropUser', at: revision, id: 3 }, 'admin']],
   putLogin: [
-    [{ type: 'putLogin', at: revision, login: { ...LOGIN, way: BY_TOKEN } }, 'user 7'],
+    [{ type: 'putLogin', at: revision, login: { ...LOGIN, method: BY_TOKEN } }, 'user 7'],
     [
       {
         type: 'putLogin',
         at: revision,
-        login: { ...LOGIN, way: { type: 'certificate', name: 'c' } },
+        login: { ...LOGIN, method: { type: 'certificate', name: 'c' } },
       },
       'admin',
     ],

@@ -28,7 +28,7 @@ export const anyGrant: fc.Arbitrary<Grant> = fc.record({
   end: fc.constantFrom(undefined, ...NAMES),
 });
 
-const way: fc.Arbitrary<LoginMethod> = fc.oneof(
+const method: fc.Arbitrary<LoginMethod> = fc.oneof(
   fc.record({ type: fc.constant('certificate' as const), name }),
   fc.record({ type: fc.constant('token' as const), ...verifier }),
   fc.record({
@@ -61,7 +61,7 @@ export const anyRightsCommand: fc.Arbitrary<RightsCommand> = fc.oneof(
   fc.record({
     type: fc.constant('putLogin' as const),
     at,
-    login: fc.record({ id, user: id, endsAt: id, way }),
+    login: fc.record({ id, user: id, endsAt: id, method }),
   }),
   fc.record({ type: fc.constantFrom('dropRole', 'dropUser', 'dropLogin'), at, id }),
   fc.record({ type: fc.constant('setGuest' as const), at, roles: ids, secret: bytes }),

@@ -49,11 +49,11 @@ export class RightsRig extends Rig {
   }
 
   putLogin(login: Partial<Login>, at: number = AT_ANY): RegistryResult {
-    const way: LoginMethod = { type: 'certificate', name: `cn ${login.user}` };
+    const method: LoginMethod = { type: 'certificate', name: `cn ${login.user}` };
     return this.do({
       type: 'putLogin',
       at: at as Revision,
-      login: { id: 0, user: 0, endsAt: 0, way, ...login },
+      login: { id: 0, user: 0, endsAt: 0, method, ...login },
     });
   }
 

@@ -150,7 +150,7 @@ test('[SM-123] some user can always change rights', () => {
   const user = idOf(rig.putUser({ name: 'ops', roles: [ROOT_ROLE] }));
   const passing = idOf(rig.putLogin({ user, endsAt: 1e9 }));
   assert.match(rejected(rig.guests(), 'invalid-argument'), /login that has no end/);
-  const login = idOf(rig.putLogin({ user, way: { type: 'certificate', name: 'ops' } }));
+  const login = idOf(rig.putLogin({ user, method: { type: 'certificate', name: 'ops' } }));
   idOf(rig.guests());
   const { at } = rig.rights;
   rejected(rig.do({ type: 'dropLogin', at, id: login }), 'invalid-argument');
@@ -180,11 +180,11 @@ test('[SM-124] who loses a user or a role loses all that came with it', () => {
 test('[SM-121] a name in certificates stands for one user, and a new login ends the last', () => {
   const rig = new RightsRig();
   const [ann, bob] = [idOf(rig.putUser({ name: 'ann' })), idOf(rig.putUser({ name: 'bob' }))];
-  const way = { type: 'certificate', name: 'CN' } as const;
-  const login = idOf(rig.putLogin({ user: ann, way }));
-  assert.match(rejected(rig.putLogin({ user: bob, way }), 'invalid-argument'), /for user "ann"/);
-  rejected(rig.putLogin({ id: login, user: bob, way }), 'not-found');
-  const next = idOf(rig.putLogin({ id: login, user: ann, way }));
+  const method = { type: 'certificate', name: 'CN' } as const;
+  const login = idOf(rig.putLogin({ user: ann, method }));
+  assert.match(rejected(rig.putLogin({ user: bob, method }), 'invalid-argument'), /for user "ann"/);
+  rejected(rig.putLogin({ id: login, user: bob, method }), 'not-found');
+  const next = idOf(rig.putLogin({ id: login, user: ann, method }));
   assert.equal(rig.rights.certificateLogin('CN')?.id, next);
   assert.equal(rig.rights.userOf(login), undefined);
 });
@@ -200,8 +200,8 @@ test('[SM-130] admins see all rights, users their own, and no user any secrets',
   const user = rig.rights.userOf(ann)!;
   const verifier = { salt: secret, stored: secret, server: secret };
   const cost = { log2N: 15, blockSize: 8, parallelism: 1 };
-  const password = idOf(rig.putLogin({ user, way: { type: 'password', ...verifier, ...cost } }));
-  idOf(rig.putLogin({ user, way: { type: 'token', stored: secret, server: secret } }));
+  const password = idOf(rig.putLogin({ user, method: { type: 'password', ...verifier, ...cost } }));
+  idOf(rig.putLogin({ user, method: { type: 'token', stored: secret, server: secret } }));
   const ask = (login: number, all: boolean): QueryResponse =>
     decodeQueryResponse(rig.machine.query(encodeQuery({ type: 'rights', all }), login));
   const names = (login: number, all: boolean): string[] => {
@@ -209,12 +209,12 @@ test('[SM-130] admins see all rights, users their own, and no user any secrets',
     assert.equal(result.user, rig.rights.userOf(login));
     const { users, roles, logins } = result.rights;
     return [...users.values(), ...roles.values(), ...logins.values()].map((record) =>
-      'name' in record ? record.name : record.way.type,
+      'name' in record ? record.name : record.method.type,
     );
   };
-  const ways = ['certificate', 'password', 'token'];
-  assert.deepEqual(names(admin, true), ['admin', 'ann', 'ann', 'certificate', ...ways]);
-  assert.deepEqual(names(ann, false), ['ann', 'ann', ...ways]);
+  const methods = ['certificate', 'password', 'token'];
+  assert.deepEqual(names(admin, true), ['admin', 'ann', 'ann', 'certificate', ...methods]);
+  assert.deepEqual(names(ann, false), ['ann', 'ann', ...methods]);
   assert.deepEqual(names(0, false), []);
   rejected(ask(ann, true), 'denied');
   rejected(ask(password + 99, false), 'not-logged-in');
@@ -232,11 +232,11 @@ test('[SM-132] a user has at most 100 logins, and a role 100 grants', () => {
   const rig = new RightsRig();
   const user = idOf(rig.putUser({ name: 'ann' }));
   const hash = bytes('s'.padEnd(32));
-  const way = { type: 'token', stored: hash, server: hash } as const;
-  const logins = Array.from({ length: 100 }, () => idOf(rig.putLogin({ user, way })));
-  assert.match(rejected(rig.putLogin({ user, way }), 'overloaded'), /100 logins of one user/);
-  idOf(rig.putLogin({ id: logins[0]!, user, way }));
-  idOf(rig.putLogin({ user: idOf(rig.putUser({ name: 'bob' })), way }));
+  const method = { type: 'token', stored: hash, server: hash } as const;
+  const logins = Array.from({ length: 100 }, () => idOf(rig.putLogin({ user, method })));
+  assert.match(rejected(rig.putLogin({ user, method }), 'overloaded'), /100 logins of one user/);
+  idOf(rig.putLogin({ id: logins[0]!, user, method }));
+  idOf(rig.putLogin({ user: idOf(rig.putUser({ name: 'bob' })), method }));
   const grants = Array.from({ length: 101 }, () => keys(['read'], 'a'));
   rejected(rig.putRole({ grants }), 'overloaded');
   idOf(rig.putRole({ grants: grants.slice(1) }));
@@ -246,14 +246,14 @@ test('[SM-132] a login that ends first makes way for one that lasts longer', () 
   const rig = new RightsRig();
   const user = idOf(rig.putUser({ name: 'ann' }));
   const hash = bytes('s'.padEnd(32));
-  const way = { type: 'token', stored: hash, server: hash } as const;
+  const method = { type: 'token', stored: hash, server: hash } as const;
   const end = 1e9;
   const logins = Array.from({ length: 100 }, (_, i) =>
-    idOf(rig.putLogin({ user, way, endsAt: i < 2 ? end - i : 0 })),
+    idOf(rig.putLogin({ user, method, endsAt: i < 2 ? end - i : 0 })),
   );
-  rejected(rig.putLogin({ user, way, endsAt: end - 2 }), 'overloaded');
-  rejected(rig.putLogin({ user, way }), 'overloaded');
-  idOf(rig.putLogin({ user, way, endsAt: end }));
+  rejected(rig.putLogin({ user, method, endsAt: end - 2 }), 'overloaded');
+  rejected(rig.putLogin({ user, method }), 'overloaded');
+  idOf(rig.putLogin({ user, method, endsAt: end }));
   const left = new Set(rig.rights.loginsOf('ann').map(({ id }) => id));
   assert.deepEqual(
     logins.filter((id) => !left.has(id)),
@@ -267,7 +267,7 @@ test('[SM-137] no user can keep nodes busy with logins that are costly to check'
   const hash = bytes('s'.padEnd(32));
   const usual = { type: 'password', salt: hash, stored: hash, server: hash } as const;
   const cost = { log2N: 15, blockSize: 8, parallelism: 1 };
-  idOf(rig.putLogin({ user, way: { ...usual, ...cost } }));
+  idOf(rig.putLogin({ user, method: { ...usual, ...cost } }));
   const bad: readonly LoginMethod[] = [
     { ...usual, ...cost, log2N: 19 },
     { ...usual, ...cost, log2N: 0 },
@@ -278,7 +278,7 @@ test('[SM-137] no user can keep nodes busy with logins that are costly to check'
     { ...usual, ...cost, stored: new Uint8Array(1_000_000) },
     { type: 'token', stored: hash, server: new Uint8Array(31) },
   ];
-  for (const way of bad) rejected(rig.putLogin({ user, way }), 'invalid-argument');
+  for (const method of bad) rejected(rig.putLogin({ user, method }), 'invalid-argument');
   assert.equal(rig.rights.loginsOf('ann').length, 1);
 });
 
@@ -339,12 +339,14 @@ test('[SM-126] a replica reports the owner of a session, also once it has ended'
 
 test('[ETCD-766] a user is not added if one of its logins is rejected', () => {
   const rig = new RightsRig();
-  const way = { type: 'certificate', name: 'twice' } as const;
+  const method = { type: 'certificate', name: 'twice' } as const;
   const user = { id: 0, name: 'ann', roles: [], maxSessions: 0, writesPerSecond: 0 };
   const { at, records } = rig.rights;
-  rejected(rig.do({ type: 'putUser', at, user, ways: [way, way] }), 'invalid-argument');
+  rejected(rig.do({ type: 'putUser', at, user, methods: [method, method] }), 'invalid-argument');
   assert.equal(rig.rights.records, records);
-  const id = idOf(rig.do({ type: 'putUser', at, user, ways: [way, { ...way, name: 'other' }] }));
+  const id = idOf(
+    rig.do({ type: 'putUser', at, user, methods: [method, { ...method, name: 'other' }] }),
+  );
   const logins = [...rig.rights.records.logins.values()].filter((login) => login.user === id);
   assert.deepEqual(
     logins.map((login) => login.id),

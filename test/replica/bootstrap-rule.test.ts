@@ -1,7 +1,7 @@
 /** When a replica without a cluster may bootstrap one. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { bootstrapObstacle, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
+import { bootstrapBlocker, type BootstrapView } from '../../src/replica/bootstrap-rule.ts';
 import type { Neighbor } from '../../src/replica/neighbors.ts';
 import type { OfferResponse } from '../../src/transport/index.ts';
 
@@ -16,7 +16,7 @@ function neighbor(address: string, more: Partial<OfferResponse> = {}): Neighbor 
 /** The replica `own` is at `b:1`. Returns 'none' without an obstacle. */
 function obstacle(more: Partial<BootstrapView>, ...neighbors: Neighbor[]): string {
   const own = { id: 'own', address: 'b:1', mayCreate: true, discovered: ['b:1'] };
-  return bootstrapObstacle({ ...own, neighbors, nowMs: NOW_MS, ...more }) ?? 'none';
+  return bootstrapBlocker({ ...own, neighbors, nowMs: NOW_MS, ...more }) ?? 'none';
 }
 
 test('[REPLICA-1] the lowest address bootstraps, if `create` allows it', () => {

@@ -169,7 +169,7 @@ test('[WHO-850] a flood of failed logins leaves few lines, and hides no other ad
   const append = (line: string): void => void lines.push(JSON.parse(line) as (typeof lines)[0]);
   const audit = new AuditLog({ metrics: [], append }, () => 0);
   const fail = (address: string): void =>
-    audit.loginFailed({ way: 'token', name: '' }, 'not-logged-in', {
+    audit.loginFailed({ method: 'token', name: '' }, 'not-logged-in', {
       address,
       certificateNames: [],
     });

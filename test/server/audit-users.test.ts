@@ -88,8 +88,8 @@ test('[WHO-17] changes of rights are in the log with the names of roles and user
   const ann = await change({ type: 'putUser', at: ANY, user });
   await change({ type: 'putUser', at: ANY, user: { ...user, id: ann, roles: [] } });
   await change({ type: 'putUser', at: ANY, user: { ...user, id: ann } });
-  const way = { type: 'certificate', name: 'web-1' } as const;
-  const login = { id: 0, user: ann, endsAt: 0, way };
+  const method = { type: 'certificate', name: 'web-1' } as const;
+  const login = { id: 0, user: ann, endsAt: 0, method };
   const annsLogin = await change({ type: 'putLogin', at: ANY, login });
   await change({ type: 'dropLogin', at: ANY, id: annsLogin });
   await change({ type: 'dropUser', at: ANY, id: ann });

@@ -30,7 +30,7 @@ test('[ETCD-91] a large revision is read from history in parts, and sent as one'
     scanned.push(reader.takeScanned());
     if (slice.type !== 'events') continue;
     sent.push(
-      ...slice.piece!.revisions.map(({ events }) => events.map(({ record }) => record.key)),
+      ...slice.chunk!.revisions.map(({ events }) => events.map(({ record }) => record.key)),
     );
     from = slice.next;
   }

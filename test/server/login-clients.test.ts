@@ -53,8 +53,8 @@ async function change(command: RightsCommand): Promise<number> {
 }
 
 /** Makes a login of `ops`, in place of the one with the id `replaced`. */
-function putLogin(way: LoginMethod, replaced = 0): Promise<number> {
-  return change({ type: 'putLogin', at: ANY, login: { id: replaced, user, endsAt: 0, way } });
+function putLogin(method: LoginMethod, replaced = 0): Promise<number> {
+  return change({ type: 'putLogin', at: ANY, login: { id: replaced, user, endsAt: 0, method } });
 }
 
 /** @param certificate the name of its file; '' to come without one */
@@ -111,8 +111,8 @@ test('[API-527] a client whose login has ended logs in with the new password', a
 });
 
 test('[API-528] who cannot log in learns why at once, and what to do', async () => {
-  const { way, textFor } = tokenLogin();
-  const login = await putLogin(way);
+  const { method, textFor } = tokenLogin();
+  const login = await putLogin(method);
   const token = textFor(login);
   {
     await using one = await client({ token });

@@ -22,7 +22,7 @@ import { ROOT_ROLE } from './support/rights.ts';
 const at = 0 as Revision;
 const START = 1_800_000_000_000;
 const HOUR = 3_600_000;
-const TOKEN = tokenLogin().way;
+const TOKEN = tokenLogin().method;
 const PASSWORD = await passwordLogin('pass');
 
 function idOf(result: RegistryResult): number {
@@ -43,7 +43,7 @@ class Cluster {
     this.raise(level);
     this.outage(0);
     this.admin = this.addUser('admin');
-    this.password = this.add({ way: PASSWORD });
+    this.password = this.add({ method: PASSWORD });
     this.do({ type: 'setGuest', at, roles: [], secret: new Uint8Array(0) });
   }
 
@@ -82,7 +82,7 @@ class Cluster {
   }
 
   put(fields: Partial<Login>, creator = NODE): RegistryResult {
-    const login = { id: 0, user: this.admin, endsAt: 0, way: TOKEN, ...fields };
+    const login = { id: 0, user: this.admin, endsAt: 0, method: TOKEN, ...fields };
     return this.do({ type: 'putLogin', at, login }, creator);
   }
 
@@ -176,7 +176,7 @@ test('[SM-850] tokens end with the token that created them, and outlast a passwo
   const first = cluster.add({}, cluster.password);
   const child = cluster.add({ user }, first);
   const grandchild = cluster.add({}, child);
-  const password = cluster.add({ id: cluster.password, way: PASSWORD }, first);
+  const password = cluster.add({ id: cluster.password, method: PASSWORD }, first);
   cluster.restore();
   assert.deepEqual(cluster.logins, [first, child, grandchild, password]);
   cluster.do({ type: 'dropUser', at, id: user });

@@ -17,7 +17,7 @@ async function withWatch(): Promise<{ service: ClosedService; client: TestChanne
   service.node.registry.dates.note({ from: 0, origin: service.date });
   const record = { id: 0, name: 'ann', roles: [ROOT_ROLE], maxSessions: 0, writesPerSecond: 0 };
   const user = service.change({ type: 'putUser', at, user: record });
-  const login = { id: 0, user, endsAt: 5_000, way: tokenLogin().way };
+  const login = { id: 0, user, endsAt: 5_000, method: tokenLogin().method };
   const client = new TestChannel(service.service, service.change({ type: 'putLogin', at, login }));
   client.send({ type: 'watch', id: 1, start: 'a', end: 'b', from: 0, filter: UNFILTERED });
   service.node.turn();

@@ -52,9 +52,9 @@ class TestClient {
     return response.type === 'error' ? response.code : response.type;
   }
 
-  async begin(way: SecretType, name: string): Promise<Attempt> {
+  async begin(method: SecretType, name: string): Promise<Attempt> {
     const nonce = randomBytes(16);
-    const begun = await this.ask({ type: 'login', step: { type: 'begin', way, name, nonce } });
+    const begun = await this.ask({ type: 'login', step: { type: 'begin', method, name, nonce } });
     return new Attempt(this, name, nonce, begun);
   }
 }
@@ -99,7 +99,7 @@ function withAnn(): { service: ClosedService; user: number; login: number } {
   const login = service.change({
     type: 'putLogin',
     at: ANY,
-    login: { id: 0, user, endsAt: 0, way: KEPT },
+    login: { id: 0, user, endsAt: 0, method: KEPT },
   });
   return { service, user, login };
 }
@@ -120,11 +120,11 @@ test('[SRV-73] a client with the password has the rights of its user, until it e
 
 test('[SRV-73] a token is a login of its own', async () => {
   const { service, user } = withAnn();
-  const { way, textFor } = tokenLogin();
+  const { method, textFor } = tokenLogin();
   const login = service.change({
     type: 'putLogin',
     at: ANY,
-    login: { id: 0, user, endsAt: 0, way },
+    login: { id: 0, user, endsAt: 0, method },
   });
   const [, id, secret] = textFor(login).split('.');
   const client = new TestClient(service);
@@ -173,8 +173,8 @@ test('[SRV-75] a node that has not heard of a new password asks for another proo
   const { service, user, login } = withAnn();
   const client = new TestClient(service);
   const attempt = await client.begin('password', 'ann');
-  const way = { ...KEPT, salt: randomBytes(16) };
-  service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, way } });
+  const method = { ...KEPT, salt: randomBytes(16) };
+  service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, method } });
   const response = responseIn(await attempt.prove(WRONG));
   assert.equal(response?.type, 'challenge');
   assert.notDeepEqual(response.hash, attempt.hash);
@@ -185,16 +185,16 @@ test('[SRV-75] a node that has not heard of the end of a login learns of it firs
   const { service, user, login } = withAnn();
   const client = new TestClient(service);
   await (await client.begin('password', 'ann')).prove(KEYS);
-  const way = await passwordLogin('next');
-  assert.ok(way.type === 'password');
+  const method = await passwordLogin('next');
+  assert.ok(method.type === 'password');
   // The leader has rejected the login that this node still knows.
-  const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) } as const;
+  const step = { type: 'begin', method: 'password', name: 'ann', nonce: randomBytes(16) } as const;
   client.channel.send({ type: 'login', id: 99, step });
-  service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, way } });
+  service.change({ type: 'putLogin', at: ANY, login: { id: login, user, endsAt: 0, method } });
   await client.ask({ type: 'status' });
   const response = responseIn(client.channel.single(99)!);
   assert.ok(response?.type === 'challenge');
-  assert.deepEqual(response.hash?.salt, new Uint8Array(way.salt));
+  assert.deepEqual(response.hash?.salt, new Uint8Array(method.salt));
 });
 
 test('[SRV-76] after 5 wrong proofs in a second, responses wait, right ones too', async () => {
@@ -206,7 +206,7 @@ test('[SRV-76] after 5 wrong proofs in a second, responses wait, right ones too'
   }
   const fifth = await client.begin('password', 'ann');
   assert.equal(await client.ask(fifth.proof(WRONG)), undefined);
-  const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) };
+  const step = { type: 'begin', method: 'password', name: 'ann', nonce: randomBytes(16) };
   assert.equal(await client.ask({ type: 'login', step }), undefined);
   service.timers.splice(0).forEach((ring) => ring());
   await delivered();
@@ -218,7 +218,7 @@ test('[SRV-76] after 5 wrong proofs in a second, responses wait, right ones too'
 
 test('[SRV-77] a cluster without users says so, and its clients go on', async () => {
   const client = new TestClient(new TestService());
-  const step = { type: 'begin', way: 'password', name: 'ann', nonce: randomBytes(16) };
+  const step = { type: 'begin', method: 'password', name: 'ann', nonce: randomBytes(16) };
   const response = await client.ask({ type: 'login', step });
   assert.ok(response.type === 'error' && response.code === 'wrong-version');
   assert.equal(await client.read('a'), 'ok');

@@ -14,7 +14,7 @@ const GRANT = {
   token: 1 as FencingToken,
 } as const;
 const CALL = { id: 1, timeoutMs: 0 } as const;
-const BEGIN = { type: 'begin', way: 'password', name: 'u', nonce: new Uint8Array(16) } as const;
+const BEGIN = { type: 'begin', method: 'password', name: 'u', nonce: new Uint8Array(16) } as const;
 const ADD = { type: 'add', id: 'b', address: 'b:1', promote: true } as const;
 
 const BROKEN: readonly (readonly [Request, RegExp])[] = [

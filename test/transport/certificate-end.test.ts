@@ -6,7 +6,7 @@ import { test } from 'node:test';
 
 import { RenewableTls } from '../../src/transport/index.ts';
 import { ExpiryWatch } from '../../src/transport/tcp/expiry-watch.ts';
-import { endWarning, failureText, firstEnd } from '../../src/wire/index.ts';
+import { expiryWarning, failureText, firstExpiry } from '../../src/wire/index.ts';
 
 const FIXTURES = new URL('../../../test/transport/fixtures/', import.meta.url);
 const pem = (name: string): string => readFileSync(new URL(`${name}.pem`, FIXTURES), 'utf8');
@@ -32,20 +32,23 @@ test('[CONF-18] the end of a certificate is that of the first authority above it
     [pem('members/a'), pem('members/ca'), pem('members/a')],
   ];
   for (const [i, [cert, ca, end]] of cases.entries()) {
-    assert.equal(firstEnd(cert, ca)?.at, endOf(end), `case ${i}`);
+    assert.equal(firstExpiry(cert, ca)?.at, endOf(end), `case ${i}`);
   }
-  assert.equal(firstEnd('no certificate', root), undefined);
+  assert.equal(firstExpiry('no certificate', root), undefined);
 });
 
 test('[CONF-18] two weeks before, a warning names the authority that ends', () => {
-  const end = firstEnd(node, root);
+  const end = firstExpiry(node, root);
   const at = endOf(root);
-  assert.equal(endWarning(end, at - 14 * DAY - 1), undefined);
+  assert.equal(expiryWarning(end, at - 14 * DAY - 1), undefined);
   const when = new Date(at).toISOString();
   const remedy = 'replace it on all nodes and clients';
   const soon = `authority (CN=root) ends in 1 day, at ${when}: ${remedy} before`;
-  assert.equal(endWarning(end, at - 1.5 * DAY), soon);
-  assert.match(endWarning(end, at) ?? '', /^authority \(CN=root\) has ended, .*no new connection/);
+  assert.equal(expiryWarning(end, at - 1.5 * DAY), soon);
+  assert.match(
+    expiryWarning(end, at) ?? '',
+    /^authority \(CN=root\) has ended, .*no new connection/,
+  );
   assert.equal(new RenewableTls({ key: node, cert: node, ca: root }).expiresAt, at);
 });
 

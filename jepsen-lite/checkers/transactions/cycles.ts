@@ -1,21 +1,21 @@
 /** Finds dependency cycles: transactions that would each have to come before the other. */
 import type { AnomalyKind } from './anomaly.ts';
 import { EVERY, RW, WR, WW, type Edges } from './graph.ts';
-import { nodeOf, strongParts, type State, type Ways } from './strong-parts.ts';
-import { WaySearch } from './way-search.ts';
+import { nodeOf, strongComponents, type State, type EdgeFilter } from './strong-components.ts';
+import { PathSearch } from './path-search.ts';
 
 /** Edges that lead from one transaction to the next, and back to the first. */
 export interface Cycle {
   readonly kind: AnomalyKind;
-  readonly way: readonly number[];
+  readonly path: readonly number[];
 }
 
 /** Ordered from the anomalies that weak levels forbid to those that only strong levels forbid. */
-const SEARCHES: readonly { readonly kind: AnomalyKind; readonly ways: Ways }[] = [
-  { kind: 'G0', ways: { kinds: WW, apart: false } },
-  { kind: 'G1c', ways: { kinds: WW | WR, apart: false } },
-  { kind: 'G-single', ways: { kinds: EVERY, apart: true } },
-  { kind: 'G2', ways: { kinds: EVERY, apart: false } },
+const SEARCHES: readonly { readonly kind: AnomalyKind; readonly filter: EdgeFilter }[] = [
+  { kind: 'G0', filter: { kinds: WW, apart: false } },
+  { kind: 'G1c', filter: { kinds: WW | WR, apart: false } },
+  { kind: 'G-single', filter: { kinds: EVERY, apart: true } },
+  { kind: 'G2', filter: { kinds: EVERY, apart: false } },
 ];
 
 /**
@@ -24,33 +24,33 @@ const SEARCHES: readonly { readonly kind: AnomalyKind; readonly ways: Ways }[] =
  */
 export function cyclesOf(edges: Edges, isWanted: (kind: AnomalyKind) => boolean): Cycle[] {
   const everything = { kinds: EVERY, apart: false };
-  let groups = strongParts(edges, everything, Array(edges.nodes).keys());
+  let groups = strongComponents(edges, everything, Array(edges.nodes).keys());
   const cycles: Cycle[] = [];
-  for (const { kind, ways } of SEARCHES) {
+  for (const { kind, filter } of SEARCHES) {
     if (groups.length === 0 || !isWanted(kind)) break;
     const groupOf = new Map<number, State[]>();
     for (const group of groups) for (const state of group) groupOf.set(nodeOf(state), group);
     const done = new Set<State[]>();
-    const search = new WaySearch(edges, ways);
-    for (const part of strongParts(edges, ways, groupOf.keys())) {
+    const search = new PathSearch(edges, filter);
+    for (const part of strongComponents(edges, filter, groupOf.keys())) {
       const group = groupOf.get(nodeOf(part[0]!))!;
       if (done.has(group)) continue;
       done.add(group);
-      const way = shortestCycle(search, part);
-      cycles.push({ kind: kindOf(kind, edges, way), way });
+      const path = shortestCycle(search, part);
+      cycles.push({ kind: kindOf(kind, edges, path), path });
     }
     groups = groups.filter((group) => !done.has(group));
   }
   return cycles;
 }
 
-function kindOf(kind: AnomalyKind, { kinds }: Edges, way: readonly number[]): AnomalyKind {
+function kindOf(kind: AnomalyKind, { kinds }: Edges, path: readonly number[]): AnomalyKind {
   if (kind !== 'G-single') return kind;
-  return way.filter((edge) => kinds[edge] === RW).length === 1 ? kind : 'G-nonadjacent';
+  return path.filter((edge) => kinds[edge] === RW).length === 1 ? kind : 'G-nonadjacent';
 }
 
 /** The shortest cycle among states that can all reach each other, unless that takes too long. */
-function shortestCycle(search: WaySearch, part: readonly State[]): readonly number[] {
+function shortestCycle(search: PathSearch, part: readonly State[]): readonly number[] {
   let shortest: readonly number[] | undefined;
   for (const start of part) {
     if (shortest !== undefined && (shortest.length <= 2 || search.isLong)) break;

@@ -2,12 +2,12 @@
 import { shown, type Anomaly } from './anomaly.ts';
 import { WR, WW, type Edges } from './graph.ts';
 import type { KeyHistory, Write } from './key-history.ts';
-import type { LateWay } from './time-order.ts';
+import type { LatePath } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
 import type { Conflict } from './write-order.ts';
 
 /** In a longer path, the middle steps are only counted. */
-const MOST_SHOWN = 12;
+const MAX_SHOWN = 12;
 
 interface Step {
   readonly from: Transaction;
@@ -43,8 +43,8 @@ export function cycleAnomaly(known: Known, cycle: readonly number[]): Anomaly {
 }
 
 /** Describes a path to a transaction that had ended before the path's first transaction began. */
-export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
-  const steps = stepsOf(known, from, way);
+export function lateAnomaly(known: Known, { from, path }: LatePath): Anomaly {
+  const steps = stepsOf(known, from, path);
   const [first, last] = [steps[0]!.from, steps.at(-1)!.to];
   const text = `${explanation(steps)}, but ${last.name} had ended before ${first.name} began`;
   return { text, transactions: steps.flatMap(namedIn) };
@@ -52,11 +52,11 @@ export function lateAnomaly(known: Known, { from, way }: LateWay): Anomaly {
 
 /** Describes writes for which every order fails, though the reads do not fix their order. */
 export function writeOrderAnomaly({ pairs, transactions }: Conflict): Anomaly {
-  const choices = pairs.slice(0, MOST_SHOWN).map((pair) => {
+  const choices = pairs.slice(0, MAX_SHOWN).map((pair) => {
     const [a, b] = pair.map(({ first }) => first).toSorted((x, y) => x.at - y.at);
     return `whether ${a!.name} or ${b!.name} wrote ${pair[0].key} first`;
   });
-  if (pairs.length > MOST_SHOWN) choices.push(`so on for ${pairs.length - MOST_SHOWN} more`);
+  if (pairs.length > MAX_SHOWN) choices.push(`so on for ${pairs.length - MAX_SHOWN} more`);
   const names = [...transactions].toSorted((a, b) => a.at - b.at).map(({ name }) => name);
   const text = `${choices.join(', and ')}, the dependencies among ${names.join(', ')} are circular`;
   return { text, transactions: [...transactions, ...pairs.flat().map(({ first }) => first)] };
@@ -66,11 +66,11 @@ function namedIn({ from, to, source }: Step): readonly Transaction[] {
   return source === undefined ? [from, to] : [from, to, source];
 }
 
-function stepsOf({ edges, all, keys }: Known, start: number, way: readonly number[]): Step[] {
+function stepsOf({ edges, all, keys }: Known, start: number, path: readonly number[]): Step[] {
   const { to, kinds, causes } = edges;
   const steps: Step[] = [];
   let from = all[start]!;
-  for (const edge of way) {
+  for (const edge of path) {
     // An edge into a junction is described together with the edge out of it.
     const next = all[to[edge]!];
     if (next === undefined) continue;
@@ -101,8 +101,8 @@ function explanation(steps: readonly Step[]): string {
     return `${step.from.name} comes before ${step.to.name} (${reasonOf(step)})`;
   });
   if (parts.length < 2) return parts.join('');
-  const left = parts.length - MOST_SHOWN;
-  if (left > 0) parts.splice(MOST_SHOWN - 1, left, `so on for ${left} more`);
+  const left = parts.length - MAX_SHOWN;
+  if (left > 0) parts.splice(MAX_SHOWN - 1, left, `so on for ${left} more`);
   return `${parts.slice(0, -1).join(', ')}, and ${parts.at(-1)!}`;
 }
 

@@ -1,14 +1,14 @@
 /** Compares the dependency order of transactions with the times of their calls and returns. */
 import { endOf } from '../values.ts';
 import { EVERY, type Edges } from './graph.ts';
-import { nodeOf } from './strong-parts.ts';
+import { nodeOf } from './strong-components.ts';
 import type { Transaction } from './transaction.ts';
-import { WaySearch } from './way-search.ts';
+import { PathSearch } from './path-search.ts';
 
 /** A path from a transaction to one that had ended before the first was called. */
-export interface LateWay {
+export interface LatePath {
   readonly from: number;
-  readonly way: readonly number[];
+  readonly path: readonly number[];
 }
 
 /** The shortest of this many contradictions is reported. */
@@ -18,11 +18,11 @@ const MOST_COMPARED = 100;
  * For each transaction, takes the latest call among all that must precede it. If that call came
  * after the transaction's own return, there is no order. The dependencies must have no cycles.
  */
-export function lateWay(
+export function latePath(
   edges: Edges,
   transactions: readonly Transaction[],
   skewNs: number,
-): LateWay | undefined {
+): LatePath | undefined {
   const callOf = (node: number): number => transactions[node]?.operation.call ?? -Infinity;
   const endWithSkew = (node: number): number => {
     const transaction = transactions[node];
@@ -39,12 +39,12 @@ export function lateWay(
       if (callOf(latest[node]!) > callOf(latest[to]!)) latest[to] = latest[node]!;
     }
   }
-  const search = new WaySearch(edges, { kinds: EVERY, apart: false });
-  let shortest: LateWay | undefined;
+  const search = new PathSearch(edges, { kinds: EVERY, apart: false });
+  let shortest: LatePath | undefined;
   for (const from of late) {
     const hadEnded = (state: number): boolean => endWithSkew(nodeOf(state)) < callOf(from);
-    const way = search.find(2 * from, hadEnded, shortest?.way.length ?? Infinity);
-    if (way !== undefined) shortest = { from, way };
+    const path = search.find(2 * from, hadEnded, shortest?.path.length ?? Infinity);
+    if (path !== undefined) shortest = { from, path };
   }
   return shortest;
 }

@@ -24,7 +24,7 @@ import { Graph, type Edges } from './graph.ts';
 import { observationsOf, type KeyHistory } from './key-history.ts';
 import { findInReads, misread } from './reads.ts';
 import { Schedule } from './schedule.ts';
-import { lateWay } from './time-order.ts';
+import { latePath } from './time-order.ts';
 import { transactionsOf, type Transaction } from './transaction.ts';
 import { searchWriteOrder } from './write-order.ts';
 
@@ -93,8 +93,8 @@ function check(history: readonly Operation[], options: CheckOptions): Verdict {
 function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings): Edges {
   const graph = new Graph(all.length);
   for (const key of keys.values()) linkKey(graph, key, committed);
-  const add = (edges: Edges, { kind, way }: Cycle): void => {
-    findings.add(kind, () => cycleAnomaly({ edges, all, keys }, way));
+  const add = (edges: Edges, { kind, path }: Cycle): void => {
+    findings.add(kind, () => cycleAnomaly({ edges, all, keys }, path));
   };
   const isWanted = (kind: AnomalyKind): boolean => findings.isForbidden(kind);
   const edges = graph.edges();
@@ -105,8 +105,8 @@ function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings
   linkProcesses(graph, committed, skewNs);
   const inTime = graph.edges();
   const cyclesInTime = cyclesOf(inTime, isWanted);
-  for (const { way } of cyclesInTime) add(inTime, { kind: 'real-time', way });
-  const late = cyclesInTime.length === 0 ? lateWay(inTime, all, skewNs) : undefined;
+  for (const { path } of cyclesInTime) add(inTime, { kind: 'real-time', path });
+  const late = cyclesInTime.length === 0 ? latePath(inTime, all, skewNs) : undefined;
   if (late !== undefined) {
     findings.add('real-time', () => lateAnomaly({ edges: inTime, all, keys }, late));
   }

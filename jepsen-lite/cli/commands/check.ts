@@ -21,7 +21,7 @@ import { showTimesIn, unitOf } from '../../history/unit.ts';
 import type { CheckedHistory } from '../../report/history-record.ts';
 import type { Outcome } from '../../simulation/outcome.ts';
 import { endWith } from '../exit.ts';
-import { leftOutLines, leftOutWarning } from '../left-out.ts';
+import { leftOutLines, leftOutWarning } from '../skipped-operations.ts';
 import { fileError, formatOf, oneOf, shellWord } from '../options.ts';
 import { prepareFile, reportIfWanted } from '../output-files.ts';
 

@@ -8,8 +8,8 @@ import { startProgress } from '../../../src/cli/progress.ts';
 import {
   DEFAULT_PLAN,
   ITEMS,
-  MOST,
-  MOST_NODES,
+  MAX_PER_ITEM,
+  MAX_NODES,
   optionName,
   settingOf,
   type Item,
@@ -18,7 +18,7 @@ import {
 } from '../../exploration/budget.ts';
 import { explore, isInCore, repeat } from '../../exploration/explorer.ts';
 import type { Explored } from '../../exploration/messages.ts';
-import { resultLine, storyLines } from '../../exploration/result-text.ts';
+import { resultLine, traceLines } from '../../exploration/result-text.ts';
 import type { Limits } from '../../exploration/search.ts';
 import type { Mutant } from '../../mutants/mutant.ts';
 import { counted } from '../../report/numbers.ts';
@@ -52,7 +52,7 @@ export function addExploreCommand(program: Command): void {
   program
     .command('explore')
     .description('try every order of messages, timeouts, writes and crashes in a small cluster')
-    .option('--nodes <number>', `how many nodes, up to ${MOST_NODES}`, '3')
+    .option('--nodes <number>', `how many nodes, up to ${MAX_NODES}`, '3')
     .option(
       '--empty',
       'start with empty nodes, instead of with a leader that has committed an entry',
@@ -105,7 +105,7 @@ ${EXAMPLES}`,
       }
       const story = await repeat(setting, stepsOf(flags.steps), { mutant });
       if (asJson) printJson({ story });
-      else for (const line of storyLines(story)) printText(line);
+      else for (const line of traceLines(story)) printText(line);
     });
 }
 
@@ -134,7 +134,7 @@ async function search(
 function printResult(result: Explored): void {
   printText(resultLine(result));
   if (result.path === undefined) return;
-  for (const line of storyLines(result.story)) printText(line);
+  for (const line of traceLines(result.story)) printText(line);
   if (result.path.length === 0) return;
   const command = ['jepsen-lite', ...process.argv.slice(2)].join(' ');
   printText(`These steps again: ${command} --steps ${result.path.join('.')}`);
@@ -157,7 +157,7 @@ async function mutantOf({ mutant: id, file }: ExploreFlags): Promise<Mutant | un
 
 function planOf(flags: ExploreFlags): Plan {
   const nodes = numberOption('--nodes', flags.nodes);
-  if (nodes > MOST_NODES) throw usageError(`--nodes takes at most ${MOST_NODES}`);
+  if (nodes > MAX_NODES) throw usageError(`--nodes takes at most ${MAX_NODES}`);
   const given = ITEMS.flatMap((item) => {
     const text = flags[item];
     return text === undefined ? [] : [[item, countOf(item, text)]];
@@ -179,9 +179,11 @@ function limitsOf(flags: ExploreFlags): Limits {
 }
 
 function countOf(name: string, text: string): number {
-  const isCount = /^\d{1,2}$/.test(text) && Number(text) <= MOST;
+  const isCount = /^\d{1,2}$/.test(text) && Number(text) <= MAX_PER_ITEM;
   if (!isCount)
-    throw usageError(`${optionName(name)} takes a whole number from 0 to ${MOST}, not '${text}'`);
+    throw usageError(
+      `${optionName(name)} takes a whole number from 0 to ${MAX_PER_ITEM}, not '${text}'`,
+    );
   return Number(text);
 }
 

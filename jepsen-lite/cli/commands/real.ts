@@ -9,7 +9,7 @@ import { printJson, printText } from '../../../src/cli/output.ts';
 import { startProgress } from '../../../src/cli/progress.ts';
 import { usualStoreKind } from '../../../src/cli/store-choice.ts';
 import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-groups.ts';
-import { legsOfAll, type Leg } from '../../real/stages.ts';
+import { stagesOfAll, type Stage } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
 import { runReal } from '../../real/run-real.ts';
@@ -109,7 +109,7 @@ ${EXAMPLES}`,
 async function real(flags: RealFlags, format: Format): Promise<void> {
   const test = flags.machine === undefined ? undefined : await machineTestOf(flags.machine);
   const options = optionsOf(flags, test);
-  const legs = legsOf(flags, options, test);
+  const stages = stagesOf(flags, options, test);
   prepareFile('--history', flags.history);
   prepareFile('--report', flags.report);
   const progress = startProgress();
@@ -118,10 +118,10 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
   const tally = new Tally();
   let shown: RunRecord | undefined;
   let last: RunRecord | undefined;
-  for (const leg of legs) {
-    const { name } = leg.workload();
+  for (const stage of stages) {
+    const { name } = stage.workload();
     const onProgress = (line: string): void => progress.update(() => `${name}, ${line}`);
-    const record = await runReal({ ...options, ...leg, signal, onProgress });
+    const record = await runReal({ ...options, ...stage, signal, onProgress });
     tally.add(countsOf(record));
     last = record;
     if (outcomeOf(record) !== 'passed') shown ??= record;
@@ -130,10 +130,10 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     if (test !== undefined && format !== 'json') printMachineNote(record, test);
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
-  progress.end(`${tally.runs} of ${counted(legs.length, 'run')} done`);
+  progress.end(`${tally.runs} of ${counted(stages.length, 'run')} done`);
   await reportIfWanted(shown ?? last, flags.report);
   if (format === 'json') printJson({ type: 'summary', ...tally.toJson() });
-  else if (legs.length > 1) printText(tally.outcomesLine());
+  else if (stages.length > 1) printText(tally.outcomesLine());
   endWith(interruption.hasCome && tally.outcome === 'passed' ? 'unknown' : tally.outcome);
 }
 
@@ -163,7 +163,7 @@ type OwnTest = MachineTest | ClusterTest | undefined;
 function optionsOf(
   flags: RealFlags,
   test: OwnTest,
-): Omit<RealOptions, keyof Leg> & { readonly roundMs: number } {
+): Omit<RealOptions, keyof Stage> & { readonly roundMs: number } {
   return {
     store: oneOf('--store', flags.store ?? usualStoreKind(undefined), STORES),
     roundMs: durationOption('--round', flags.round),
@@ -173,13 +173,13 @@ function optionsOf(
   };
 }
 
-interface LegOfRun extends Leg, Pick<RealOptions, 'machine' | 'besides'> {}
+interface StageOfRun extends Stage, Pick<RealOptions, 'machine' | 'besides'> {}
 
-function legsOf(
+function stagesOf(
   flags: RealFlags,
   { roundMs }: { readonly roundMs: number },
   test: OwnTest,
-): readonly LegOfRun[] {
+): readonly StageOfRun[] {
   const seed = numberOption('--seed', flags.seed);
   const faultsMs = durationOption('--time', flags.time);
   if (flags.machine !== undefined && test !== undefined) {
@@ -190,7 +190,7 @@ function legsOf(
     const machine = { file: flags.machine, test };
     return [{ seed, faultsMs, machine, workload: () => workloadOf(test) }];
   }
-  if (flags.workload === ALL) return legsOfAll({ seed, faultsMs, roundMs });
+  if (flags.workload === ALL) return stagesOfAll({ seed, faultsMs, roundMs });
   const known = { ...workloads, [ALL]: undefined };
   const workload = oneOf('--workload', flags.workload, known);
   return workload === undefined ? [] : [{ seed, faultsMs, workload }];

@@ -21,7 +21,7 @@ import { runJson } from '../../simulation/run-text.ts';
 import {
   replayCommand,
   seedsOption,
-  wishesOf,
+  overridesOf,
   withSimulationOptions,
 } from '../simulation-flags.ts';
 import type { SimulationFlags } from '../simulation-flags.ts';
@@ -97,7 +97,7 @@ ${EXAMPLES}`,
 async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
   const { from, to } = seedsOption('--seeds', flags.seeds);
   const order = {
-    wishes: wishesOf(flags),
+    wishes: overridesOf(flags),
     twice: shareOf(flags.twice),
     whole: flags.report !== undefined,
   };
@@ -142,7 +142,7 @@ async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
 
 function choiceOf(flags: SimulateFlags): RunChoice {
   const { seeds, time, save, report, shrink } = flags;
-  const { nodes, clients } = wishesOf(flags);
+  const { nodes, clients } = overridesOf(flags);
   return {
     seeds,
     time,

@@ -1,12 +1,13 @@
 /**
  * One call of a user's state machine on a replica, and the ambient inputs that it uses. The clock
- * and the random numbers of a command are derived from its log index and the chosen `Surroundings`.
+ * and the random numbers of a command are derived from its log index and the chosen
+ * `AmbientValues`.
  */
 import { AsyncLocalStorage } from 'node:async_hooks';
 import { callSite, type CallSite } from './call-site.ts';
 import type { Fakes, Kind } from './sources.ts';
 
-export interface Surroundings {
+export interface AmbientValues {
   readonly clock: 'usual' | 'other' | 'past' | 'present' | 'future';
   /** `lowest` and `highest` apply only to the first random number of each command, so loops end. */
   readonly chance: 'usual' | 'other' | 'lowest' | 'highest';
@@ -16,7 +17,7 @@ export interface Surroundings {
   readonly trusted?: readonly string[] | undefined;
 }
 
-export const USUAL: Surroundings = { clock: 'usual', chance: 'usual', isElsewhere: false };
+export const USUAL: AmbientValues = { clock: 'usual', chance: 'usual', isElsewhere: false };
 
 export type Phase =
   'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor' | 'a module';
@@ -88,14 +89,14 @@ export class WatchedCall implements Fakes {
   /** False after the call, and while the watcher's own code runs. */
   isListening = true;
   readonly #phase: Phase;
-  readonly #surroundings: Surroundings;
+  readonly #surroundings: AmbientValues;
   readonly #index: number;
   readonly #command: number | undefined;
   readonly #stacks = new Map<string, number>();
   #readings = 0;
   #drawn = 0;
 
-  constructor(phase: Phase, surroundings: Surroundings, command?: { index: number; at: number }) {
+  constructor(phase: Phase, surroundings: AmbientValues, command?: { index: number; at: number }) {
     this.#phase = phase;
     this.#surroundings = surroundings;
     this.#index = command?.index ?? 0;

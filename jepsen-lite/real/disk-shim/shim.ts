@@ -11,7 +11,7 @@ const COMPILERS: readonly (readonly string[])[] = [['cc'], ['gcc'], ['clang']];
 export interface ShimSettings {
   /** Access to files below it is intercepted. */
   readonly directory: string;
-  /** While this file exists, the disk misbehaves; see `setTrouble`. */
+  /** While this file exists, the disk misbehaves; see `setShimFault`. */
   readonly troubleFile?: string;
   /** Receives a line for every call that changes files. */
   readonly journalFile?: string;
@@ -68,10 +68,10 @@ function runs(command: string, options: readonly string[]): boolean {
 /**
  * A disk fault; or `stuck sync`, where syncs do not return while writes reach the system's cache.
  */
-export type Trouble = DiskFault['how'] | { readonly type: 'stuckSync' };
+export type ShimFault = DiskFault['how'] | { readonly type: 'stuckSync' };
 
 /** Sets the disk fault for the process's next calls; undefined ends it. */
-export function setTrouble(troubleFile: string, how: Trouble | undefined): void {
+export function setShimFault(troubleFile: string, how: ShimFault | undefined): void {
   if (how === undefined) {
     rmSync(troubleFile, { force: true });
     return;
@@ -81,7 +81,7 @@ export function setTrouble(troubleFile: string, how: Trouble | undefined): void 
   renameSync(`${troubleFile}.new`, troubleFile);
 }
 
-function wordsOf(how: Trouble): string {
+function wordsOf(how: ShimFault): string {
   switch (how.type) {
     case 'slow':
       return `slow ${Math.round(how.latencyMs)}`;
@@ -99,7 +99,7 @@ function wordsOf(how: Trouble): string {
 }
 
 /** The number of the process's calls that the disk fault has hit so far. */
-export function troubleHits(troubleFile: string): number {
+export function shimFaultHits(troubleFile: string): number {
   const hits = `${troubleFile}.hits`;
   return existsSync(hits) ? statSync(hits).size : 0;
 }

@@ -3,10 +3,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { Comparison, MemberChanges, NodeAccess } from '../node-access.ts';
 import type { MachineStatus } from './node-rpc.ts';
-import type { RpcClient, Patience } from './rpc-client.ts';
+import type { RpcClient, CallTimeout } from './rpc-client.ts';
 
-const STATUS: Patience = { timeoutMs: 1_000, outcome: 'not-applied' };
-const CHANGE: Patience = { timeoutMs: 10_000, outcome: 'unknown' };
+const STATUS: CallTimeout = { timeoutMs: 1_000, outcome: 'not-applied' };
+const CHANGE: CallTimeout = { timeoutMs: 10_000, outcome: 'unknown' };
 const SERVE_MS = 3_000;
 const POLL_MS = 50;
 const VERIFY_MS = 20_000;

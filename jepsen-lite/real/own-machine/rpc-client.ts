@@ -15,7 +15,7 @@ interface OpenCall {
   readonly lose: () => void;
 }
 
-export interface Patience {
+export interface CallTimeout {
   readonly timeoutMs: number;
   /** The outcome of a call without a response. */
   readonly outcome: Outcome;
@@ -36,7 +36,7 @@ export class RpcClient {
   /** Rejects with a `HoldfastError`, also if the process ends or does not respond in time. */
   ask<K extends keyof NodeRpc>(
     id: string,
-    { timeoutMs, outcome }: Patience,
+    { timeoutMs, outcome }: CallTimeout,
     name: K,
     ...given: Parameters<NodeRpc[K]>
   ): Promise<Result<K>> {

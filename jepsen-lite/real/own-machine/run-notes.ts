@@ -13,7 +13,7 @@ import type { MachineModule } from '../../user/machine-test.ts';
 /** Later commands are not kept. */
 const MOST_BYTES = 256 * 1024 * 1024;
 /** Nodes that are behind get this long to apply the same commands. */
-const PATIENCE_MS = 5_000;
+const MAX_WAIT_MS = 5_000;
 const POLL_MS = 100;
 
 export class RunNotes {
@@ -80,7 +80,7 @@ export class RunNotes {
     nodes: readonly string[],
     stateOf: (node: string) => Promise<NodeState>,
   ): Promise<void> {
-    const deadline = performance.now() + PATIENCE_MS;
+    const deadline = performance.now() + MAX_WAIT_MS;
     while (this.#states === undefined && performance.now() < deadline) {
       const asked = await Promise.allSettled(nodes.map(stateOf));
       const known = asked.flatMap((state, i) =>

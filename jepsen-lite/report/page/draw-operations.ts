@@ -1,7 +1,7 @@
 /** Draws the operations of clients: a row for each client, a bar from call to return. */
 import type { Operation } from '../../history/operation.ts';
 import { GUTTER } from './layout.ts';
-import { clipped, fitted, heading, stands, xOf, type Scene } from './scene.ts';
+import { clipped, fitted, heading, isHighlighted, xOf, type Scene } from './scene.ts';
 import { countBelow } from './search.ts';
 import { mixed } from './theme.ts';
 import { valueText } from '../numbers.ts';
@@ -63,7 +63,7 @@ function drawRow(scene: Scene, row: number, colors: readonly string[]): void {
     const { type } = run.record.history[i]!;
     if (type === 'ok' && right - drawnTo < MERGE_PX) continue;
     drawnTo = right;
-    context.globalAlpha = stands(scene, i) ? 1 : DIMMED;
+    context.globalAlpha = isHighlighted(scene, i) ? 1 : DIMMED;
     drawBar(scene, i, left, right, top, bar, colors[run.kind[i]!]!);
   }
   context.globalAlpha = 1;

@@ -46,7 +46,7 @@ export function passes({ run, filter }: Scene, operation: number): boolean {
 }
 
 /** Whether the operation is highlighted. If one is selected, only those in the same order are. */
-export function stands(scene: Scene, operation: number): boolean {
+export function isHighlighted(scene: Scene, operation: number): boolean {
   const { run, selected } = scene;
   const path = run.pathOf[selected] ?? -1;
   if (path >= 0 && run.pathOf[operation] !== path && !run.accused.has(operation)) return false;

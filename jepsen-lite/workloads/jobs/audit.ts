@@ -4,7 +4,7 @@ import { decodeQueryResponse, encodeMessage, QueryKind } from '../../../src/mach
 import { runName, type Audit, type Job, type Waiting } from '../../checkers/jobs/records.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { jobs, type Command } from './machine.ts';
-import type { Outside } from './external-system.ts';
+import type { ExternalSystem } from './external-system.ts';
 
 const ROUNDS = 40;
 const PAUSE_MS = 500;
@@ -18,7 +18,7 @@ const ALL_EFFECTS = 10_000;
  */
 export async function audit(
   context: WorkloadContext,
-  outside: Outside,
+  outside: ExternalSystem,
   { probe, hasDeadLetters }: { readonly probe: string; readonly hasDeadLetters: boolean },
 ): Promise<Audit> {
   const machine = context.machine(jobs);

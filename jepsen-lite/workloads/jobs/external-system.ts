@@ -12,7 +12,7 @@ const FAILURES: Partial<Record<NonNullable<Job['trouble']>, number>> = {
   fragile: ATTEMPTS + 1,
 };
 
-export class Outside {
+export class ExternalSystem {
   readonly #handled = new Map<string, { ids: Set<string>; calls: number; successes: number }>();
 
   get handled(): Handled[] {

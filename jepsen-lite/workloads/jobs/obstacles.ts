@@ -1,6 +1,6 @@
 /** Temporary obstacles for jobs: exhausted limits, a quota, a lock, a broken machine. */
 import { defaultLimits, type RegistryLimits } from '../../../src/registry/index.ts';
-import { below, pick } from '../chance.ts';
+import { below, pick } from '../random-choice.ts';
 import { closeSession, openSession } from '../session-use.ts';
 import type { WorkloadContext } from '../workload.ts';
 import { jobs, PREFIX } from './machine.ts';

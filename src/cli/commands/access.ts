@@ -124,7 +124,7 @@ function addStatus(access: Command): void {
     });
 }
 
-const WAYS: Readonly<Record<Identity['login'], string>> = {
+const LOGIN_METHODS: Readonly<Record<Identity['login'], string>> = {
   guest: 'not logged in',
   node: 'a node of the cluster, by its certificate',
   password: 'logged in with a password',
@@ -142,7 +142,7 @@ function addWhoami(program: Command): void {
         const identity = await client.registry.access.whoami();
         if (format === 'json') return printJson(identity);
         const { user, login, roles, guestRoles } = identity;
-        printLine(user === undefined ? WAYS[login] : `${user}, ${WAYS[login]}`);
+        printLine(user === undefined ? LOGIN_METHODS[login] : `${user}, ${LOGIN_METHODS[login]}`);
         const rows = [
           ...roles.flatMap((role) => rightRows(role).map((row) => [role.name, ...row])),
           ...guestRoles.flatMap((role) => {

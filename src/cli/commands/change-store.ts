@@ -113,21 +113,21 @@ async function copyStore(
   stillLocked: StillLocked,
 ): Promise<void> {
   const { copyWhileOpen } = await import('../../log-store/copy-store.ts');
-  const aside = join(data, 'changing-store');
-  await rm(aside, { recursive: true, force: true });
+  const temporary = join(data, 'changing-store');
+  await rm(temporary, { recursive: true, force: true });
   try {
-    await copyWhileOpen(old, await createStore(to, aside), async () => {
+    await copyWhileOpen(old, await createStore(to, temporary), async () => {
       // The file that identifies the kind of store is moved last.
-      const names = readdirSync(aside).filter((name) => name !== STORE_NAMES[to]);
+      const names = readdirSync(temporary).filter((name) => name !== STORE_NAMES[to]);
       stillLocked();
-      for (const name of names) renameSync(join(aside, name), join(data, name));
+      for (const name of names) renameSync(join(temporary, name), join(data, name));
       syncDirectory(data);
       stillLocked();
-      renameSync(join(aside, STORE_NAMES[to]), join(data, STORE_NAMES[to]));
+      renameSync(join(temporary, STORE_NAMES[to]), join(data, STORE_NAMES[to]));
       syncDirectory(data);
     });
   } finally {
-    await rm(aside, { recursive: true, force: true });
+    await rm(temporary, { recursive: true, force: true });
   }
 }
 
@@ -136,11 +136,11 @@ async function copyStore(
  * store is never mistaken for the one to keep.
  */
 async function discard(kind: DurableKind, data: string): Promise<void> {
-  const aside = join(data, FORMER);
-  mkdirSync(aside, { mode: 0o700 });
-  renameSync(join(data, STORE_NAMES[kind]), join(aside, STORE_NAMES[kind]));
+  const temporary = join(data, FORMER);
+  mkdirSync(temporary, { mode: 0o700 });
+  renameSync(join(data, STORE_NAMES[kind]), join(temporary, STORE_NAMES[kind]));
   syncDirectory(data);
   const others = readdirSync(data).filter((name) => name.startsWith(`${STORE_NAMES[kind]}-`));
   for (const name of others) await rm(join(data, name), { force: true });
-  await rm(aside, { recursive: true, force: true });
+  await rm(temporary, { recursive: true, force: true });
 }

@@ -10,9 +10,9 @@ import type {
 import { numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { dateText, findMoment } from '../moment.ts';
+import { dateText, findPointInTime } from '../point-in-time.ts';
 import { recordJson, valueAsText, type Format, type Row } from '../output.ts';
-import { printList, type ListLook } from '../print-list.ts';
+import { printList, type ListLayout } from '../print-list.ts';
 import { clientJson, clientText } from '../session-text.ts';
 import { changesWithUsers, type OfUser } from '../session-users.ts';
 
@@ -49,9 +49,9 @@ function changeJson(change: RegistryChange): Record<string, unknown> {
   };
 }
 
-type MadeBy = RevisionChanges & OfUser;
+type AuthoredChanges = RevisionChanges & OfUser;
 
-function revisionJson(one: MadeBy): Record<string, unknown> {
+function revisionJson(one: AuthoredChanges): Record<string, unknown> {
   const { revision, date, node, session, user, changes, omitted } = one;
   const by = { session: session?.id ?? null, ...(user && { user }), ...clientJson(session) };
   return { revision, date, node, ...by, changes: changes.map(changeJson), omitted };
@@ -61,7 +61,7 @@ function revisionJson(one: MadeBy): Record<string, unknown> {
  * Returns a row for each change: revision, time, type, key, session, client, node, and the value or
  * reason.
  */
-function rowsOf(one: MadeBy): Row[] {
+function rowsOf(one: AuthoredChanges): Row[] {
   const { revision, node, changes, omitted } = one;
   const date = dateText(one.date);
   const rows: Row[] = changes.map((change) => {
@@ -95,7 +95,7 @@ function nameOf({ key, map, table: inTable, eventsOf, timerOf }: RegistryChange)
   return inTable === undefined ? key : `table ${inTable}: ${key}`;
 }
 
-const REVISIONS: ListLook<MadeBy> = {
+const REVISIONS: ListLayout<AuthoredChanges> = {
   json: revisionJson,
   lines: rowsOf,
   columns: ['revision', 'time', 'change', 'key', 'session', 'client', 'node', 'value'],
@@ -107,7 +107,7 @@ async function* newestFirst(
   registry: Registry,
   options: ChangesOptions,
   limit: number,
-): AsyncGenerator<MadeBy> {
+): AsyncGenerator<AuthoredChanges> {
   let { before = 0 } = options;
   for (let left = limit; left > 0;) {
     const page = await registry.changes({ ...options, before, limit: Math.min(PAGE, left) });
@@ -175,7 +175,7 @@ ${examples(
       await withClient(command, async ({ client, options: { format } }) => {
         const { registry } = client;
         const options = prefix === undefined ? {} : { prefix };
-        const moment = await findMoment(registry, flags.at);
+        const moment = await findPointInTime(registry, flags.at);
         const before = moment === undefined ? 0 : moment.revision + 1;
         if (flags.follow !== true) {
           await printList(format, newestFirst(registry, { ...options, before }, limit), REVISIONS);

@@ -16,7 +16,7 @@ import { parseStoreKind, usualStoreKind } from '../store-choice.ts';
 
 const MAX_NODES = 9;
 const STATUS_INTERVAL_MS = 1000;
-const STOP_PATIENCE_MS = 10_000;
+const STOP_TIMEOUT_MS = 10_000;
 const MAX_PORT = 65_535;
 
 interface DevFlags {
@@ -117,7 +117,7 @@ async function runCluster(
   const stopStatus = showStatus(planned, processes, screen, () => (isReady = true));
   const failure = await ended;
   screen.log(undefined, 'stopping');
-  await Promise.all([stopStatus(), ...processes.map((one) => one.stop(STOP_PATIENCE_MS))]);
+  await Promise.all([stopStatus(), ...processes.map((one) => one.stop(STOP_TIMEOUT_MS))]);
   return failure;
 }
 
@@ -154,7 +154,7 @@ function showStatus(
     if (!announced && leads && statuses.every(isUp)) {
       announced = true;
       ready();
-      for (const line of welcome(endpoints)) screen.log(undefined, line);
+      for (const line of bannerLines(endpoints)) screen.log(undefined, line);
     }
     screen.status(statusLine(statuses, processes));
   };
@@ -173,7 +173,7 @@ function showStatus(
   };
 }
 
-function welcome(endpoints: readonly string[]): string[] {
+function bannerLines(endpoints: readonly string[]): string[] {
   const list = endpoints.join(',');
   return [
     '',

@@ -58,7 +58,7 @@ ${examples(
       // Imported lazily, since only an import needs the CSV parser.
       const { readRecords } = await import('../import/index.ts');
       const records = readRecords(input, {
-        onDoubt: (text) => process.stderr.write(`${text}\n`),
+        onWarning: (text) => process.stderr.write(`${text}\n`),
         ...(encoding === undefined ? {} : { encoding }),
         ...(quotes === undefined ? {} : { quotes }),
       });

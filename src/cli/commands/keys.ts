@@ -11,9 +11,9 @@ import {
 } from '../context.ts';
 import { rejected, usageError, type ExitError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { AT, findMoment } from '../moment.ts';
+import { AT, findPointInTime } from '../point-in-time.ts';
 import { printRecord, printResult, writeRaw, writeValue } from '../output.ts';
-import { printList, RECORDS, type ListLook } from '../print-list.ts';
+import { printList, RECORDS, type ListLayout } from '../print-list.ts';
 import { readStdin } from '../stdin.ts';
 
 /**
@@ -91,7 +91,7 @@ ${examples(
       const given =
         options.revision === undefined ? 0 : numberOption('--revision', options.revision);
       await withClient(command, async ({ client, options: { format } }) => {
-        const { revision = given } = (await findMoment(client.registry, options.at)) ?? {};
+        const { revision = given } = (await findPointInTime(client.registry, options.at)) ?? {};
         const record = await client.registry.get(key, { consistency, revision });
         if (record === undefined) throw notFound(key);
         if (options.raw === true) await writeRaw(record.value);
@@ -179,8 +179,8 @@ function addList(program: Command): void {
 }
 
 /** The layout of `list`. In JSON too, each record has its own line. */
-const LISTED: ListLook<RegistryRecord> = { ...RECORDS, separator: ',\n ' };
-const KEYS: ListLook<RegistryRecord> = { ...LISTED, lines: ({ key }) => [[key]] };
+const LISTED: ListLayout<RegistryRecord> = { ...RECORDS, separator: ',\n ' };
+const KEYS: ListLayout<RegistryRecord> = { ...LISTED, lines: ({ key }) => [[key]] };
 
 async function* firstOf<Item>(items: AsyncIterable<Item>, limit: number): AsyncGenerator<Item> {
   let count = 0;

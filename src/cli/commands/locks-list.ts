@@ -6,9 +6,9 @@ import { HoldfastError } from '../../base/index.ts';
 import type { LockDetails, LockPlace, Registry, SessionDetails } from '../../client/index.ts';
 import { numberOption, withClient } from '../context.ts';
 import { examples } from '../help.ts';
-import { AT, findMoment, noteUnknown } from '../moment.ts';
+import { AT, findPointInTime, noteUnknown } from '../point-in-time.ts';
 import { metadataJson, printResult, type Row, valueAsText } from '../output.ts';
-import { printList, type ListLook } from '../print-list.ts';
+import { printList, type ListLayout } from '../print-list.ts';
 import { clientJson, clientText } from '../session-text.ts';
 import { withUsers, type OfUser } from '../session-users.ts';
 
@@ -101,7 +101,7 @@ function rowsOf(lock: ShownLock, ageOf: AgeOf): Row[] {
   ]);
 }
 
-function locksAt(ageOf: AgeOf): ListLook<ShownLock> {
+function locksAt(ageOf: AgeOf): ListLayout<ShownLock> {
   return {
     json: (lock) => lockJson(lock, ageOf),
     lines: (lock) => linesOf(lock, ageOf),
@@ -148,12 +148,12 @@ async function* readLocks(registry: Registry, wanted: Wanted): AsyncGenerator<Sh
  * Reads all sessions at `revision`, by id. The result is empty if the user may not list sessions.
  */
 async function readSessions(registry: Registry, revision: number): Promise<Sessions> {
-  const found = await registry.sessions({ revision }).catch(passOverDenied);
+  const found = await registry.sessions({ revision }).catch(ignoreDenied);
   const sessions = await withUsers(registry, found);
   return new Map(sessions.map((session) => [session.id, session]));
 }
 
-function passOverDenied(error: unknown): readonly SessionDetails[] {
+function ignoreDenied(error: unknown): readonly SessionDetails[] {
   if (error instanceof HoldfastError && error.code === 'denied') return [];
   throw error;
 }
@@ -188,7 +188,7 @@ ${examples(
           command,
           async ({ client, options: { format } }) => {
             const { registry } = client;
-            const moment = await findMoment(registry, flags.at);
+            const moment = await findPointInTime(registry, flags.at);
             const revision = moment?.revision ?? 0;
             const ageOf = ({ since, ageMs }: LockPlace): number =>
               moment === undefined

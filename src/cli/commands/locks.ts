@@ -23,9 +23,9 @@ interface LockFlags {
   readonly conflictExitCode?: string;
 }
 
-type HowOptions = Pick<LockOptions, 'mode' | 'permits' | 'limit' | 'lockDelay' | 'metadata'>;
+type AcquireOptions = Pick<LockOptions, 'mode' | 'permits' | 'limit' | 'lockDelay' | 'metadata'>;
 
-function howOptions({ shared, permits, limit, delay, metadata }: LockFlags): HowOptions {
+function acquireOptions({ shared, permits, limit, delay, metadata }: LockFlags): AcquireOptions {
   if (permits !== undefined && limit === undefined) {
     throw usageError('--permits needs --limit: how many permits there are');
   }
@@ -82,7 +82,7 @@ ${examples(
     .action(async (name: string, words: string[], flags: LockFlags, command: Command) => {
       const ttl = durationOption('--ttl', flags.ttl);
       const wait = waitOptions(command);
-      const how = howOptions(flags);
+      const how = acquireOptions(flags);
       const notFree = conflictCode(flags.conflictExitCode);
       const [file, ...args] = words;
       await withClient(command, async ({ client, options: { format } }) => {
@@ -111,7 +111,7 @@ ${examples(
     });
 }
 
-type WaitOptions = Pick<LockOptions, 'try' | 'wait' | 'timeout' | 'signal'> & HowOptions;
+type WaitOptions = Pick<LockOptions, 'try' | 'wait' | 'timeout' | 'signal'> & AcquireOptions;
 
 /**
  * Takes the lock with a new session, and leaves it held when this process exits. The session

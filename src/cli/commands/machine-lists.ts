@@ -13,14 +13,14 @@ import { numberOption } from '../context.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
 import type { Row } from '../output.ts';
-import { printList, type ListLook } from '../print-list.ts';
+import { printList, type ListLayout } from '../print-list.ts';
 
 interface ListFlags {
   readonly limit?: string;
 }
 
 /** The layout of a list whose simple format has the same fields as its table. */
-function lookOf<Item>(columns: readonly string[], row: (item: Item) => Row): ListLook<Item> {
+function layoutOf<Item>(columns: readonly string[], row: (item: Item) => Row): ListLayout<Item> {
   const rows = (item: Item): readonly Row[] => [row(item)];
   return { json: (item) => item, lines: rows, columns, rows };
 }
@@ -30,18 +30,18 @@ function dateText(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : (new Date(ms).toJSON() ?? String(ms));
 }
 
-const PROPERTIES = lookOf<StateProperty>(['property', 'type', 'content'], (property) => {
+const PROPERTIES = layoutOf<StateProperty>(['property', 'type', 'content'], (property) => {
   const { name, type, bytes, entries, value } = property;
   if (entries !== undefined) return [name, type, `entries=${entries} bytes=${bytes}`];
   return [name, type, jsonText(value) ?? `bytes=${bytes}`];
 });
 
-const ENTRIES: ListLook<StateItem> = {
-  ...lookOf(['key', 'value'], ({ key, value }) => [jsonText(key), jsonText(value)]),
+const ENTRIES: ListLayout<StateItem> = {
+  ...layoutOf(['key', 'value'], ({ key, value }) => [jsonText(key), jsonText(value)]),
   lines: ({ key, value }) => [(key === undefined ? [value] : [key, value]).map(jsonText)],
 };
 
-const TIMERS = lookOf<MachineTimer<unknown>>(
+const TIMERS = layoutOf<MachineTimer<unknown>>(
   ['id', 'next', 'rule', 'command', 'attempts', 'error'],
   ({ id, next, cron, timeZone, command, attempts, error }) => {
     const rule = cron === undefined ? undefined : `${cron} ${timeZone}`;
@@ -49,7 +49,7 @@ const TIMERS = lookOf<MachineTimer<unknown>>(
   },
 );
 
-const EFFECTS = lookOf<EffectItem>(
+const EFFECTS = layoutOf<EffectItem>(
   ['id', 'since', 'effect', 'attempts', 'error'],
   ({ id, date, effect, attempts = 0, error }) => [
     id,
@@ -60,7 +60,7 @@ const EFFECTS = lookOf<EffectItem>(
   ],
 );
 
-const DEAD_LETTERS = lookOf<DeadLetter<unknown, unknown>>(
+const DEAD_LETTERS = layoutOf<DeadLetter<unknown, unknown>>(
   ['id', 'type', 'failed at', 'content', 'attempts', 'error'],
   (letter) => {
     const { id, type, failedAt, attempts, error } = letter;
@@ -113,7 +113,7 @@ function addList<Item>(
   machine: Command,
   [list, description]: readonly [string, string],
   read: (inspector: MachineInspector, page: PageRequest) => Promise<Page<Item>>,
-  look: ListLook<Item>,
+  layout: ListLayout<Item>,
 ): void {
   listCommand(machine, `${list} <machine>`, description)
     .addHelpText('after', examples(`holdfast machine ${list} nightly -w table`))
@@ -123,7 +123,7 @@ function addList<Item>(
         printList(
           format,
           itemsOf((page) => read(inspector, page), limit),
-          look,
+          layout,
         ),
       );
     });

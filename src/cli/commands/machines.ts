@@ -9,7 +9,7 @@ import { examples } from '../help.ts';
 import { isOld, waitText } from '../machine-notes.ts';
 import { printResult } from '../output.ts';
 import { agrees } from '../passwords.ts';
-import { printList, type ListLook } from '../print-list.ts';
+import { printList, type ListLayout } from '../print-list.ts';
 import { addMachineCalls } from './machine-calls.ts';
 import { addMachineLists } from './machine-lists.ts';
 
@@ -50,7 +50,7 @@ function listedIn(statuses: readonly StatusReport[]): readonly Listed[] {
   return [...used, ...droppedMachines.map(({ name }) => ({ name, ...nothing, dropped: true }))];
 }
 
-const MACHINES: ListLook<Listed> = {
+const MACHINES: ListLayout<Listed> = {
   json: (machine) => machine,
   lines: (machine) => {
     const { name, version, bytes, timers, effects, deadLetters, divergedOn } = machine;

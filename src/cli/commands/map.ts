@@ -9,11 +9,11 @@ import { type SessionFlag, sessionFlag, withClient } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { printRecord, printResult, writeValue } from '../output.ts';
-import { printList, RECORDS, type ListLook } from '../print-list.ts';
+import { printList, RECORDS, type ListLayout } from '../print-list.ts';
 import { readStdin } from '../stdin.ts';
 import { addMapWatch } from './map-watch.ts';
 
-const MAPS: ListLook<MapDetails> = {
+const MAPS: ListLayout<MapDetails> = {
   json: (map) => map,
   lines: ({ name, persist, prune, createRevision }) => [
     [name, `persist=${persist}`, `prune=${prune}`, `revision=${createRevision}`],

@@ -12,7 +12,7 @@ import { loadMachines } from '../machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
 import { createStore, durableKind, storeKindsIn } from '../store-choice.ts';
 import { furthest, survey, type Survivor } from '../survivors.ts';
-import { restoreBeside } from './snapshot.ts';
+import { restoreAtomically } from './snapshot.ts';
 
 interface RecoverFlags {
   readonly data: readonly string[];
@@ -178,6 +178,6 @@ async function replaceData(
     stillLocked();
     await rename(data, kept);
   };
-  await restoreBeside(file, { id: node, peers, data: shown, store }, clearTarget, kept);
+  await restoreAtomically(file, { id: node, peers, data: shown, store }, clearTarget, kept);
   return kept;
 }

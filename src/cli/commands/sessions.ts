@@ -5,9 +5,9 @@ import type { Registry, SessionDetails, SessionWithKeys, Timeline } from '../../
 import { numberOption, ttlOption, withClient } from '../context.ts';
 import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { AT, dateText, findMoment, noteUnknown, type FoundMoment } from '../moment.ts';
+import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
 import { metadataJson, printJson, printResult, type Row } from '../output.ts';
-import { printList, type ListLook } from '../print-list.ts';
+import { printList, type ListLayout } from '../print-list.ts';
 import { withUsers, type OfUser } from '../session-users.ts';
 
 type Shown = SessionDetails & OfUser;
@@ -27,9 +27,9 @@ function programOf({ client }: SessionDetails): readonly [string, string, string
  * to a date, which only the table format shows.
  */
 function sessionsAt(
-  moment: FoundMoment | undefined,
+  moment: PointInTime | undefined,
   timeline: Timeline | undefined,
-): ListLook<Shown> {
+): ListLayout<Shown> {
   return {
     json: sessionJson,
     lines: (session) => {
@@ -70,13 +70,13 @@ async function closeAll({ client: name, host }: ClientFilter, command: Command):
       if (client !== undefined && fits) found.push(id);
     }
     if (found.length === 0) throw rejected('not-found', 'no session of such a client is open');
-    await Promise.all(found.map((id) => registry.closeSession(id).catch(passOverEnded)));
+    await Promise.all(found.map((id) => registry.closeSession(id).catch(ignoreExpired)));
     printResult(format, { closed: found }, `closed ${found.length}: ${found.join(' ')}`);
   });
 }
 
 /** Ignores `session-expired`, since a session may end between being listed and being closed. */
-function passOverEnded(error: unknown): void {
+function ignoreExpired(error: unknown): void {
   if (!(error instanceof HoldfastError) || error.code !== 'session-expired') throw error;
 }
 
@@ -100,7 +100,7 @@ ${examples('holdfast session list -w table', 'holdfast session list --at 03:12')
     )
     .action(async (flags: { at?: string }, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
-        const moment = await findMoment(client.registry, flags.at);
+        const moment = await findPointInTime(client.registry, flags.at);
         const { revision = 0 } = moment ?? {};
         const found = await client.registry.sessions({ revision });
         const sessions = await withUsers(client.registry, found);

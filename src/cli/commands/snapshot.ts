@@ -230,7 +230,7 @@ function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImpo
 async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredBackup> {
   const data = resolve(flags.data);
   checkUnused(data, flags.data);
-  return await restoreBeside(file, flags, async () => {
+  return await restoreAtomically(file, flags, async () => {
     checkUnused(data, flags.data);
     if (existsSync(data)) await rmdir(data);
   });
@@ -243,7 +243,7 @@ async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredB
  * @param kept where `clearTarget` moves the old directory, which is moved back if the restore fails
  * @throws HoldfastError `data-directory` if a node created another store there meanwhile
  */
-export async function restoreBeside(
+export async function restoreAtomically(
   file: string,
   flags: RestoreFlags,
   clearTarget: () => Promise<unknown>,
@@ -252,15 +252,15 @@ export async function restoreBeside(
   const kind = durableKind(flags.store, flags.data);
   const peers = parsePeers(flags.peers);
   const data = resolve(flags.data);
-  const aside = `${data}.restoring-${randomUUID().slice(0, 8)}`;
+  const staging = `${data}.restoring-${randomUUID().slice(0, 8)}`;
   try {
-    const restored = await restoreAside(file, flags, peers, kind, aside);
+    const restored = await restoreToStaging(file, flags, peers, kind, staging);
     await clearTarget();
-    await rename(aside, data);
+    await rename(staging, data);
     syncDirectory(dirname(data));
     return restored;
   } catch (error) {
-    await rm(aside, { recursive: true, force: true });
+    await rm(staging, { recursive: true, force: true });
     const isKept = kept !== undefined && existsSync(kept);
     if (hasNewContent(error)) throw startedMeanwhile(data, isKept ? kept : undefined);
     if (isKept) await rename(kept, data);
@@ -284,18 +284,18 @@ function startedMeanwhile(data: string, kept: string | undefined): HoldfastError
   return new HoldfastError('data-directory', `a node was started on ${data} meanwhile: ${remedy}`);
 }
 
-async function restoreAside(
+async function restoreToStaging(
   file: string,
   flags: RestoreFlags,
   peers: Record<string, string>,
   kind: StoreKind,
-  aside: string,
+  staging: string,
 ): Promise<RestoredBackup> {
   const { id, cluster, bumpRevision, passwords } = flags;
   const { restoreBackup } = await import('../../index.ts');
   return await restoreBackup({
     file: sourceOf(file),
-    store: await createStore(kind, aside),
+    store: await createStore(kind, staging),
     id,
     peers,
     ...(passwords === undefined ? {} : { passwords: await readPasswordList(passwords) }),

@@ -14,7 +14,7 @@ import {
   valueForPeople,
   writeValue,
 } from '../output.ts';
-import { printList, RECORDS, type ListLook } from '../print-list.ts';
+import { printList, RECORDS, type ListLayout } from '../print-list.ts';
 import { readStdin } from '../stdin.ts';
 import { printNotices } from './table-notices.ts';
 
@@ -30,7 +30,7 @@ function printConnection(format: Format, connection: Connection): void {
   printResult(format, shown, String(connection.id));
 }
 
-const TABLES: ListLook<TableDetails> = {
+const TABLES: ListLayout<TableDetails> = {
   json: (one) => ({ ...one, session: one.session ?? null }),
   lines: ({ name, session, createRevision }) => {
     const linked = session === undefined ? [] : [`session=${session}`];

@@ -11,7 +11,7 @@ import { changeAccess } from '../change-access.ts';
 import { durationOption, numberOption, withClient } from '../context.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
-import { dateText } from '../moment.ts';
+import { dateText } from '../point-in-time.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
 import { askNewPassword } from '../passwords.ts';
 import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';

@@ -82,7 +82,7 @@ async function run(
   let last = found;
   let failure: unknown = undefined;
   try {
-    last = await mend(client, format, flags, options, found, done);
+    last = await quarantineAndRepair(client, format, flags, options, found, done);
   } catch (error) {
     failure = error;
   }
@@ -95,7 +95,7 @@ async function run(
 }
 
 /** Quarantines and repairs nodes as asked, and resolves to the resulting comparison. */
-async function mend(
+async function quarantineAndRepair(
   client: HoldfastClient,
   format: Format,
   flags: VerifyFlags,

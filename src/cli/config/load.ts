@@ -1,7 +1,7 @@
 /** Loads the configuration of `serve`. The precedence is: flags, environment, file, defaults. */
 import type { Command } from 'commander';
 import { usageError } from '../exit.ts';
-import { meantPath, pathInVariable } from '../paths.ts';
+import { expandedPath, pathInVariable } from '../paths.ts';
 import { parsePeers } from '../peers.ts';
 import { usualStoreKind } from '../store-choice.ts';
 import { PATH_NAMES } from './flags.ts';
@@ -31,7 +31,7 @@ export async function loadConfig(command: Command): Promise<Config> {
   const path =
     named === undefined
       ? pathInVariable('HOLDFAST_CONFIG', warn)
-      : meantPath('--config', named, warn);
+      : expandedPath('--config', named, warn);
   const file =
     path === undefined || path === '' ? new Map<string, Given>() : await readConfig(path);
   return { ...checkConfig([flags, variables, file], warn), notices };
@@ -65,7 +65,7 @@ export function checkConfig(
   for (const name of PATH_NAMES) {
     const one = given.get(name);
     if (typeof one?.value !== 'string') continue;
-    given.set(name, { ...one, value: meantPath(one.place, one.value, warn) });
+    given.set(name, { ...one, value: expandedPath(one.place, one.value, warn) });
   }
   const data = given.get('data')?.value;
   const store = usualStoreKind(typeof data === 'string' ? data : undefined);

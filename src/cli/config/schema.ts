@@ -20,7 +20,7 @@ import {
   nodeIdSchema,
 } from '../../protocol/index.ts';
 import { SETTING_TABLES } from '../../setting-tables.ts';
-import { doubtAboutNumber } from '../node-settings.ts';
+import { ambiguousNumberError } from '../node-settings.ts';
 import { parseDiscover } from '../peers.ts';
 import { STORE_KINDS } from '../store-choice.ts';
 import type { FlagName, FlagValues } from './flags.ts';
@@ -153,8 +153,8 @@ function numberIn(range: NumberRange): z.ZodType {
     if (!range.includes(value)) {
       context.addIssue(`it must be ${range.text}, without a unit, not '${typed}'`);
     }
-    const doubt = doubtAboutNumber(typed);
-    if (doubt !== undefined) context.addIssue(doubt);
+    const problem = ambiguousNumberError(typed);
+    if (problem !== undefined) context.addIssue(problem);
     return value;
   });
 }

@@ -9,7 +9,7 @@ import { rejected } from '../exit.ts';
  */
 export async function checkPortsFree(endpoints: readonly string[]): Promise<void> {
   for (const endpoint of endpoints) {
-    const reason = await whyNot(endpoint);
+    const reason = await listenError(endpoint);
     if (reason === undefined) continue;
     const text = `cannot listen on ${endpoint} (${reason}): is another 'holdfast dev' running?`;
     throw rejected('address-in-use', `${text} Stop it, or choose other ports with --port`);
@@ -17,7 +17,7 @@ export async function checkPortsFree(endpoints: readonly string[]): Promise<void
 }
 
 /** The reason why the endpoint cannot be listened on; undefined when it can. */
-function whyNot(endpoint: string): Promise<string | undefined> {
+function listenError(endpoint: string): Promise<string | undefined> {
   const at = endpoint.lastIndexOf(':');
   const address = { host: endpoint.slice(0, at), port: Number(endpoint.slice(at + 1)) };
   return new Promise((resolve) => {

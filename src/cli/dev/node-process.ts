@@ -76,14 +76,14 @@ export class NodeProcess {
     this.#restart = setTimeout(() => this.start(), RESTART_DELAY_MS);
   }
 
-  /** Asks the node to stop, and kills it if it still runs after `patienceMs`. */
-  async stop(patienceMs: number): Promise<void> {
+  /** Asks the node to stop, and kills it if it still runs after `timeoutMs`. */
+  async stop(timeoutMs: number): Promise<void> {
     this.#stopping = true;
     clearTimeout(this.#restart);
     const child = this.#child;
     if (child === undefined) return;
     child.kill('SIGTERM');
-    const timer = setTimeout(() => child.kill('SIGKILL'), patienceMs);
+    const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     await this.#ended;
     clearTimeout(timer);
   }

@@ -17,7 +17,7 @@ interface PlainLines {
    * The number of the first line whose quotes are kept in the value, although a spreadsheet may
    * have added them. It causes a warning.
    */
-  readonly doubtfulLine?: number;
+  readonly ambiguousLine?: number;
 }
 
 /** What to do with quotes around a cell if the input is ambiguous. */
@@ -81,18 +81,23 @@ function tabbedLines(lines: readonly string[]): PlainLines {
     (line) => line.endsWith(TAB) && line.indexOf(TAB) < line.length - 1,
   );
   const trailingTabs = isPadded ? 'remove' : 'reject';
-  return { type: 'lines', trailingTabs, preamble: preambleOf(lines, TAB), ...doubtIn(lines) };
+  return {
+    type: 'lines',
+    trailingTabs,
+    preamble: preambleOf(lines, TAB),
+    ...findAmbiguousQuotes(lines),
+  };
 }
 
 /**
  * Finds the first value such as `"a, b"`, which may be a quoted spreadsheet cell or a JSON string.
  * It is reported only if some other value is not JSON, which makes a JSON string unlikely.
  */
-function doubtIn(lines: readonly string[]): Pick<PlainLines, 'doubtfulLine'> {
+function findAmbiguousQuotes(lines: readonly string[]): Pick<PlainLines, 'ambiguousLine'> {
   const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1).trimEnd());
   const quoted = values.findIndex((value) => /^"[^"]*[,\t][^"]*"$/.test(value));
-  const isDoubtful = quoted >= 0 && values.some((value) => value !== '' && !isJson(value));
-  return isDoubtful ? { doubtfulLine: quoted + 1 } : {};
+  const isAmbiguous = quoted >= 0 && values.some((value) => value !== '' && !isJson(value));
+  return isAmbiguous ? { ambiguousLine: quoted + 1 } : {};
 }
 
 function plainTable(delimiter: string, lines: readonly string[], skipLines: number): TableFormat {

@@ -30,7 +30,7 @@ export function isComment(line: string): boolean {
 }
 
 /** Returns the error message for a line without a TAB in `key TAB value` input. */
-export function whyNoRecord(line: string): string {
+export function missingTabError(line: string): string {
   if (isSetting(line)) return NO_SETTINGS;
   if (line.startsWith('```')) return 'this is a fence of Markdown: remove it';
   if (/^\s*(?:#|\/\/)/.test(line)) return 'import reads no comments: remove this line';
@@ -93,7 +93,7 @@ export async function* withoutPreamble(
  * Returns an error message if a row's first cell, in a table without a header, looks like a setting
  * or a comment instead of a key.
  */
-export function doubtAboutKey(key: string, delimiter: string): string | undefined {
+export function suspectKeyError(key: string, delimiter: string): string | undefined {
   if (delimiter !== '\t' && isSetting(key)) return NO_SETTINGS;
   if (!key.startsWith('#')) return undefined;
   return `this may be a comment or a record: remove it, or begin the table with ${HEADER}`;

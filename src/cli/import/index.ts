@@ -12,19 +12,19 @@ export interface ReadOptions {
   readonly encoding?: string;
   readonly quotes?: Quotes;
   /** Called with a warning when the input is ambiguous. */
-  readonly onDoubt?: (text: string) => void;
+  readonly onWarning?: (text: string) => void;
 }
 
 /** @throws ExitError for an input that cannot be read at all */
 export async function* readRecords(
   input: AsyncIterable<Buffer>,
-  { encoding, quotes, onDoubt }: ReadOptions,
+  { encoding, quotes, onWarning }: ReadOptions,
 ): AsyncGenerator<Numbered> {
   const { head, isAll, chunks } = await peek(utf8Chunks(input, encoding));
   const format = formatOf(head.toString('utf8'), isAll, quotes);
   switch (format.type) {
     case 'lines':
-      if (format.doubtfulLine !== undefined) onDoubt?.(keptQuotes(format.doubtfulLine));
+      if (format.ambiguousLine !== undefined) onWarning?.(keptQuotes(format.ambiguousLine));
       return yield* withoutPreamble(lineRecords(chunks, format.trailingTabs), format.preamble);
     case 'table':
       return yield* withoutPreamble(tableRecords(chunks, format), format.preamble);

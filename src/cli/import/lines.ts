@@ -1,5 +1,5 @@
 /** Lines of `key TAB value` or with a JSON object each. */
-import { whyNoRecord } from './headerless.ts';
+import { missingTabError } from './headerless.ts';
 import { JsonRecords } from './json.ts';
 import { bad, NOT_UTF8, textOf, type Numbered, type Parsed } from './record.ts';
 
@@ -38,7 +38,7 @@ function isJsonLine(line: string): boolean {
 function parseLine(line: string, trailingTabs: TrailingTabs): Parsed {
   if (line.trim() === '') return { type: 'blank' };
   const tab = line.indexOf('\t');
-  if (tab < 0) return bad(whyNoRecord(line));
+  if (tab < 0) return bad(missingTabError(line));
   if (tab === 0) return bad('the key is empty');
   let end = line.length;
   if (trailingTabs !== 'keep') while (end > tab + 1 && line[end - 1] === '\t') end--;

@@ -17,7 +17,7 @@ export interface ImportTotals {
 }
 
 /** The error codes with which a put fails while the cluster is unavailable. */
-const CLUSTER_AWAY: ReadonlySet<string> = new Set([
+const UNAVAILABLE_CODES: ReadonlySet<string> = new Set([
   'no-quorum',
   'no-leader',
   'not-leader',
@@ -42,15 +42,15 @@ export function retryingPut(put: Put, waitMs: number): Put {
         lastSuccess = performance.now();
         return;
       } catch (error) {
-        if (!isAway(error) || performance.now() - lastSuccess >= waitMs) throw error;
+        if (!isUnavailable(error) || performance.now() - lastSuccess >= waitMs) throw error;
         await sleep(RETRY_DELAY_MS);
       }
     }
   };
 }
 
-function isAway(error: unknown): boolean {
-  return error instanceof HoldfastError && CLUSTER_AWAY.has(error.code);
+function isUnavailable(error: unknown): boolean {
+  return error instanceof HoldfastError && UNAVAILABLE_CODES.has(error.code);
 }
 
 export async function putRecords(
@@ -75,7 +75,7 @@ export async function putRecords(
         (error: unknown) => {
           totals.failed++;
           totals.firstError ??= error;
-          totals.stopped ||= isAway(error);
+          totals.stopped ||= isUnavailable(error);
         },
       )
       .finally(() => slots.give());

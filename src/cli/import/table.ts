@@ -1,7 +1,7 @@
 /** Tables as spreadsheets save them: cells between separators, in quotes where they need it. */
 import { parse, type CsvError } from 'csv-parse';
 import { suggestsForeign, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
-import { doubtAboutKey, whyNoRecord, type Preamble } from './headerless.ts';
+import { suspectKeyError, missingTabError, type Preamble } from './headerless.ts';
 import {
   bad,
   NOT_UTF8,
@@ -101,11 +101,11 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   }
   const key = cell('key') ?? '';
   if (key === '') return bad('the key is empty');
-  const doubt = header === undefined ? doubtAboutKey(key, delimiter) : undefined;
-  if (doubt !== undefined) return bad(doubt);
+  const problem = header === undefined ? suspectKeyError(key, delimiter) : undefined;
+  if (problem !== undefined) return bad(problem);
   const mayBeForeign = columns.valueEncoding === undefined && suggestsForeign(header ?? [], key);
   if (mayBeForeign && isEncodedText(cell('value'))) return bad(MAY_BE_ENCODED);
-  if (cell('value') === undefined && key.startsWith('```')) return bad(whyNoRecord(key));
+  if (cell('value') === undefined && key.startsWith('```')) return bad(missingTabError(key));
   if (cell('value') === undefined) return bad('no value after the key');
   return recordOf({
     key,

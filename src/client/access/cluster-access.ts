@@ -105,9 +105,9 @@ export class ClientAccess implements ClusterAccess {
     const { roles = [], password, certificate } = options;
     const deadline = this.#calls.deadline(options, 'addUser');
     const user = { id: 0, name: encodeKey(name, 'name'), ...NO_LIMITS, ...limitsOf(options) };
-    const ways: LoginMethod[] = [];
-    if (password !== undefined) ways.push(await passwordLogin(password));
-    if (certificate !== undefined) ways.push(certificateWay(certificate));
+    const methods: LoginMethod[] = [];
+    if (password !== undefined) methods.push(await passwordLogin(password));
+    if (certificate !== undefined) methods.push(certificateMethod(certificate));
     const id = await this.#change(deadline, (rights) => {
       rights.checkNewName('user', user.name);
       return {
@@ -115,7 +115,7 @@ export class ClientAccess implements ClusterAccess {
         user: { ...user, roles: roles.map((role) => rights.role(role).id) },
       };
     });
-    for (const way of ways) await this.#addLogin(deadline, id, way).catch(throwAsUnknown);
+    for (const method of methods) await this.#addLogin(deadline, id, method).catch(throwAsUnknown);
   }
 
   async ownersOf(
@@ -202,11 +202,11 @@ export class ClientAccess implements ClusterAccess {
 
   async setPassword(user: string, password: string, options?: CallOptions): Promise<void> {
     const deadline = this.#calls.deadline(options, 'call');
-    const way = await passwordLogin(password);
+    const method = await passwordLogin(password);
     const isOwn = await this.#isOwn(user, deadline);
     const change = (rights: KnownRights): Change => {
       const known = rights.user(user);
-      const login = { id: rights.passwordOf(known), user: known.id, endsAt: 0, way };
+      const login = { id: rights.passwordOf(known), user: known.id, endsAt: 0, method };
       return { type: 'putLogin', login };
     };
     await this.#change(deadline, change, !isOwn);
@@ -231,15 +231,15 @@ export class ClientAccess implements ClusterAccess {
     const rights = await this.#read(!isOwn, {}, deadline);
     const made = tokenLogin();
     const endsAt = lastsMs === 0 ? 0 : rights.timeIn(lastsMs);
-    const id = await this.#addLogin(deadline, rights.user(user).id, made.way, endsAt);
+    const id = await this.#addLogin(deadline, rights.user(user).id, made.method, endsAt);
     return { id, token: made.textFor(id) };
   }
 
   async addCertificate(user: string, certificate: string, options?: CallOptions): Promise<void> {
     const deadline = this.#calls.deadline(options, 'call');
-    const way = certificateWay(certificate);
+    const method = certificateMethod(certificate);
     const rights = await this.#read(true, {}, deadline);
-    await this.#addLogin(deadline, rights.user(user).id, way);
+    await this.#addLogin(deadline, rights.user(user).id, method);
   }
 
   async removeLogin(id: number, options?: CallOptions): Promise<void> {
@@ -310,10 +310,10 @@ export class ClientAccess implements ClusterAccess {
   async #addLogin(
     deadline: CallDeadline,
     user: number,
-    way: LoginMethod,
+    method: LoginMethod,
     endsAt = 0,
   ): Promise<number> {
-    const login = { id: 0, user, endsAt, way };
+    const login = { id: 0, user, endsAt, method };
     return await this.#send({ type: 'putLogin', login, at: 0 as RightsCommand['at'] }, deadline);
   }
 
@@ -389,7 +389,7 @@ function limitsOf({ maxSessions: sessions, writesPerSecond: writes }: UserLimits
   };
 }
 
-function certificateWay(name: string): LoginMethod {
+function certificateMethod(name: string): LoginMethod {
   return { type: 'certificate', name: encodeKey(name, 'certificate') };
 }
 

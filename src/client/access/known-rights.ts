@@ -125,7 +125,7 @@ export class KnownRights {
   /** Returns the id of the user's password login; 0 if there is none. */
   passwordOf({ id }: User): number {
     for (const login of this.#result.rights.logins.values()) {
-      if (login.user === id && login.way.type === 'password') return login.id;
+      if (login.user === id && login.method.type === 'password') return login.id;
     }
     return 0;
   }
@@ -143,9 +143,9 @@ export class KnownRights {
     });
   }
 
-  #loginDetails({ id, way, endsAt }: Login): LoginDetails {
-    const named = way.type === 'certificate' ? { certificate: textOf(way.name) } : {};
+  #loginDetails({ id, method, endsAt }: Login): LoginDetails {
+    const named = method.type === 'certificate' ? { certificate: textOf(method.name) } : {};
     const ends = endsAt === 0 ? {} : { endsInMs: Math.max(0, endsAt - this.#result.time) };
-    return { id, type: way.type, ...named, ...ends };
+    return { id, type: method.type, ...named, ...ends };
   }
 }

@@ -20,7 +20,7 @@ interface Kept {
 
 /** A client's credentials. All its connections share them, so the password is hashed only once. */
 export interface Credentials {
-  readonly way: SecretType;
+  readonly method: SecretType;
   /** The name of the user, or the id of the token. */
   readonly name: string;
   /**
@@ -38,7 +38,7 @@ export interface Credentials {
 
 /** Impersonation: a node queries another node with the permissions of this login's user. */
 export interface ActsFor {
-  readonly way: 'actFor';
+  readonly method: 'actFor';
   readonly login: number;
 }
 
@@ -57,7 +57,7 @@ export function credentialsOf(login: LoginOptions): Credentials | undefined {
 /** The credentials that a node presents to other nodes: see `nodeKeys` in the server's `Logins`. */
 export function nodeCredentials(keys: LoginKeys): Credentials {
   return {
-    way: 'token',
+    method: 'token',
     name: String(NODE),
     keysFor: () => Promise.resolve(keys),
     accepted: () => undefined,
@@ -66,7 +66,7 @@ export function nodeCredentials(keys: LoginKeys): Credentials {
 }
 
 class PasswordCredentials implements Credentials {
-  readonly way = 'password';
+  readonly method = 'password';
   readonly name: string;
   readonly #password: Password;
   #kept: Kept | undefined = undefined;
@@ -121,7 +121,7 @@ class PasswordCredentials implements Credentials {
 }
 
 class TokenCredentials implements Credentials {
-  readonly way = 'token';
+  readonly method = 'token';
   readonly name: string;
   readonly #keys: Promise<LoginKeys>;
 

@@ -111,8 +111,8 @@ class LoginChannel implements Channel, EndpointEvents {
 
   response(response: Response): void {
     if (response.id >= FIRST_ID) this.#take(response);
-    else if (this.#announce === undefined) this.#pass(response);
-    else this.#held.push(() => this.#pass(response));
+    else if (this.#announce === undefined) this.#forward(response);
+    else this.#held.push(() => this.#forward(response));
   }
 
   closed(reason: string, code?: RejectionCode): void {
@@ -126,7 +126,7 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#channel?.close();
   }
 
-  #pass(response: Response): void {
+  #forward(response: Response): void {
     const sent = this.#sent.get(response.id);
     if (finishes(response)) this.#sent.delete(response.id);
     const hasEnded = response.type === 'error' && response.code === 'not-logged-in';
@@ -148,13 +148,13 @@ class LoginChannel implements Channel, EndpointEvents {
 
   #ask(): void {
     this.#proven = undefined;
-    if (this.#credentials.way === 'actFor') {
+    if (this.#credentials.method === 'actFor') {
       this.#step({ type: 'actFor', login: this.#credentials.login });
       return;
     }
-    const { way, name } = this.#credentials;
+    const { method, name } = this.#credentials;
     this.#nonce = randomBytes(NONCE_BYTES);
-    this.#step({ type: 'begin', way, name, nonce: this.#nonce });
+    this.#step({ type: 'begin', method, name, nonce: this.#nonce });
   }
 
   #step(step: LoginStep): void {
@@ -170,18 +170,18 @@ class LoginChannel implements Channel, EndpointEvents {
       if (leader !== '') this.#events.response({ type: 'leader', id: 0, address: leader });
       if (code === 'wrong-version') this.#ready('guest');
       else if (code !== 'not-logged-in') this.#fail(message);
-      else if (this.#credentials.way !== 'actFor' && this.#credentials.rejected()) this.#ask();
+      else if (this.#credentials.method !== 'actFor' && this.#credentials.rejected()) this.#ask();
       else this.#fail(message, code);
       return;
     }
     const result = responseIn(response);
     if (result === undefined) this.#fail('its answer to the login cannot be read');
     else if (result.type === 'accepted') this.#accepted(result.proof);
-    else if (this.#credentials.way !== 'actFor') void this.#prove(result, this.#credentials);
+    else if (this.#credentials.method !== 'actFor') void this.#prove(result, this.#credentials);
   }
 
   #accepted(proof: Uint8Array): void {
-    if (this.#credentials.way === 'actFor') return this.#ready('ready');
+    if (this.#credentials.method === 'actFor') return this.#ready('ready');
     const proven = this.#proven;
     if (proven === undefined || !isNodesProof(proof, proven.keys, proven.terms)) {
       this.#fail('it does not know this user, so it is no node of the cluster', 'wrong-cluster');

@@ -29,13 +29,13 @@ export async function passwordLogin(password: string): Promise<LoginMethod> {
 }
 
 export interface TokenLogin {
-  readonly way: LoginMethod;
+  readonly method: LoginMethod;
   /** Returns the token's text, given the id of its login. The cluster cannot recover that text. */
   readonly textFor: (login: number) => string;
 }
 
 export function tokenLogin(): TokenLogin {
   const secret = newTokenSecret();
-  const way = { type: 'token', ...verifierOf(keysOf(secret)) } as const;
-  return { way, textFor: (login) => loginTokenText(login, secret) };
+  const method = { type: 'token', ...verifierOf(keysOf(secret)) } as const;
+  return { method, textFor: (login) => loginTokenText(login, secret) };
 }

@@ -18,12 +18,13 @@ export interface BackupTarget {
 /**
  * Maximum length of a chain of symbolic links. Operating systems stop at this length or earlier.
  */
-const MOST_LINKS = 40;
+const MAX_LINKS = 40;
 
 /** @throws HoldfastError `invalid-argument` for a path that cannot hold a backup */
 export async function backupTarget(file: string): Promise<BackupTarget> {
   const found = await stat(file).catch(() => undefined);
-  if (found === undefined) return { path: await behindLinks(file), kind: 'file', exists: false };
+  if (found === undefined)
+    return { path: await resolveDanglingLink(file), kind: 'file', exists: false };
   if (isStream(found)) return { path: file, kind: 'stream', exists: true };
   if (!found.isFile()) {
     const what = found.isDirectory() ? 'a folder' : 'a disk';
@@ -37,9 +38,9 @@ const isStream = (found: Stats): boolean =>
   found.isFIFO() || found.isCharacterDevice() || found.isSocket();
 
 /** Resolves a dangling symbolic link to the path of its missing target. */
-async function behindLinks(file: string): Promise<string> {
+async function resolveDanglingLink(file: string): Promise<string> {
   let path = file;
-  for (let left = MOST_LINKS; left > 0; left--) {
+  for (let left = MAX_LINKS; left > 0; left--) {
     const next = await readlink(path).catch(() => undefined);
     if (next === undefined) return path;
     path = resolve(dirname(path), next);

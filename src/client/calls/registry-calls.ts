@@ -82,14 +82,14 @@ interface Proposal<T> {
   readonly read: (applied: Applied) => T;
   /** Whether to retry the write in a new session if `session` has ended. */
   readonly mayMove: boolean;
-  readonly doubted: Doubted | undefined;
+  readonly onInDoubt: InDoubtHandler | undefined;
 }
 
 /**
  * Callback for an attempt that failed with an unknown outcome. The callback takes ownership of the
  * attempt: its sequence number stays reserved, for resending, until `settle` is called.
  */
-type Doubted = (prepared: Prepared) => void;
+type InDoubtHandler = (prepared: Prepared) => void;
 
 /**
  * Sends the commands and queries of a registry client. Locks, maps, tables, watches and sessions
@@ -166,9 +166,9 @@ export class RegistryCalls {
     session: ActingSession,
     deadline: CallDeadline,
     repeatable = false,
-    doubted?: Doubted,
+    onInDoubt?: InDoubtHandler,
   ): Promise<Applied> {
-    return this.#begin(command, session, deadline, identity, false, repeatable, doubted);
+    return this.#begin(command, session, deadline, identity, false, repeatable, onInDoubt);
   }
 
   #begin<T>(
@@ -178,9 +178,9 @@ export class RegistryCalls {
     read: (applied: Applied) => T,
     mayMove: boolean,
     repeatable = false,
-    doubted?: Doubted,
+    onInDoubt?: InDoubtHandler,
   ): Promise<T> {
-    const proposal = { command, session, deadline, repeatable, read, mayMove, doubted };
+    const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };
     const call = new Promise<T>((resolve, reject) => {
       new ProposalCall(this, proposal, resolve, reject).begin();
     });
@@ -236,7 +236,7 @@ export class RegistryCalls {
   }
 
   /** Decodes the result from the response to a command. Throws if the command was rejected. */
-  appliedBy(prepared: Prepared, { response, sentAtMs, doubted }: LinkResult): Applied {
+  appliedBy(prepared: Prepared, { response, sentAtMs, wasInDoubt }: LinkResult): Applied {
     if (response.type !== 'ok') throw unexpectedResult(response.type, 'unknown');
     const result = readResponse(decodeResult, response.payload, 'unknown', prepared);
     if (result.type !== 'error') {
@@ -247,7 +247,7 @@ export class RegistryCalls {
     // An error that the registry caches for this sequence number is also the result of all earlier
     // attempts, so none of them was applied.
     const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
-    const outcome = doubted && !isKept ? 'unknown' : 'not-applied';
+    const outcome = wasInDoubt && !isKept ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
     const fields = fieldsOf(result);
@@ -435,9 +435,13 @@ class ProposalCall<T> implements CallOutcome {
   }
 
   failed(reason: unknown): void {
-    const { command, deadline, doubted } = this.#proposal;
-    if (doubted !== undefined && reason instanceof HoldfastError && reason.outcome === 'unknown') {
-      doubted(this.#prepared!);
+    const { command, deadline, onInDoubt } = this.#proposal;
+    if (
+      onInDoubt !== undefined &&
+      reason instanceof HoldfastError &&
+      reason.outcome === 'unknown'
+    ) {
+      onInDoubt(this.#prepared!);
       this.#reject(reason);
       return;
     }

@@ -58,7 +58,7 @@ const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 /**
  * A main connection that closes sooner than this counts as a failed attempt, so backoff continues.
  */
-const SHORT_LIFE_MS = 100;
+const MIN_UPTIME_MS = 100;
 /** A leader that could not be reached is not tried again for this long. */
 const LEADER_RETRY_MS = 2_000;
 /** Maximum number of leader redirects that the client follows within `LEADER_RETRY_MS`. */
@@ -81,7 +81,7 @@ export class Connector {
   #candidate: Connection | undefined = undefined;
   /**
    * The endpoints not yet tried in this round; undefined between rounds. A connection resets the
-   * round only if it lasts `SHORT_LIFE_MS`. Otherwise the client would reconnect without backoff to
+   * round only if it lasts `MIN_UPTIME_MS`. Otherwise the client would reconnect without backoff to
    * a node that accepts and then closes.
    */
   #round: string[] | undefined = undefined;
@@ -114,7 +114,7 @@ export class Connector {
    * event `ready` follows later.
    */
   main(): Connection | undefined {
-    if (this.#main === undefined) this.#seek();
+    if (this.#main === undefined) this.#connectNext();
     return this.#main;
   }
 
@@ -242,7 +242,7 @@ export class Connector {
     for (const connection of this.#all) connection.close('the client is closed');
   }
 
-  #seek(): void {
+  #connectNext(): void {
     if (this.#closed || this.#candidate !== undefined || this.#cancelBackoff !== undefined) return;
     this.#round ??= this.#newRound();
     const address = this.#round.shift();
@@ -286,7 +286,7 @@ export class Connector {
     const delayMs = jitteredBackoffMs(RETRY_BACKOFF, this.#failedRounds++, environment.random());
     this.#cancelBackoff = environment.setTimer(delayMs, () => {
       this.#cancelBackoff = undefined;
-      this.#seek();
+      this.#connectNext();
     });
     events.unreachable();
   }
@@ -374,7 +374,7 @@ export class Connector {
     const { environment, endpoints } = this.#options;
     if (wasMain) this.#main = undefined;
     else this.#candidate = undefined;
-    if (wasMain && environment.now() - this.#mainSince >= SHORT_LIFE_MS) {
+    if (wasMain && environment.now() - this.#mainSince >= MIN_UPTIME_MS) {
       this.#round = undefined;
       this.#failedRounds = 0;
     }
@@ -390,6 +390,6 @@ export class Connector {
       this.#avoidUntil.set(connection.address, environment.now() + LEADER_RETRY_MS);
     }
     if (this.#closed || this.#main !== undefined) return;
-    this.#seek();
+    this.#connectNext();
   }
 }

@@ -45,7 +45,7 @@ export interface LinkResult {
   /** Monotonic time at which the successful attempt was sent. */
   readonly sentAtMs: number;
   /** Whether an earlier attempt may have been applied as well. */
-  readonly doubted: boolean;
+  readonly wasInDoubt: boolean;
 }
 
 /** Extracts the status from the response to a `status` request. */

@@ -102,8 +102,8 @@ export class PendingCall implements Exchange, Expiring {
     this.#connection = undefined;
     if (response.type === 'ok' || response.type === 'status') {
       this.#end();
-      const doubted = HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 1;
-      this.#outcome.onResponse({ response, sentAtMs: this.#sentAtMs, doubted });
+      const wasInDoubt = HAS_EFFECT[this.call.request.type] && this.#possibleAttempts > 1;
+      this.#outcome.onResponse({ response, sentAtMs: this.#sentAtMs, wasInDoubt });
       return;
     }
     if (response.type !== 'error') {

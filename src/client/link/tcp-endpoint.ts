@@ -113,7 +113,7 @@ class TcpEndpoint implements Channel {
     socket.once('connect', () => this.#events.reached?.());
     socket.once(tls === undefined ? 'connect' : 'secureConnect', () => {
       socket.off('error', failed);
-      this.#greet(socket, version);
+      this.#sendHello(socket, version);
     });
     return socket;
   }
@@ -145,7 +145,7 @@ class TcpEndpoint implements Channel {
     else this.#socket?.destroySoon();
   }
 
-  #greet(socket: Socket, version: number): void {
+  #sendHello(socket: Socket, version: number): void {
     const { environment, connectTimeoutMs, clusterName, program } = this.#options;
     if (this.#closed) return;
     const hello = {
@@ -179,12 +179,12 @@ class TcpEndpoint implements Channel {
    * are that only one side uses TLS, or that the node is overloaded.
    */
   #tlsHint(): string {
-    const speech =
+    const tlsQuestion =
       this.#options.tls === undefined
         ? 'speaks TLS? Then this client needs certificates, too;'
         : 'does not speak TLS?';
     const crowded = 'a node with too many new clients at once, or without free file descriptors?';
-    return ` (a port that ${speech} ${crowded})`;
+    return ` (a port that ${tlsQuestion} ${crowded})`;
   }
 
   /** Handles a failure to connect or to agree on TLS. */

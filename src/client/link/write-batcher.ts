@@ -96,7 +96,7 @@ export class WriteBatcher {
    * Calls that the link's own count misses: buffered writes, and all but one write of each batch in
    * flight, since the link counts a batch as one call.
    */
-  #beyond = 0;
+  #uncounted = 0;
 
   /** @param send sends a call immediately; returns undefined if the call has already failed */
   constructor(now: () => number, send: Send) {
@@ -106,7 +106,7 @@ export class WriteBatcher {
 
   /** Number of calls in progress that the link must add to its own count for `maxInFlight`. */
   get size(): number {
-    return this.#beyond;
+    return this.#uncounted;
   }
 
   add(call: BatchableCall, outcome: CallOutcome): void {
@@ -118,7 +118,7 @@ export class WriteBatcher {
     if (!fits) this.flush();
     this.#waiting.push(new Part(call, outcome));
     this.#waitingBytes += call.request.command.length;
-    this.#beyond++;
+    this.#uncounted++;
     if (this.#isDue) return;
     this.#isDue = true;
     queueMicrotask(this.#flushDue);
@@ -134,14 +134,14 @@ export class WriteBatcher {
    */
   flush(): void {
     const batch = this.#waiting.filter(({ isOver }) => !isOver);
-    this.#beyond -= this.#waiting.length;
+    this.#uncounted -= this.#waiting.length;
     this.#waiting = [];
     this.#waitingBytes = 0;
-    if (batch.length > 1) this.#sendTogether(batch);
+    if (batch.length > 1) this.#sendBatch(batch);
     else for (const one of batch) this.#send(one.call, one.leave()!);
   }
 
-  #sendTogether(batch: readonly Part[]): void {
+  #sendBatch(batch: readonly Part[]): void {
     let sent = batch;
     const request = requestFor(batch);
     // A retry omits aborted writes. Otherwise an aborted write could overwrite a newer one that its
@@ -154,9 +154,9 @@ export class WriteBatcher {
     };
     const timeoutMs = Math.max(...batch.map(({ call }) => call.timeoutMs));
     const sentAtMs = this.#now();
-    const beyond = batch.length - 1;
-    this.#beyond += beyond;
-    const done = (): void => void (this.#beyond -= beyond);
+    const uncounted = batch.length - 1;
+    this.#uncounted += uncounted;
+    const done = (): void => void (this.#uncounted -= uncounted);
     const call = this.#send(
       { request, renewed, repeatable: true, timeoutMs },
       {
@@ -225,7 +225,7 @@ function shortened(call: LinkCall, byMs: number): LinkCall {
 /** Wraps the outcome of a write that was sent before, and so may already have been applied. */
 function afterAttempt(outcome: CallOutcome): CallOutcome {
   return {
-    onResponse: (result) => outcome.onResponse({ ...result, doubted: true }),
+    onResponse: (result) => outcome.onResponse({ ...result, wasInDoubt: true }),
     failed: (error) => outcome.failed(copyOf(error, 'unknown')),
   };
 }

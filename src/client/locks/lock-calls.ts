@@ -89,7 +89,7 @@ export class LockCalls {
       try {
         return await runHolding(lock, acting, body);
       } finally {
-        await this.#soon(lock[Symbol.asyncDispose]());
+        await this.#awaitBriefly(lock[Symbol.asyncDispose]());
       }
     }
     const session = await this.#openLockSession(key, options);
@@ -101,7 +101,7 @@ export class LockCalls {
         lock.forget();
       }
     } finally {
-      await this.#soon(session[Symbol.asyncDispose]());
+      await this.#awaitBriefly(session[Symbol.asyncDispose]());
     }
   }
 
@@ -113,7 +113,7 @@ export class LockCalls {
    * Waits briefly for the release of a lock. If the cluster does not respond in time, the release
    * continues in the background, and the lock ends with its session at the latest.
    */
-  #soon(release: PromiseLike<void>): Promise<void> {
+  #awaitBriefly(release: PromiseLike<void>): Promise<void> {
     return settledWithin(release, RELEASE_MS, this.#calls.environment);
   }
 

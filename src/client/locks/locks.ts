@@ -38,7 +38,7 @@ const SUSPICIOUS_MS = 5_000;
 /**
  * Maximum number of long waits to check for a deadlock. Such a bug shows early in a program's run.
  */
-const MOST_SUSPECTED = 100;
+const MAX_SUSPECTED = 100;
 
 /**
  * Acquires and releases locks, and watches held locks for loss. When a caller gives up waiting, its
@@ -50,7 +50,7 @@ export class Locks {
   readonly #closing = sharedController();
   /** The deadlines at which to start watching newly acquired locks. */
   readonly #unwatched: Deadlines<Expiring>;
-  #suspectedLeft = MOST_SUSPECTED;
+  #suspectedLeft = MAX_SUSPECTED;
   #hasWarnedOfTimeout = false;
 
   constructor(calls: RegistryCalls) {
@@ -186,7 +186,7 @@ export class Locks {
    * Watches a held lock, and calls `lost` if an operator breaks it or its session ends. To stop
    * watching, end the returned `WaitEnd`.
    */
-  watchOver(
+  watchForLoss(
     lock: HeldLockHandle,
     acting: ActingSession,
     lost: (error: HoldfastError) => void,
@@ -241,16 +241,16 @@ export class Locks {
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
     const wait = options.try !== true;
     const command = { type: 'lock', name, wait, metadata, terms } as const;
-    let doubted: Prepared | undefined;
+    let attemptInDoubt: Prepared | undefined;
     try {
       const { result } = await calls.proposeAs(command, acting, deadline, false, (attempt) => {
-        doubted = attempt;
+        attemptInDoubt = attempt;
       });
       const { token, revision, held } = resultOf(result, 'lock');
       claim.queued(token);
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
-      const attempt = doubted;
+      const attempt = attemptInDoubt;
       if (attempt === undefined) claim.leave();
       else {
         claim.leaveAfter(async () => {
@@ -392,7 +392,7 @@ export class HeldLockHandle implements Lock {
     const acting = this.#acting;
     this.#loss ??= new LossSignal(
       (lost) =>
-        this.#locks.watchOver(this, acting, (error) => {
+        this.#locks.watchForLoss(this, acting, (error) => {
           if (error.code === 'not-held') this.#claim.gone();
           lost(error);
         }),

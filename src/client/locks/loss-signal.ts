@@ -3,7 +3,7 @@ import { checkOnRead } from '../../system/index.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 
 /** Starts watching a lock, and calls `lost` once it is lost. */
-type WatchOver = (lost: (error: HoldfastError) => void) => WaitEnd;
+type StartWatch = (lost: (error: HoldfastError) => void) => WaitEnd;
 
 /**
  * Provides the signal of a lock handle, which aborts when the lock is lost but not when its holder
@@ -12,12 +12,12 @@ type WatchOver = (lost: (error: HoldfastError) => void) => WaitEnd;
  */
 export class LossSignal {
   readonly #controller = new AbortController();
-  readonly #watchOver: WatchOver;
+  readonly #startWatch: StartWatch;
   #watching: WaitEnd | undefined = undefined;
 
   /** @param check called when the signal is read; expires the lock's session if it is overdue */
-  constructor(watchOver: WatchOver, check: () => void) {
-    this.#watchOver = watchOver;
+  constructor(startWatch: StartWatch, check: () => void) {
+    this.#startWatch = startWatch;
     this.#begin();
     checkOnRead(this.signal, check);
   }
@@ -42,11 +42,11 @@ export class LossSignal {
 
   #begin(): void {
     if (this.signal.aborted) return;
-    this.#watching = this.#watchOver((error) => {
+    this.#watching = this.#startWatch((error) => {
       this.#controller.abort(error);
       this.stop();
     });
-    // The loss may have been reported before `watchOver` returned.
+    // The loss may have been reported before `startWatch` returned.
     if (this.signal.aborted) this.stop();
   }
 

@@ -13,7 +13,7 @@ import { readResponse } from '../link/errors.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of sessions per renewal request. It keeps requests far below `maxQueryBytes`. */
-const MAX_TOGETHER = 512;
+const MAX_BATCH = 512;
 /** A session is added to a batch early if its renewal is due within this fraction of its TTL. */
 const EARLY_SHARE = 1 / 12;
 
@@ -64,8 +64,8 @@ export class Renewals {
     }
     for (const sessions of byTtl.values()) {
       const all = [...sessions];
-      for (let at = 0; at < all.length; at += MAX_TOGETHER) {
-        void new RenewalRequest(all.slice(at, at + MAX_TOGETHER)).send(this.#calls);
+      for (let at = 0; at < all.length; at += MAX_BATCH) {
+        void new RenewalRequest(all.slice(at, at + MAX_BATCH)).send(this.#calls);
       }
     }
   }

@@ -41,7 +41,7 @@ export class NoticeStream implements Notices {
   /** Resolves when the stream has ended and acknowledged the notices it delivered. */
   readonly left: Promise<void>;
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeConsumers;
+  readonly #consumers: NoticeConsumers;
   readonly #end = new WaitEnd();
   readonly #acknowledger: NoticeAcknowledger;
   /** Stops the final acknowledgements if the cluster does not respond in time. */
@@ -64,15 +64,15 @@ export class NoticeStream implements Notices {
   #wake: (() => void) | undefined = undefined;
   #hasThrown = false;
 
-  constructor(calls: RegistryCalls, board: NoticeConsumers, options: NoticeOptions) {
+  constructor(calls: RegistryCalls, consumers: NoticeConsumers, options: NoticeOptions) {
     this.#calls = calls;
-    this.#board = board;
+    this.#consumers = consumers;
     this.#acknowledger = new NoticeAcknowledger(
       (connections) => this.#acknowledge(connections),
       (error) => this.end(asHoldfast(error)),
     );
     this.#end.onAbortOf(options.signal, consumerEnded);
-    board.joined(this);
+    consumers.joined(this);
     this.left = this.#run(options).then((error) => this.#leave(error));
   }
 
@@ -194,7 +194,7 @@ export class NoticeStream implements Notices {
     const { sessions } = this.#calls;
     const chosen = sessions.sessionFor(session, this.#deadline(this.#end.signal), true);
     const acting = await this.#end.race(Promise.resolve(chosen));
-    const unsettled = await this.#board.claim(acting.session, this, this.#end);
+    const unsettled = await this.#consumers.claim(acting.session, this, this.#end);
     this.#session = acting.session;
     // Acknowledge what the previous stream delivered before reading the first page, so that those
     // notices are not delivered again.
@@ -247,7 +247,7 @@ export class NoticeStream implements Notices {
     if (session === undefined) return;
     const { signal } = this.#giveUp;
     await retryWithBackoff(
-      () => this.#board.acknowledge(session, connections, this.#deadline(signal)),
+      () => this.#consumers.acknowledge(session, connections, this.#deadline(signal)),
       this.#calls.environment,
       signal,
     );
@@ -264,7 +264,7 @@ export class NoticeStream implements Notices {
     this.#giveUp.abort();
     this.#end.dispose();
     const isOver = error.code === 'session-expired';
-    this.#board.left(this.#session, this, isOver ? [] : this.#acknowledger.unsettled());
+    this.#consumers.left(this.#session, this, isOver ? [] : this.#acknowledger.unsettled());
     this.#wake?.();
   }
 

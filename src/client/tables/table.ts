@@ -48,15 +48,15 @@ export class TableHandle implements Table {
   readonly name: string;
   readonly existed: boolean;
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeConsumers;
+  readonly #consumers: NoticeConsumers;
   readonly #table: ByteString;
   readonly #session: SessionRef | undefined;
 
-  constructor(calls: RegistryCalls, board: NoticeConsumers, opened: OpenedTable) {
+  constructor(calls: RegistryCalls, consumers: NoticeConsumers, opened: OpenedTable) {
     this.name = textOf(opened.name);
     this.existed = opened.existed;
     this.#calls = calls;
-    this.#board = board;
+    this.#consumers = consumers;
     this.#table = opened.name;
     this.#session = opened.session;
   }
@@ -163,9 +163,9 @@ export class TableHandle implements Table {
     } catch (error) {
       if (!(error instanceof HoldfastError) || error.code !== 'no-such-table') throw error;
       // The table was dropped, which ended the edge but left its notice. Delete that notice.
-      await this.#board.acknowledge(session, [id], deadline);
+      await this.#consumers.acknowledge(session, [id], deadline);
     }
-    this.#board.forget(session, id);
+    this.#consumers.forget(session, id);
   }
 
   async disconnectAll(peer: Peer, key: Key, options: WriteOptions = {}): Promise<number[]> {
@@ -178,7 +178,7 @@ export class TableHandle implements Table {
     const [first, key] = which;
     if (key === undefined) {
       const { session, id } = this.#refOf(first as ConnectionRef);
-      return this.#board.drop(session, (notice) => notice.connection === id);
+      return this.#consumers.drop(session, (notice) => notice.connection === id);
     }
     const peer = first as Peer;
     const session =
@@ -191,7 +191,7 @@ export class TableHandle implements Table {
     if (session === undefined) return 0;
     const matches = (notice: { readonly table: ByteString; readonly key: ByteString }): boolean =>
       notice.table === this.#table && notice.key === encoded;
-    return this.#board.drop(session, matches);
+    return this.#consumers.drop(session, matches);
   }
 
   async drop(options: WriteOptions = {}): Promise<void> {

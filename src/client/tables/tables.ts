@@ -15,18 +15,18 @@ import type { RegistryCalls } from '../calls/registry-calls.ts';
 /** Opens and lists tables, and reads the notices of their edges. */
 export class Tables {
   readonly #calls: RegistryCalls;
-  readonly #board: NoticeConsumers;
+  readonly #consumers: NoticeConsumers;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
-    this.#board = new NoticeConsumers(calls);
+    this.#consumers = new NoticeConsumers(calls);
   }
 
   async open(name: Key, options: TableOptions): Promise<Table> {
     const table = encodeTableName(name);
     const existed = await this.#open(table, options);
     const { session } = options;
-    return new TableHandle(this.#calls, this.#board, { name: table, existed, session });
+    return new TableHandle(this.#calls, this.#consumers, { name: table, existed, session });
   }
 
   async list(options: ReadOptions): Promise<readonly TableDetails[]> {
@@ -38,11 +38,11 @@ export class Tables {
 
   notices(options: NoticeOptions): Notices {
     knownOptions('notices', options);
-    return new NoticeStream(this.#calls, this.#board, options);
+    return new NoticeStream(this.#calls, this.#consumers, options);
   }
 
   close(): void {
-    this.#board.close();
+    this.#consumers.close();
   }
 
   /** Opens a table. Returns whether it existed before. */

@@ -223,7 +223,7 @@ const SHARED: ReadonlySet<KindOfCall> = new Set<KindOfCall>([
   'swap',
 ]);
 /** The options of all calls. */
-const OF_ANY: OptionNames = new Set([
+const ALL_OPTIONS: OptionNames = new Set([
   ...Object.values(KNOWN).flatMap((names) => [...names]),
   ...Object.keys(tree),
 ]);
@@ -237,7 +237,7 @@ const OF_ANY: OptionNames = new Set([
 export function knownOptions(kind: KindOfCall | undefined, options: object | undefined): void {
   if (options === undefined) return;
   const what = kind === undefined || SHARED.has(kind) ? 'options' : kind;
-  checkKnownOptions(what, options, kind === undefined ? OF_ANY : KNOWN[kind]);
+  checkKnownOptions(what, options, kind === undefined ? ALL_OPTIONS : KNOWN[kind]);
   if ('signal' in options) checkSignal(options.signal);
 }
 

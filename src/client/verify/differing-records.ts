@@ -7,14 +7,14 @@ import type { ReplicaDifference, ReplicaRecord } from '../api/verify.ts';
 export type ReadRecord = (key: ByteString) => Promise<ReplicaRecord | undefined>;
 
 /** Differences beyond this number are listed without their records. */
-const MOST_READ = 100;
+const MAX_READ = 100;
 
 export async function withRecords(
   differences: readonly ReplicaDifference[],
   reference: ReadRecord,
   replica: ReadRecord,
 ): Promise<readonly ReplicaDifference[]> {
-  const read = differences.slice(0, MOST_READ).map(async (difference) => {
+  const read = differences.slice(0, MAX_READ).map(async (difference) => {
     const key = bytesToByteString(difference.keyBytes);
     // Sessions and reserved keys cannot be read as records.
     if (key.startsWith(TREE_SESSIONS) || reservedKind(key) !== undefined) return difference;
@@ -25,7 +25,7 @@ export async function withRecords(
       ...(found !== undefined && { found }),
     };
   });
-  return [...(await Promise.all(read)), ...differences.slice(MOST_READ)];
+  return [...(await Promise.all(read)), ...differences.slice(MAX_READ)];
 }
 
 /**

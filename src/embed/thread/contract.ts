@@ -62,7 +62,7 @@ export interface NodeCalls {
   openChannel(port: MessagePort): void;
   /**
    * Runs a state machine's effects by calling the program's handler over `port`; see
-   * `handlingOver`.
+   * `remoteHandling`.
    */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
   stop(handOverMs: number): Promise<void>;

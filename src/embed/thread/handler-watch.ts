@@ -2,7 +2,7 @@
 import { machineClock, systemTimers } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 
-const LOOK_MS = 500;
+const CHECK_INTERVAL_MS = 500;
 /**
  * Leadership is transferred once a ping has been pending this long. A shorter stall only delays
  * effects, which costs less than a change of leader.
@@ -30,15 +30,15 @@ export class HandlerWatch {
    * Pings the program's thread until `handling`, the effect handling of one machine, has settled.
    */
   async during(handling: Promise<void>): Promise<void> {
-    const look = (): void => {
-      cancel = systemTimers.setTimer(LOOK_MS, look);
-      this.#look(machineClock.now());
+    const check = (): void => {
+      cancel = systemTimers.setTimer(CHECK_INTERVAL_MS, check);
+      this.#check(machineClock.now());
     };
-    let cancel = systemTimers.setTimer(LOOK_MS, look);
+    let cancel = systemTimers.setTimer(CHECK_INTERVAL_MS, check);
     await handling.finally(() => cancel());
   }
 
-  #look(nowMs: number): void {
+  #check(nowMs: number): void {
     if (this.#pingedAtMs === undefined) {
       this.#pingedAtMs = nowMs;
       const responded = (): void => (this.#pingedAtMs = undefined);

@@ -89,7 +89,7 @@ const TOKEN_ENDED: Status = {
 /** The entry point for etcd clients. It outlives its node, which may be absent at any time. */
 export class EtcdApiServer {
   readonly #http2 = new GrpcServer({
-    welcome: (socket) => this.#welcome(socket, protobufFormat),
+    onConnection: (socket) => this.#accept(socket, protobufFormat),
     maxMessageBytes: () => this.#maxMessageBytes,
     availability: () => this.#availability(),
     isClosed: (isNew) => (isNew && this.#isStopping) || (this.#served?.readiness.isClosed ?? true),
@@ -97,7 +97,7 @@ export class EtcdApiServer {
       for (const call of this.#served?.streams ?? []) call.end(etcdError('stopped'));
     },
   });
-  readonly #json = new JsonGateway((socket) => this.#welcome(socket, jsonCodec));
+  readonly #json = new JsonGateway((socket) => this.#accept(socket, jsonCodec));
   readonly #calls = new CallMetrics(METHODS);
   #served: Served | undefined = undefined;
   #isStopping = false;
@@ -184,7 +184,7 @@ export class EtcdApiServer {
     return this.#isStopping ? 'pending' : this.#served.readiness.check();
   }
 
-  #welcome(socket: Socket, format: MessageFormat): Peer {
+  #accept(socket: Socket, format: MessageFormat): Peer {
     const served = this.#served;
     if (served === undefined || this.#isStopping) return rejecting(etcdError('stopped'));
     const admitted = served.node.admit(socket);

@@ -3,9 +3,9 @@ import type { Check } from './http-node.ts';
 import { json, text, type Reply } from './reply.ts';
 import type { Call } from './route.ts';
 
-const SEEKS_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
+const WAITS_FOR_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
 /** The names of the readiness checks that depend on other members. */
-const OF_THE_CLUSTER: readonly string[] = ['leader', 'log'];
+const CLUSTER_CHECKS: readonly string[] = ['leader', 'log'];
 
 /** The probed node; undefined before it takes part in its cluster. */
 type Asked = Pick<Call, 'node' | 'preparing'>;
@@ -48,11 +48,11 @@ export function health({ query, ...asked }: Asked & Pick<Call, 'query'>): Reply 
 
 function ofLiveness(checks: readonly Check[]): readonly Check[] {
   if (checks.some(({ name, fault }) => name === 'quarantine' && fault !== undefined)) return [];
-  return checks.filter(({ name }) => !OF_THE_CLUSTER.includes(name));
+  return checks.filter(({ name }) => !CLUSTER_CHECKS.includes(name));
 }
 
 function checksOf({ node, preparing }: Asked): readonly Check[] {
   if (node !== undefined) return node.readiness();
-  const fault = preparing === undefined ? SEEKS_CLUSTER : `it ${preparing}`;
+  const fault = preparing === undefined ? WAITS_FOR_CLUSTER : `it ${preparing}`;
   return [{ name: 'started', fault }];
 }

@@ -48,9 +48,9 @@ export interface LoginAccess {
 
 /** The credential of a request. `name` is the user's name, or the token's id. */
 export type Secret =
-  | { readonly way: 'password'; readonly name: string; readonly password: string }
+  | { readonly method: 'password'; readonly name: string; readonly password: string }
   | {
-      readonly way: 'token';
+      readonly method: 'token';
       readonly name: string;
       readonly secret: Uint8Array;
       /** The whole token. */
@@ -81,7 +81,7 @@ export interface HttpLogins {
    */
   tokenInCookie(cookie: string, host: string): Promise<string>;
   /** Records a request with an unreadable token or cookie in the audit log. */
-  rejected(way: 'token', host: string): void;
+  rejected(method: 'token', host: string): void;
   /** Returns what a login may see; undefined if it has ended. */
   accessOf(login: number): LoginAccess | undefined;
 }

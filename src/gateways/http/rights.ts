@@ -20,7 +20,7 @@ import { HttpError } from './reply.ts';
 export type Right = 'probe' | 'metrics' | 'enter' | 'cluster' | 'view' | 'change' | 'guest';
 
 /** Headers that proxies add. A proxy may be on this machine while its users are not. */
-const OF_PROXIES = /^(?:forwarded|via|x-(?:forwarded|envoy|original)-.*|x-(?:real|client)-ip)$/;
+const PROXY_HEADERS = /^(?:forwarded|via|x-(?:forwarded|envoy|original)-.*|x-(?:real|client)-ip)$/;
 
 /** Whether a request may proceed without a login, based on where it comes from. */
 export type Trust = 'trusted' | 'stranger';
@@ -32,7 +32,11 @@ export type Trust = 'trusted' | 'stranger';
  *
  * @param names host names of this node, without ports
  */
-export function demandRight(request: HttpRequest, right: Right, names: readonly string[]): Trust {
+export function authorizeRequest(
+  request: HttpRequest,
+  right: Right,
+  names: readonly string[],
+): Trust {
   if (right === 'probe' || right === 'metrics') return 'trusted';
   if (right === 'guest' && !isOfPage(request)) return 'trusted';
   checkOrigin(request);
@@ -70,7 +74,7 @@ function isFromHere({ socket, headers, httpVersion }: HttpRequest): boolean {
   // Treat HTTP/1.0 as proxied: by default nginx uses it and adds no header. Browsers and curl do
   // not.
   if (httpVersion === '1.0') return false;
-  return !Object.keys(headers).some((name) => OF_PROXIES.test(name));
+  return !Object.keys(headers).some((name) => PROXY_HEADERS.test(name));
 }
 
 /**

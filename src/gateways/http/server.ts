@@ -14,7 +14,7 @@ import { readPaced } from './paced-reading.ts';
 import { MAX_BODY_BYTES } from './request-body.ts';
 import { MAX_OPEN_REQUESTS, type Exchange, type RequestHandler } from './request-handler.ts';
 import { loginError, type Principal } from './auth/principal.ts';
-import { demandRight, unauthenticatedError, type Right } from './rights.ts';
+import { authorizeRequest, unauthenticatedError, type Right } from './rights.ts';
 import { routeOf, type Shown } from './routes.ts';
 import { LiveData } from './ui/live-data.ts';
 
@@ -119,7 +119,7 @@ export class HttpApiServer implements RequestHandler {
     if (mounted !== undefined) return mounted.serveHttp2(socket, requestsOf);
     this.#http2.serve(socket, (connection) => {
       connection.protocol = 'http';
-      connection.greet();
+      connection.sendSettings();
       return { stream: requestsOf(connection), closed: () => undefined };
     });
   }
@@ -132,7 +132,7 @@ export class HttpApiServer implements RequestHandler {
       const { path, query } = targetOf(request);
       const { mounted, names, shown = 'page' } = this.#options;
       if (mounted?.owns(path) === true) {
-        demandRight(request, 'guest', names);
+        authorizeRequest(request, 'guest', names);
         const connection = this.#connections.get(request.socket);
         if (connection !== undefined) connection.protocol = 'json';
         // Ignore the result: the mounted API reports a rejected connection in its own format.
@@ -141,7 +141,7 @@ export class HttpApiServer implements RequestHandler {
         return undefined;
       }
       const route = routeOf(request.method ?? '', path, shown);
-      const trust = demandRight(request, route.right, names);
+      const trust = authorizeRequest(request, route.right, names);
       const live = this.#live;
       if (NEED_LOGIN.has(route.right)) principal = await live?.principals.of(request, trust);
       if (live === undefined && trust === 'stranger') throw unauthenticatedError();

@@ -83,7 +83,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
    * Ids of streams that were closed before the client had sent everything. Its late frames on them
    * are ignored.
    */
-  readonly #cutShort = new Set<number>();
+  readonly #closedEarly = new Set<number>();
   #lastStream = 0;
   #received = 0;
   /** The bytes of incomplete messages that stream handlers retain. */
@@ -137,7 +137,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     return (
       this.#streams.size * STREAM_HEAP_BYTES +
       this.outflow.waitingPieces * PIECE_HEAP_BYTES +
-      this.#cutShort.size * NUMBER_HEAP_BYTES +
+      this.#closedEarly.size * NUMBER_HEAP_BYTES +
       this.#headerBytes +
       this.#incoming.knownBytes
     );
@@ -190,7 +190,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     pace.wait(() => {
       this.#waitsForTurn = false;
       this.#receive(undefined);
-      this.#readOn();
+      this.#resumeReading();
     });
     return false;
   }
@@ -201,7 +201,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   /** Sends the server's SETTINGS frame. Nothing is sent before this call or the first request. */
-  greet(): void {
+  sendSettings(): void {
     this.writer.open();
   }
 
@@ -235,7 +235,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.#state === 'over') return;
     const { host } = this.tracked;
     this.tracked.reject(`closed a connection from ${host} (${this.protocol}): ${message}`);
-    this.greet();
+    this.sendSettings();
     this.#goAway(this.#lastStream, code, message);
     this.#end();
   }
@@ -243,7 +243,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   closed(stream: Stream): void {
     this.#streams.delete(stream.id);
     this.#headerBytes -= stream.request.headerBytes;
-    if (!stream.isHalfClosed) this.#noteCut(stream.id);
+    if (!stream.isHalfClosed) this.#noteClosedEarly(stream.id);
     this.#endIfLast();
   }
 
@@ -252,10 +252,10 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (id % 2 === 0) throw new ConnectionError('protocol', `a client cannot open stream ${id}`);
     if (this.#state === 'last') return;
     this.#lastStream = id;
-    this.greet();
+    this.sendSettings();
     const rejection = typeof request === 'string' ? request : this.#crowded();
     if (typeof request === 'string' || rejection !== undefined) {
-      if (!isLast) this.#noteCut(id);
+      if (!isLast) this.#noteClosedEarly(id);
       this.#reset(id, REJECTIONS[rejection ?? 'malformed']);
       return;
     }
@@ -282,7 +282,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
 
   reset(id: number): void {
     if (!this.#hasBegun(id)) return;
-    this.#cutShort.delete(id);
+    this.#closedEarly.delete(id);
     const stream = this.#streams.get(id);
     if (stream === undefined) return;
     // The client sends nothing more after a reset.
@@ -339,14 +339,14 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     if (this.writer.waitingBytes > PAUSE_BYTES) this.#socket.pause();
   }
 
-  #readOn(): void {
+  #resumeReading(): void {
     if (this.#isHeld || this.#waitsForTurn || this.writer.waitingBytes > PAUSE_BYTES) return;
     this.#socket.resume();
   }
 
   /** The socket has drained. */
   #drained(): void {
-    this.#readOn();
+    this.#resumeReading();
     this.outflow.resume();
     this.count();
   }
@@ -379,14 +379,15 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
    */
   #late(id: number, isLast: boolean): void {
     if (!this.#hasBegun(id)) return;
-    if (!this.#cutShort.has(id)) throw new ConnectionError('streamClosed', `stream ${id} is over`);
-    if (isLast) this.#cutShort.delete(id);
+    if (!this.#closedEarly.has(id))
+      throw new ConnectionError('streamClosed', `stream ${id} is over`);
+    if (isLast) this.#closedEarly.delete(id);
   }
 
-  #noteCut(id: number): void {
-    const [oldest] = this.#cutShort;
-    if (this.#cutShort.size >= this.#limits.maxStreams) this.#cutShort.delete(oldest!);
-    this.#cutShort.add(id);
+  #noteClosedEarly(id: number): void {
+    const [oldest] = this.#closedEarly;
+    if (this.#closedEarly.size >= this.#limits.maxStreams) this.#closedEarly.delete(oldest!);
+    this.#closedEarly.add(id);
   }
 
   #reset(id: number, code: keyof typeof ErrorCode): void {

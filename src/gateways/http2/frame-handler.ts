@@ -71,7 +71,7 @@ export class FrameHandler {
   /** @throws ConnectionError */
   push(chunk: Uint8Array): void {
     if (this.#isOver) return;
-    const skipped = this.#preface === '' ? 0 : this.#greet(chunk);
+    const skipped = this.#preface === '' ? 0 : this.#readPreface(chunk);
     this.#frames.push(skipped === 0 ? chunk : chunk.subarray(skipped));
     this.resume();
   }
@@ -96,7 +96,7 @@ export class FrameHandler {
     this.#isOver = true;
   }
 
-  #greet(chunk: Uint8Array): number {
+  #readPreface(chunk: Uint8Array): number {
     const length = Math.min(chunk.length, this.#preface.length);
     if (!this.#preface.startsWith(bytesToByteString(chunk, 0, length))) {
       throw new ConnectionError('protocol', 'no preface of HTTP/2');
@@ -121,15 +121,15 @@ export class FrameHandler {
       case FrameType.ping:
         return this.#ping();
       case FrameType.windowUpdate:
-        this.#demand(4);
+        this.#checkFrame(4);
         return this.#receiver.allow(stream, this.#uint32() & MAX_WINDOW);
       case FrameType.reset:
-        this.#demand(4, 'stream');
+        this.#checkFrame(4, 'stream');
         return this.#receiver.reset(stream);
       case FrameType.priority:
-        return this.#demand(PRIORITY_BYTES, 'stream');
+        return this.#checkFrame(PRIORITY_BYTES, 'stream');
       case FrameType.goAway:
-        this.#demand(undefined, 'connection');
+        this.#checkFrame(undefined, 'connection');
         return this.#receiver.goAway();
       case FrameType.pushPromise:
       case FrameType.continuation:
@@ -140,7 +140,7 @@ export class FrameHandler {
   }
 
   #data(): void {
-    this.#demand(undefined, 'stream');
+    this.#checkFrame(undefined, 'stream');
     const { flags, stream, bytes, start, end } = this.#frames;
     const [from, to] = this.#withoutPadding();
     const isLast = (flags & Flag.endStream) !== 0;
@@ -148,7 +148,7 @@ export class FrameHandler {
   }
 
   #headers(): void {
-    this.#demand(undefined, 'stream');
+    this.#checkFrame(undefined, 'stream');
     const { flags, stream, bytes } = this.#frames;
     const [start, to] = this.#withoutPadding();
     const from = start + ((flags & Flag.priority) === 0 ? 0 : PRIORITY_BYTES);
@@ -176,7 +176,7 @@ export class FrameHandler {
   }
 
   #settings(): void {
-    this.#demand(undefined, 'connection');
+    this.#checkFrame(undefined, 'connection');
     const payload = this.#payload();
     if ((this.#frames.flags & Flag.ack) === 0) {
       this.#hasSettings = true;
@@ -187,7 +187,7 @@ export class FrameHandler {
   }
 
   #ping(): void {
-    this.#demand(PING_BYTES, 'connection');
+    this.#checkFrame(PING_BYTES, 'connection');
     // Copy the payload, since the reply may be sent in a later event loop iteration.
     const payload = new Uint8Array(this.#payload());
     if ((this.#frames.flags & Flag.ack) === 0) this.#receiver.ping(payload);
@@ -197,7 +197,7 @@ export class FrameHandler {
   /**
    * Checks the frame's payload length, and that its stream id fits `about`: 0 for the connection.
    */
-  #demand(length: number | undefined, about?: 'stream' | 'connection'): void {
+  #checkFrame(length: number | undefined, about?: 'stream' | 'connection'): void {
     const { type, stream, start, end } = this.#frames;
     if (length !== undefined && end - start !== length) {
       throw new ConnectionError('frameSize', `a frame of type ${type} with ${end - start} bytes`);

@@ -72,7 +72,7 @@ export class Child {
   }
 
   /** Waits for the line `wanted` or for the end of the child; returns whether the line came. */
-  async said(wanted: string): Promise<boolean> {
+  async waitForLine(wanted: string): Promise<boolean> {
     for (;;) {
       const { value, done } = await this.#lines.next();
       if (done === true) return false;
@@ -85,7 +85,7 @@ export class Child {
 
   /** How many operations the child reported as begun and as done before it ended. */
   async progress(): Promise<{ readonly begun: number; readonly done: number }> {
-    await this.said('nothing more');
+    await this.waitForLine('nothing more');
     return { begun: this.#begun, done: this.#done };
   }
 

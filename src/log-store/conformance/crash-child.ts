@@ -8,7 +8,7 @@ import { perform } from './model.ts';
 import { fillDisk, playFaults, playScripts, restart } from './recorded/recorded-child.ts';
 
 /** Prints a line for the parent. Synchronous, so that a kill in the next step cannot lose it. */
-function say(line: string): void {
+function printLine(line: string): void {
   writeSync(1, `${line}\n`);
 }
 
@@ -39,10 +39,10 @@ async function work(task: ChildTask, create: CreateStore): Promise<void> {
   await store.open({ newStoreId: 'child' });
   for (let at = task.from; at < operations.length; at++) {
     report(at + 1, at);
-    say(`begin ${at + 1}`);
+    printLine(`begin ${at + 1}`);
     await perform(store, operations[at]!);
     report(at + 1, at + 1);
-    say(`done ${at + 1}`);
+    printLine(`done ${at + 1}`);
   }
   if (task.closeAtEnd) await store.close();
 }
@@ -50,7 +50,7 @@ async function work(task: ChildTask, create: CreateStore): Promise<void> {
 async function hold(task: ChildTask, create: CreateStore): Promise<void> {
   const store = create(task.directory);
   await store.open({ newStoreId: 'child' });
-  say('open');
+  printLine('open');
   // Keeps a reference to the store: a driver may close a garbage-collected store, which releases
   // its lock.
   process.stdin.once('end', () => void store.close()).resume();
@@ -63,7 +63,7 @@ switch (task.type) {
     await work(task, createStore);
     break;
   case 'fillDisk':
-    say(JSON.stringify(await fillDisk(createStore, task.directory)));
+    printLine(JSON.stringify(await fillDisk(createStore, task.directory)));
     break;
   case 'playScripts':
     await playScripts(createStore, task.directory, task.long === true);

@@ -60,7 +60,7 @@ async function survivesKills(
     });
     // Lets one operation finish and kills the child during the next. After the last operation the
     // child kills itself.
-    await child.said(`begin ${held + 2}`);
+    await child.waitForLine(`begin ${held + 2}`);
     await child.kill();
     // Use the child's last report: a fast store may have run further operations before the kill.
     const { done, begun } = await child.progress();

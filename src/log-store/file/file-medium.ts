@@ -134,7 +134,7 @@ export class FileMedium implements BlockMedium {
     } catch (error) {
       throw writeFailure(this.kind, error);
     }
-    if (this.#lock?.mayHaveFormerOwner === true) await this.#leaveToFormerOwner();
+    if (this.#lock?.mayHaveFormerOwner === true) await this.#fenceFormerOwner();
     return isTorn ? ['an incomplete last write was dropped'] : [];
   }
 
@@ -144,13 +144,13 @@ export class FileMedium implements BlockMedium {
    * segments, and continues in the second. Both start with the frame number that the former owner
    * would use next. Recovery keeps only the last of the frames with the same number.
    */
-  async #leaveToFormerOwner(): Promise<void> {
+  async #fenceFormerOwner(): Promise<void> {
     const before = this.#lastFrame;
-    this.#files.leaveThrough(this.#segments.at(-1)!.number + 1);
+    this.#files.retireThrough(this.#segments.at(-1)!.number + 1);
     try {
       for (let i = 0; i < 2; i++) {
         this.#lastFrame = before;
-        this.#segments.push(await this.#files.createAnew(this.#segments.at(-1)!.number + 1));
+        this.#segments.push(await this.#files.createExclusive(this.#segments.at(-1)!.number + 1));
         const records = this.#allRecords({ records: [] });
         await this.#append({ records, removed: [], added: [] });
       }
@@ -200,7 +200,7 @@ export class FileMedium implements BlockMedium {
       throw this.#damaged(`a write after it is unreadable, at or before segment ${number}`);
     }
     finish();
-    this.#files.leaveThrough(last);
+    this.#files.retireThrough(last);
     for (const number of present) if (number < oldest) await this.#files.release(number);
   }
 

@@ -112,8 +112,8 @@ export class SegmentFiles {
   readonly #syncs: boolean;
   /** Obsolete segments, whose files will be reused. */
   #spares: number[] = [];
-  /** The files of segments up to this number are never reused: see `leaveThrough`. */
-  #leftThrough = 0;
+  /** The files of segments up to this number are never reused: see `retireThrough`. */
+  #retiredThrough = 0;
 
   constructor(directory: string, syncs: boolean) {
     this.#directory = directory;
@@ -152,7 +152,7 @@ export class SegmentFiles {
   }
 
   /** Creates an empty segment in a file that no other process has open. */
-  async createAnew(number: number): Promise<Segment> {
+  async createExclusive(number: number): Promise<Segment> {
     await rm(this.#path(number), { force: true });
     return this.#withSyncedName(await this.#segment(number, constants.O_CREAT | constants.O_EXCL));
   }
@@ -172,13 +172,13 @@ export class SegmentFiles {
    * Excludes the segment files up to this number from reuse. A former owner of the store may have
    * them open, and may still write to them if it is only paused.
    */
-  leaveThrough(number: number): void {
-    this.#leftThrough = number;
+  retireThrough(number: number): void {
+    this.#retiredThrough = number;
   }
 
   /** Keeps the file of a closed segment for reuse, or removes it. */
   async release(number: number): Promise<void> {
-    const isOwn = number > this.#leftThrough;
+    const isOwn = number > this.#retiredThrough;
     if (isOwn && this.#spares.length < MAX_SPARES) this.#spares.push(number);
     else await rm(this.#path(number), { force: true });
   }
@@ -196,6 +196,6 @@ export class SegmentFiles {
   /** Forgets the released segments; the next `open` of the store finds their files. */
   reset(): void {
     this.#spares = [];
-    this.#leftThrough = 0;
+    this.#retiredThrough = 0;
   }
 }

@@ -32,7 +32,7 @@ const { clearInterval, setInterval, setTimeout } = globalThis;
 const TOUCH_MS = 250;
 /** The owner is presumed dead if its file has not changed for this long. */
 const SILENT_MS = 2_000;
-const LOOK_MS = 50;
+const POLL_INTERVAL_MS = 50;
 const COUNT_DIGITS = 12;
 
 /**
@@ -83,17 +83,17 @@ function textOf({ pathId, hasLock }: Claimant): string {
   return `${says}\n${NETWORK}\n${randomUUID()}\n${lock}\n`;
 }
 
-interface Look {
+interface OwnerReading {
   readonly text: string;
   /** A fingerprint that differs after every change. */
-  readonly sign: string;
+  readonly fingerprint: string;
 }
 
 /**
  * Reads the owner file; undefined if it is missing. Opens it anew each time, so that a network file
  * system fetches its current content.
  */
-function look(path: string): Look | undefined {
+function readOwnerFile(path: string): OwnerReading | undefined {
   let file: number;
   try {
     file = openSync(path, 'r');
@@ -104,7 +104,7 @@ function look(path: string): Look | undefined {
   try {
     const text = readFileSync(file, 'utf8');
     const { ino, mtimeNs } = fstatSync(file, { bigint: true });
-    return { text, sign: `${ino} ${mtimeNs} ${text}` };
+    return { text, fingerprint: `${ino} ${mtimeNs} ${text}` };
   } finally {
     closeSync(file);
   }
@@ -131,13 +131,13 @@ export async function becomesSilent(
   claimant: Claimant,
 ): Promise<boolean | undefined> {
   try {
-    const before = look(path);
+    const before = readOwnerFile(path);
     if (before === undefined || hasEnded(before.text, claimant, isLocal(path))) return false;
-    for (let waitedMs = 0; waitedMs < SILENT_MS; waitedMs += LOOK_MS) {
-      await new Promise((resolve) => setTimeout(resolve, LOOK_MS));
-      const now = look(path);
+    for (let waitedMs = 0; waitedMs < SILENT_MS; waitedMs += POLL_INTERVAL_MS) {
+      await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
+      const now = readOwnerFile(path);
       if (now === undefined) return false;
-      if (now.sign !== before.sign) return undefined;
+      if (now.fingerprint !== before.fingerprint) return undefined;
     }
     return true;
   } catch (error) {
@@ -170,7 +170,7 @@ export class OwnerFile {
     this.#text = textOf(claimant);
     this.#takenBy = takenBy;
     this.#isLocal = isLocal(path);
-    this.#former = look(path)?.text;
+    this.#former = readOwnerFile(path)?.text;
     this.#write();
     this.#touching = setInterval(() => this.#touch(), TOUCH_MS);
     this.#touching.unref();
@@ -222,27 +222,27 @@ export class OwnerFile {
   lost(): HoldfastError | undefined {
     if (this.#loss !== undefined) return this.#loss;
     try {
-      if (this.#file === undefined) this.#loss = this.#lookForOther();
-      else if (this.#isLocal) this.#loss = this.#lookAtName(this.#file.inode);
-      else this.#loss = this.#lookAtText();
+      if (this.#file === undefined) this.#loss = this.#detectTakeover();
+      else if (this.#isLocal) this.#loss = this.#checkInode(this.#file.inode);
+      else this.#loss = this.#checkContent();
     } catch {
       // An unreadable file is no evidence of a takeover.
     }
     return this.#loss;
   }
 
-  #lookForOther(): HoldfastError | undefined {
-    const found = look(this.#path);
+  #detectTakeover(): HoldfastError | undefined {
+    const found = readOwnerFile(this.#path);
     return found === undefined || found.text === this.#former ? undefined : this.#takenBy();
   }
 
-  #lookAtName(inode: bigint): HoldfastError | undefined {
+  #checkInode(inode: bigint): HoldfastError | undefined {
     const found = statSync(this.#path, { throwIfNoEntry: false, bigint: true });
-    return found?.ino === inode ? undefined : this.#lookAtText();
+    return found?.ino === inode ? undefined : this.#checkContent();
   }
 
-  #lookAtText(): HoldfastError | undefined {
-    const found = look(this.#path);
+  #checkContent(): HoldfastError | undefined {
+    const found = readOwnerFile(this.#path);
     if (found?.text.slice(0, -COUNT_DIGITS - 1) === this.#text) return undefined;
     if (found !== undefined) return this.#takenBy();
     const text = `${this.#path} is gone: the files of this store were deleted or moved away`;

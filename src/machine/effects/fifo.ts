@@ -1,5 +1,5 @@
 /** A non-empty queue compacts its array only after more than this many `shift` calls. */
-const MOST_TAKEN = 1024;
+const MAX_TAKEN = 1024;
 
 /** A FIFO queue whose `shift` takes amortized constant time. */
 export class Fifo<T> {
@@ -16,7 +16,7 @@ export class Fifo<T> {
     this.#taken += 1;
     if (
       this.#taken === this.#items.length ||
-      this.#taken > Math.max(MOST_TAKEN, this.#items.length / 2)
+      this.#taken > Math.max(MAX_TAKEN, this.#items.length / 2)
     ) {
       this.#items = this.#items.slice(this.#taken);
       this.#taken = 0;

@@ -13,7 +13,7 @@ import { removeAbortListener } from '../../system/index.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
 import type { HandlingParts } from './handling.ts';
 import type { EffectCall } from './options.ts';
-import { warnOfThird } from './runner.ts';
+import { warnOfRepeatedFailure } from './runner.ts';
 
 /** The fields of `HandlingParts` that depend on which thread runs the handler. */
 export type Handling<E> = Pick<HandlingParts<E>, 'handler' | 'options' | 'settings' | 'beforeStop'>;
@@ -40,7 +40,7 @@ interface RunnerCalls {
 /**
  * On the node's thread: returns a `Handling` that calls the handler at the other end of the port.
  */
-export function handlingOver<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
+export function remoteHandling<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
   const stopped = new AbortController();
   let finish: (() => Promise<void>) | undefined;
   const own: RunnerCalls = { stop: () => stopped.abort(), finish: () => finish?.() };
@@ -111,7 +111,7 @@ class Handlers<E> implements HandlerCalls<E> {
 
   async handle(number: number, sent: Omit<EffectCall<E>, 'signal'>): Promise<void> {
     const { handler, options } = this.#handling;
-    const { onError = warnOfThird } = options;
+    const { onError = warnOfRepeatedFailure } = options;
     const controller = sharedController();
     const signal = checkOnRead(controller.signal, () => {
       if (options.signal?.aborted === true) controller.abort();

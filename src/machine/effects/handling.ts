@@ -12,7 +12,7 @@ import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts'
 import { Reports } from './reports.ts';
 import { EffectRunner } from './runner.ts';
 
-const ACKNOWLEDGED_TOGETHER = 1000;
+const ACKNOWLEDGE_BATCH = 1000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
@@ -74,7 +74,7 @@ export interface HandlingParts<E> {
 export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const { handler, options, settings, warn, reportFailures, timers = systemTimers } = parts;
   const { isServed = () => true } = parts;
-  const done = new Reports(parts.acknowledge, ACKNOWLEDGED_TOGETHER, timers);
+  const done = new Reports(parts.acknowledge, ACKNOWLEDGE_BATCH, timers);
   const failed =
     reportFailures && new Reports(warningIfRejected(reportFailures, warn), MAX_BATCH, timers);
   const shared = {

@@ -151,7 +151,7 @@ export class EffectRunner<E> {
 
   /** Makes one attempt. Resolves when the handler has ended or timed out. */
   async #call(job: Job<E>): Promise<void> {
-    const { settings, timers, signal: lost, onError = warnOfThird } = this.#parts;
+    const { settings, timers, signal: lost, onError = warnOfRepeatedFailure } = this.#parts;
     const { pending } = job;
     const timeout = settings.timeoutMs === undefined ? undefined : new AbortController();
     const signal = timeout?.signal ?? lost;
@@ -243,7 +243,7 @@ export class EffectRunner<E> {
   }
 }
 
-export function warnOfThird(error: unknown, { id, attempt }: EffectCall<unknown>): void {
+export function warnOfRepeatedFailure(error: unknown, { id, attempt }: EffectCall<unknown>): void {
   if (attempt !== WARNED_ATTEMPT) return;
   process.emitWarning(
     `the handler of effect ${id} has thrown ${attempt} times: ` +

@@ -199,7 +199,7 @@ export class Table {
         page.entries += 1;
         if (this.#size > SINGLE_MAP && this.#slots.length === 1) this.#spread();
       } else if (page.entries <= SPARSE && (page.entries & (page.entries - 1)) === 0) {
-        this.#tidyLater(page);
+        this.#compactLater(page);
       }
     }
     this.#bytes += size - (page.sizes[at] ?? 0);
@@ -251,14 +251,14 @@ export class Table {
     for (const [key, slot] of all!) this.#slotsOf(key).set(key, slot);
   }
 
-  #tidyLater(page: Page): void {
+  #compactLater(page: Page): void {
     if (this.#journal === undefined) return;
-    if (this.#sparse.length === 0) this.#journal.tidyLater(this);
+    if (this.#sparse.length === 0) this.#journal.compactLater(this);
     this.#sparse.push(page);
   }
 
   /** Drops empty pages and merges sparse ones. */
-  tidy(): void {
+  compact(): void {
     for (const page of this.#sparse) {
       const at = this.#order.indexOf(page);
       // Since it was listed, the page may have been merged, cleared or refilled.

@@ -5,7 +5,7 @@ export interface Change {
 
 /** A structure that compacts itself between two commands. */
 export interface Compactable {
-  tidy(): void;
+  compact(): void;
 }
 
 /**
@@ -14,7 +14,7 @@ export interface Compactable {
  */
 export class Journal {
   readonly #changes: Change[] = [];
-  readonly #untidy: Compactable[] = [];
+  readonly #toCompact: Compactable[] = [];
   #isOpen = false;
 
   begin(): void {
@@ -43,27 +43,27 @@ export class Journal {
     );
   }
 
-  /** Schedules `one.tidy()` for after the next commit or rollback. */
-  tidyLater(one: Compactable): void {
-    this.#untidy.push(one);
+  /** Schedules `one.compact()` for after the next commit or rollback. */
+  compactLater(one: Compactable): void {
+    this.#toCompact.push(one);
   }
 
   /** Keeps the command's changes. */
   commit(): void {
     this.#changes.length = 0;
-    this.#tidy();
+    this.#compact();
   }
 
   rollBack(): void {
     for (let change = this.#changes.pop(); change !== undefined; change = this.#changes.pop()) {
       change.undo();
     }
-    this.#tidy();
+    this.#compact();
   }
 
-  #tidy(): void {
-    if (this.#untidy.length === 0) return;
-    for (const one of this.#untidy) one.tidy();
-    this.#untidy.length = 0;
+  #compact(): void {
+    if (this.#toCompact.length === 0) return;
+    for (const one of this.#toCompact) one.compact();
+    this.#toCompact.length = 0;
   }
 }

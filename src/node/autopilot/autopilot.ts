@@ -43,15 +43,21 @@ interface Leadership {
 export class Autopilot implements AutopilotCalls {
   readonly #options: NodeOptions;
   /** The wanted number of voters. */
-  readonly #seats: number;
+  readonly #wantedVoters: number;
   readonly #raft: Raft;
   readonly #peers: Peers;
   readonly #stamp: () => number;
   #last: Leadership | undefined;
 
-  constructor(options: NodeOptions, seats: number, raft: Raft, peers: Peers, stamp: () => number) {
+  constructor(
+    options: NodeOptions,
+    wantedVoters: number,
+    raft: Raft,
+    peers: Peers,
+    stamp: () => number,
+  ) {
     this.#options = options;
-    this.#seats = seats;
+    this.#wantedVoters = wantedVoters;
     this.#raft = raft;
     this.#peers = peers;
     this.#stamp = stamp;
@@ -90,7 +96,7 @@ export class Autopilot implements AutopilotCalls {
       removedAt: isRemoved ? commitIndex : 0,
       waitsFor: isKnown ? waitsFor(leadership, offer) : 'the cluster has too many replicas',
       lacks,
-      wantedVoters: this.#seats,
+      wantedVoters: this.#wantedVoters,
     };
   }
 
@@ -133,9 +139,10 @@ export class Autopilot implements AutopilotCalls {
     if (nowMs < leadership.planFromMs) return;
     const { membership, membershipIndex, commitIndex } = status;
     if (isJoint(membership) || membershipIndex > commitIndex) return;
-    const next = plan(leadership.replicas, this.#seats);
+    const next = plan(leadership.replicas, this.#wantedVoters);
     leadership.pending = next.pending;
-    if (!this.#propose(status, leadership.replicas, next)) this.#passOnIfLeaving(leadership, nowMs);
+    if (!this.#propose(status, leadership.replicas, next))
+      this.#transferIfLeaving(leadership, nowMs);
   }
 
   /**
@@ -165,7 +172,7 @@ export class Autopilot implements AutopilotCalls {
   /**
    * A leaving replica no longer handles effects, so it transfers leadership if another voter stays.
    */
-  #passOnIfLeaving(leadership: Leadership, nowMs: number): void {
+  #transferIfLeaving(leadership: Leadership, nowMs: number): void {
     const voters = leadership.replicas.filter(({ role }) => role === 'voter');
     const staying = voters.filter(({ state, isFilled }) => state === 'up' && isFilled);
     const isLeaving = voters.some(({ id, state }) => id === this.#options.id && state !== 'up');
@@ -208,7 +215,7 @@ export class Autopilot implements AutopilotCalls {
 }
 
 function waitsFor({ roster, replicas, pending }: Leadership, { id, address }: Offer): string {
-  if (roster.isShunned(id)) {
+  if (roster.isExcluded(id)) {
     const remedy = 'open that port or set advertise, unless its log reports the disk';
     return `the leader cannot reach it at ${address}, or its store fails: ${remedy}`;
   }

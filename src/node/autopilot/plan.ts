@@ -34,13 +34,13 @@ export interface Plan {
 }
 
 /**
- * Returns the next membership, with `seats` as the wanted number of voters. It is safe to reach
- * from the current one in one joint change. Standbys are Raft's learners.
+ * Returns the next membership, with `wantedVoters` as the wanted number of voters. It is safe to
+ * reach from the current one in one joint change. Standbys are Raft's learners.
  */
-export function plan(replicas: readonly Candidate[], seats: number): Plan {
-  const wanted = wantedMembers(replicas, seats);
-  const successors = wanted.slice(0, seats);
-  const voters = nextVoters(replicas, successors, seats);
+export function plan(replicas: readonly Candidate[], wantedVoters: number): Plan {
+  const wanted = wantedMembers(replicas, wantedVoters);
+  const successors = wanted.slice(0, wantedVoters);
+  const voters = nextVoters(replicas, successors, wantedVoters);
   // A standby must not share a voter's address: each would get the other's connections.
   const isFree = (one: Candidate): boolean =>
     voters.every(({ address }) => address !== one.address);
@@ -53,15 +53,15 @@ export function plan(replicas: readonly Candidate[], seats: number): Plan {
   };
 }
 
-/** Returns the replicas that should hold the data. The first `seats` of them should vote. */
-function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate[] {
+/** Returns the replicas that should hold the data. The first `wantedVoters` of them should vote. */
+function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Candidate[] {
   const staying = replicas.filter(({ state, role }) => {
     return state === 'up' || (state === 'quiet' && role !== 'spare');
   });
   const voters = staying.filter(({ role }) => role === 'voter');
   // While a voter is unresponsive, keep the current voters instead of rebalancing across zones.
   const wanted = voters.some(({ state }) => state === 'quiet')
-    ? voters.toSorted(byPreference([])).slice(0, seats)
+    ? voters.toSorted(byPreference([])).slice(0, wantedVoters)
     : [];
   const fillTo = (size: number, pool: readonly Candidate[]): void => {
     while (wanted.length < size) {
@@ -70,11 +70,11 @@ function wantedMembers(replicas: readonly Candidate[], seats: number): Candidate
       wanted.push(best);
     }
   };
-  fillTo(seats, staying);
+  fillTo(wantedVoters, staying);
   const newest = newestOf(staying);
   const copies = wanted.filter((one) => newest.includes(one)).length;
   fillTo(wanted.length + NEW_COPIES - copies, newest);
-  fillTo(seats + 1, staying);
+  fillTo(wantedVoters + 1, staying);
   return wanted;
 }
 
@@ -115,7 +115,7 @@ function newestOf(replicas: readonly Candidate[]): Candidate[] {
 function nextVoters(
   replicas: readonly Candidate[],
   successors: readonly Candidate[],
-  seats: number,
+  wantedVoters: number,
 ): readonly Candidate[] {
   const present = replicas.filter(({ role }) => role === 'voter');
   const isLate = present.some(({ state }) => state === 'late');
@@ -126,7 +126,7 @@ function nextVoters(
   if (next.length === successors.length || isLate) {
     // Dead voters keep the seats that no successor fills, since they may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
-      if (next.length < seats && hasMajority([...next, one], serves)) next.push(one);
+      if (next.length < wantedVoters && hasMajority([...next, one], serves)) next.push(one);
     }
     if (hasMajority(next, serves)) return next;
   }

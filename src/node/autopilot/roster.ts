@@ -10,7 +10,7 @@ const QUIET_MS = 3_000;
 /** A member is dead after this much silence. Disks are ephemeral, so waiting longer is riskier. */
 const DEAD_MS = 10_000;
 /** A replica that the leader could not reach, or whose store failed, gets no data for this long. */
-const SHUN_MS = 30_000;
+const EXCLUSION_MS = 30_000;
 const MAX_REPLICAS = 1_000;
 /** The uptime assumed for a member that sends no offers, such as one with fixed peers. */
 const OLDEST_MS = Number.MAX_SAFE_INTEGER;
@@ -25,7 +25,7 @@ export class Roster {
   readonly #offers = new Map<NodeId, Received>();
   /** When each member last responded to Raft, or became known to this leader. */
   readonly #respondedAt = new Map<NodeId, number>();
-  readonly #shunnedUntil = new Map<NodeId, number>();
+  readonly #excludedUntil = new Map<NodeId, number>();
 
   constructor(isConnected: (id: NodeId) => boolean) {
     this.#isConnected = isConnected;
@@ -46,8 +46,8 @@ export class Roster {
     });
   }
 
-  isShunned(id: string): boolean {
-    return this.#shunnedUntil.has(id as NodeId);
+  isExcluded(id: string): boolean {
+    return this.#excludedUntil.has(id as NodeId);
   }
 
   /** Drops stale records, and returns the members and the spares. */
@@ -65,7 +65,7 @@ export class Roster {
       if (!isMember(id) && (isOver || isReplaced)) this.#offers.delete(id);
     }
     for (const id of this.#respondedAt.keys()) if (!isMember(id)) this.#respondedAt.delete(id);
-    for (const [id, atMs] of this.#shunnedUntil) if (nowMs > atMs) this.#shunnedUntil.delete(id);
+    for (const [id, atMs] of this.#excludedUntil) if (nowMs > atMs) this.#excludedUntil.delete(id);
     const ofMembers = (Object.entries(members) as [NodeId, Member][]).map(([id, member]) => {
       const address = this.#offers.get(id)?.offer.address ?? member.address;
       const isTaken = (newestAt.get(address)?.offer.id ?? id) !== id;
@@ -76,7 +76,7 @@ export class Roster {
 
   #spare(id: NodeId, nowMs: number): Candidate {
     const { offer, atMs } = this.#offers.get(id)!;
-    const state = nowMs - atMs > QUIET_MS || this.isShunned(id) ? 'quiet' : 'up';
+    const state = nowMs - atMs > QUIET_MS || this.isExcluded(id) ? 'quiet' : 'up';
     const { address } = offer;
     return { ...this.#offered(id, nowMs), address, role: 'spare', state, isFilled: false };
   }
@@ -112,8 +112,8 @@ export class Roster {
     else if (!responds && (role === 'voter' || silentMs > QUIET_MS)) state = 'quiet';
     const isUnreached = silentMs > QUIET_MS && progress?.match === 0;
     const isUnfit = (isUnreached && role !== 'voter') || (hasStoreFailed && silentMs > QUIET_MS);
-    if (isUnfit) this.#shunnedUntil.set(id, nowMs + SHUN_MS);
-    else if (responds) this.#shunnedUntil.delete(id);
+    if (isUnfit) this.#excludedUntil.set(id, nowMs + EXCLUSION_MS);
+    else if (responds) this.#excludedUntil.delete(id);
     return {
       ...this.#offered(id, nowMs),
       role,

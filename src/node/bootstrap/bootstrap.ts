@@ -67,11 +67,11 @@ export interface BootstrapNode {
    * Whether the node may bootstrap a cluster. False if it was stopped while joining an existing
    * one.
    */
-  readonly mayFound: boolean;
+  readonly mayBootstrap: boolean;
   /** The agreement this node had stored when it was stopped. */
   readonly agreed: BootstrapAgreement | undefined;
   /** Reconnects to all peers, so that each side sends its current state. */
-  readonly connectAnew: () => void;
+  readonly reconnect: () => void;
 }
 
 /**
@@ -134,7 +134,7 @@ export class Bootstrap {
    */
   #askAgainLater(): void {
     this.#after(ASK_AGAIN_MS, () => {
-      this.#self.connectAnew();
+      this.#self.reconnect();
       this.#askAgainLater();
     });
   }
@@ -192,8 +192,8 @@ export class Bootstrap {
 
   #advance(mayPropose = this.#isFirst): void {
     const { id, peers } = this.#options;
-    const { storeId, mayFound, seed } = this.#self;
-    if (this.#settled || this.#isAgreeing || !peers.has(id) || !mayFound) return;
+    const { storeId, mayBootstrap, seed } = this.#self;
+    if (this.#settled || this.#isAgreeing || !peers.has(id) || !mayBootstrap) return;
     const index = bootstrapIndex(seed, this.#options.environment);
     const initialMember = { id, storeId, peers, agreed: this.#agreed, met: this.#met, index };
     if (isUnanimous(initialMember)) {
@@ -247,7 +247,7 @@ export class Bootstrap {
     this.#isAgreeing = false;
     if (this.#settled) return;
     this.#agreed = agreement;
-    this.#self.connectAnew();
+    this.#self.reconnect();
     this.#advance();
   }
 

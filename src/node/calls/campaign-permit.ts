@@ -2,30 +2,30 @@
 import type { Raft } from '../../raft/index.ts';
 
 /** The reasons to forbid a campaign: the disk, an operator, a stop, or a state to be restored. */
-type Party = 'disk' | 'operator' | 'stop' | 'restore';
+type BlockReason = 'disk' | 'operator' | 'stop' | 'restore';
 
 export class CampaignPermit {
   readonly #raft: Raft;
-  readonly #against = new Set<Party>();
+  readonly #blockers = new Set<BlockReason>();
 
   constructor(raft: Raft) {
     this.#raft = raft;
   }
 
   get isGranted(): boolean {
-    return this.#against.size === 0;
+    return this.#blockers.size === 0;
   }
 
   /**
    * Forbids campaigning until `allow` is called for the same reason. A leader steps down at once.
    */
-  forbid(party: Party): void {
-    this.#against.add(party);
+  forbid(reason: BlockReason): void {
+    this.#blockers.add(reason);
     this.#raft.setCampaignAllowed(false);
   }
 
-  allow(party: Party): void {
-    if (!this.#against.delete(party)) return;
-    if (this.#against.size === 0) this.#raft.setCampaignAllowed(true);
+  allow(reason: BlockReason): void {
+    if (!this.#blockers.delete(reason)) return;
+    if (this.#blockers.size === 0) this.#raft.setCampaignAllowed(true);
   }
 }

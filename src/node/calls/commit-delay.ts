@@ -12,7 +12,7 @@ const MAX_DELAY_MS = 2;
 /** With fewer concurrent callers than this, writes are not delayed: it would gain nothing. */
 const MIN_CALLERS = 4;
 /** The delay ends when this many commands are queued for each one that is still expected. */
-const HERE_PER_AWAITED = 20;
+const QUEUED_PER_AWAITED = 20;
 const FIRST_SKIPPED = 8;
 const MAX_SKIPPED = 256;
 
@@ -52,7 +52,7 @@ export class CommitDelay {
   waits(queued: number, now: number): boolean {
     this.#awaited = Math.max(0, this.#awaited - Math.max(0, queued - this.#seen));
     this.#seen = queued;
-    if (this.#since !== undefined) return this.#waitsOn(queued, now);
+    if (this.#since !== undefined) return this.#keepsWaiting(queued, now);
     if (this.#hasGathered(queued)) return false;
     if (this.#toSkip > 0) {
       this.#toSkip--;
@@ -68,10 +68,10 @@ export class CommitDelay {
   }
 
   #hasGathered(queued: number): boolean {
-    return this.#awaited * HERE_PER_AWAITED <= queued || this.#awaited + queued < MIN_CALLERS;
+    return this.#awaited * QUEUED_PER_AWAITED <= queued || this.#awaited + queued < MIN_CALLERS;
   }
 
-  #waitsOn(queued: number, now: number): boolean {
+  #keepsWaiting(queued: number, now: number): boolean {
     if (this.#hasGathered(queued)) {
       this.#skippedLast = 0;
       return false;

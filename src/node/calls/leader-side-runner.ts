@@ -109,7 +109,7 @@ export class LeaderSideRunner implements LeaderService {
   }
 
   /** Milliseconds until the state machine's `due` has to be polled again. */
-  get restMs(): number {
+  get idleMs(): number {
     const { side, stamp } = this.#options;
     const { nextDueAt = Infinity } = side ?? {};
     return nextDueAt === Infinity || !this.isActive ? Infinity : nextDueAt - stamp();

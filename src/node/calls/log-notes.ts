@@ -12,7 +12,7 @@ import { encodeNote, noteIn } from '../runtime/log-note.ts';
  */
 const NOTES_LEVEL = 3;
 /** The minimum time between two notes of one term. */
-const LEAST_GAP_MS = 1_000;
+const MIN_GAP_MS = 1_000;
 
 export class LogNotes {
   readonly #raft: Raft;
@@ -41,7 +41,7 @@ export class LogNotes {
 
   /** On the leader, appends a new note if the last one is outdated. */
   tick(time: number): void {
-    if (this.#keeper === undefined || time < this.#lastTime + LEAST_GAP_MS) return;
+    if (this.#keeper === undefined || time < this.#lastTime + MIN_GAP_MS) return;
     if (!this.#keeper.isOutdated(time)) return;
     const note = noteAt(this.#keeper, this.#raft, time);
     if (note.length > 0 && this.#raft.mark(note, time)) this.#lastTime = time;

@@ -155,7 +155,7 @@ export class Proposals {
   }
 
   /** Removes finished runs; called after each batch of applied entries. */
-  tidy(): void {
+  dropFinished(): void {
     this.#clock.reset();
     if (this.#runs.length === 0) return;
     if (this.#runs[0]!.resolved === this.#runs[0]!.waiters.length || !this.#inOrder) {
@@ -179,7 +179,7 @@ export class Proposals {
         run.resolved += 1;
       }
     }
-    this.tidy();
+    this.dropFinished();
   }
 
   expire(now: number): void {

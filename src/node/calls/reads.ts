@@ -148,7 +148,7 @@ export class Reads {
     // The lease is measured in ticks, which were counted when this iteration began. After a stall
     // since then, it may have expired unnoticed.
     const isTimely = environment.now() - now < settings.tickMs;
-    const isTrusted = isTimely && !this.#mayHaveStoodStill(now);
+    const isTrusted = isTimely && !this.#mayHavePaused(now);
     const leased = isTrusted ? this.#raft.leaseReadIndex() : undefined;
     const rest: Reader[] = [];
     const leasing: Reader[] = [];
@@ -177,7 +177,7 @@ export class Reads {
    * Whether the host may have been paused, unnoticed by the tick count, since the current lease
    * began. The other nodes may have elected a new leader meanwhile.
    */
-  #mayHaveStoodStill(now: number): boolean {
+  #mayHavePaused(now: number): boolean {
     const { environment, settings } = this.#runtime;
     const leaptAtMs = environment.leaptAt?.() ?? -Infinity;
     return now - leaptAtMs <= settings.electionTimeoutMs;

@@ -5,11 +5,11 @@ import type { StateVerification } from '../runtime/contract.ts';
 import type { BucketSum, ListedEntry } from './entry-hashes.ts';
 
 /** The most differences that are reported. */
-const MOST_NAMED = 100;
+const MAX_NAMED = 100;
 /** The most differences in one log line. */
-const MOST_LOGGED = 5;
+const MAX_LOGGED = 5;
 /** The approximate size limit of a list of entries: a few milliseconds of work. */
-const MOST_CHARS = 512 * 1024;
+const MAX_CHARS = 512 * 1024;
 
 /** The responses of the queried members. */
 type Responses<T> = ReadonlyMap<NodeId, T>;
@@ -30,7 +30,7 @@ export function bucketsToList(sums: Responses<ReadonlyMap<number, BucketSum>>): 
   let chars = 0;
   for (const bucket of differing) {
     chars += Math.max(...all.map((of) => of.get(bucket)?.chars ?? 0));
-    if (buckets.length > 0 && (chars > MOST_CHARS || buckets.length === MOST_NAMED)) break;
+    if (buckets.length > 0 && (chars > MAX_CHARS || buckets.length === MAX_NAMED)) break;
     buckets.push(bucket);
   }
   return { buckets, hasMore: buckets.length < differing.length };
@@ -67,7 +67,7 @@ export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
     found.push(difference('order', entryOf(versions), groups));
   }
   found.sort(inOrder);
-  return { differences: found.slice(0, MOST_NAMED), hasMore: found.length > MOST_NAMED };
+  return { differences: found.slice(0, MAX_NAMED), hasMore: found.length > MAX_NAMED };
 }
 
 function byEntry(lists: Responses<readonly ListedEntry[]>): Iterable<Versions> {
@@ -149,13 +149,13 @@ export function differencesText({
   hasMore = false,
   note,
 }: StateVerification): string {
-  const texts = differences.slice(0, MOST_LOGGED).map(({ text }) => text);
+  const texts = differences.slice(0, MAX_LOGGED).map(({ text }) => text);
   if (texts.length === 0) {
     const hashes = new Map(members.map(({ id, hash }) => [id, hash]));
     const compared = [...hashes.keys()].filter((id) => hashes.get(id) !== undefined);
     texts.push(groupsText(grouped(compared, (id) => hashes.get(id))));
   }
-  if (hasMore || differences.length > MOST_LOGGED) texts.push('and more');
+  if (hasMore || differences.length > MAX_LOGGED) texts.push('and more');
   if (note !== undefined) texts.push(note);
   return `replicas differ at log index ${index}: ${texts.join('; ')}`;
 }

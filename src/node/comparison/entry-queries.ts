@@ -40,7 +40,7 @@ interface Open {
  * The most queries that run at a time, since each keeps a copy of the state. A node that was down
  * may find many in its log.
  */
-const MOST_AT_ONCE = 4;
+const MAX_CONCURRENT = 4;
 /** Yield to other work after about this much text: one or two milliseconds. */
 const PIECE_CHARS = 64 * 1024;
 
@@ -124,7 +124,8 @@ export class EntryQueries {
 
   /** Captures the state at once, and reads it while commands continue. */
   async #read(question: EntryQuery): Promise<Uint8Array> {
-    if (this.#responding === MOST_AT_ONCE) throw new Error(`${MOST_AT_ONCE} others are under way`);
+    if (this.#responding === MAX_CONCURRENT)
+      throw new Error(`${MAX_CONCURRENT} others are under way`);
     const entries = this.#stateMachine.entriesToCompare?.();
     if (entries === undefined) throw new Error('its state machine has no `entriesToCompare`');
     this.#responding += 1;
@@ -145,7 +146,7 @@ export class EntryQueries {
       chars += entry.property.length + entry.value.length;
       if (chars < PIECE_CHARS) continue;
       pace.worked(chars);
-      await pace.rest();
+      await pace.pause();
       if (this.#isStopped) throw new Error('the node stopped');
       chars = 0;
     }

@@ -39,7 +39,7 @@ export interface CompareRequest {
 interface Comparison {
   readonly hashes: Map<NodeId, StateHash>;
   /** The time after which the search for differing entries starts without the missing hashes. */
-  readonly patientUntil: number;
+  readonly waitUntil: number;
   /** Starts the search for the entries that differ, at most once. */
   readonly search: () => void;
   readonly resolve: (verification: StateVerification) => void;
@@ -141,14 +141,14 @@ export class StateComparisons {
   ): void {
     const { environment } = this.#runtime;
     const cancelEnd = environment.setTimer(timeoutMs, () => this.#end(mark));
-    const cancelPatience = environment.setTimer(timeoutMs / 2, () => this.#searchIfDue(mark));
+    const cancelWait = environment.setTimer(timeoutMs / 2, () => this.#searchIfDue(mark));
     this.#open.set(mark, {
       ...calls,
       hashes: new Map(),
-      patientUntil: environment.now() + timeoutMs / 2,
+      waitUntil: environment.now() + timeoutMs / 2,
       cancelTimers: () => {
         cancelEnd();
-        cancelPatience();
+        cancelWait();
       },
     });
   }
@@ -185,7 +185,7 @@ export class StateComparisons {
   #searchIfDue(mark: string): void {
     const comparison = this.#open.get(mark);
     if (comparison === undefined || !isDiverged(comparison)) return;
-    const isLate = this.#runtime.environment.now() >= comparison.patientUntil;
+    const isLate = this.#runtime.environment.now() >= comparison.waitUntil;
     const missing = this.#members().filter((id) => !comparison.hashes.has(id));
     const isAway = (id: NodeId): boolean =>
       id !== this.#runtime.id && this.#peers.connected(id) === undefined;

@@ -236,7 +236,9 @@ export class Applier {
     const until = now + BUDGET_MS;
     do {
       const begunAt = now;
-      const results = calls.isUnfinished ? calls.goOn(this.#queue[this.#head]!) : this.#applyNext();
+      const results = calls.isUnfinished
+        ? calls.resume(this.#queue[this.#head]!)
+        : this.#applyNext();
       // Read the clock before the callers get their results, which also takes time.
       now = environment.now();
       this.#took(now - begunAt);

@@ -55,7 +55,7 @@ export class DiskHealth {
   /** Describes a disk that is slow, but not too slow for this node to campaign. */
   get slowDisk(): string | undefined {
     if (this.#reason !== undefined) return undefined;
-    return this.#pace.trouble(this.#raft.role === 'leader');
+    return this.#pace.warning(this.#raft.role === 'leader');
   }
 
   wrote(tookMs: number): void {

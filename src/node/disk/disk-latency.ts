@@ -33,7 +33,7 @@ export class DiskLatency {
   }
 
   /** Describes the slow disk in one line; undefined while it is fast. */
-  trouble(isLeader: boolean): string | undefined {
+  warning(isLeader: boolean): string | undefined {
     const isRecent = this.#runtime.environment.now() - this.#wroteAt <= STALE_MS;
     if (!this.#isSlow || !isRecent) return undefined;
     const who = isLeader ? 'every write of the cluster waits' : 'a durable write takes';

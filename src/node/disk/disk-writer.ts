@@ -189,13 +189,13 @@ export class DiskWriter {
   #reopen(): void {
     settle(
       this.#runtime,
-      this.#openAnew(),
+      this.#closeAndOpen(),
       (recovered) => this.#reopened(recovered),
       (error) => this.#reopenFailed(diskError(error)),
     );
   }
 
-  async #openAnew(): Promise<RecoveredLog> {
+  async #closeAndOpen(): Promise<RecoveredLog> {
     await this.#store.close();
     // The node was stopped meanwhile, which closed the store for good.
     if (this.#stopped) throw new HoldfastError('stopped', 'the node was stopped');
@@ -217,7 +217,7 @@ export class DiskWriter {
    * Whether the store holds what this process has written, with or without the failed batch. While
    * it was closed, another process may have used it, and acknowledged more.
    */
-  #isAsLeft({ metadata, lastIndex, snapshot }: RecoveredLog, failed: WriteBatch): boolean {
+  #isUnchanged({ metadata, lastIndex, snapshot }: RecoveredLog, failed: WriteBatch): boolean {
     const durable = this.#durable;
     const isSame = (one: Metadata): boolean =>
       one.term === metadata.term && one.votedFor === metadata.votedFor;
@@ -236,7 +236,7 @@ export class DiskWriter {
     if (this.#stopped) return;
     this.#reopenFailures = 0;
     const batch = asReplacement(merge(this.#inFlight));
-    if (!this.#isAsLeft(recovered, batch)) {
+    if (!this.#isUnchanged(recovered, batch)) {
       const message = 'another process has written to the store while it was closed here';
       this.#handlers.lost(new HoldfastError('data-in-use', message));
       return;

@@ -73,7 +73,7 @@ export class MachineCalls {
   }
 
   /**
-   * Applies commands and returns their results, or undefined for a long command, which `goOn`
+   * Applies commands and returns their results, or undefined for a long command, which `resume`
    * continues. The array is empty if the machine rejects a batch: none of it is applied, and
    * `takesBatch` returns false for its entries.
    */
@@ -100,7 +100,7 @@ export class MachineCalls {
   }
 
   /** Takes the next step of the unfinished command; returns its result after the last one. */
-  goOn(entry: Entry): readonly Result[] | undefined {
+  resume(entry: Entry): readonly Result[] | undefined {
     try {
       const step = this.#rest!.next();
       if (step.done !== true) return undefined;

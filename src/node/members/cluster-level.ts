@@ -81,7 +81,7 @@ export class ClusterLevel {
     const members = this.members();
     const level = levelOf(this.#raft.membership);
     const { newestLevel } = newestOf(members, this.#peers.release);
-    const waitsFor = (): string => this.#obstacle(members) ?? holder(members) ?? this.settling();
+    const waitsFor = (): string => this.#blocker(members) ?? holder(members) ?? this.settling();
     return {
       level,
       newestLevel,
@@ -128,11 +128,11 @@ export class ClusterLevel {
     const members = this.members();
     const { newestLevel } = newestOf(members, this.#peers.release);
     // A cluster that is already at the highest level needs no check.
-    if (levelOf(this.#raft.membership) < newestLevel) throwIfBlocked(this.#obstacle(members));
-    return this.#risen(members);
+    if (levelOf(this.#raft.membership) < newestLevel) throwIfBlocked(this.#blocker(members));
+    return this.#upgradeTarget(members);
   }
 
-  #risen(known: readonly Known[]): MembershipTarget {
+  #upgradeTarget(known: readonly Known[]): MembershipTarget {
     const { voters, learners, promotable, members } = this.#raft.membership;
     const level = Math.max(levelOf(this.#raft.membership), commonLevel(known));
     // At the first level, the membership format has no field for a machine version.
@@ -169,7 +169,7 @@ export class ClusterLevel {
       machineVersionOf(membership) < versionOf(release);
     if (!mayRise) return undefined;
     const members = this.members();
-    const target = this.#risen(members);
+    const target = this.#upgradeTarget(members);
     if (!raisesVersions(membership, target) || this.unreachable(members) !== undefined)
       return undefined;
     return this.isUnused() || holder(members) === undefined ? target : undefined;
@@ -200,7 +200,7 @@ export class ClusterLevel {
   }
 
   /** Names the member that keeps the level from rising, and why; undefined when none does. */
-  #obstacle(members: readonly Known[]): string | undefined {
+  #blocker(members: readonly Known[]): string | undefined {
     return missing(members) ?? this.#older(members) ?? this.#silent(members);
   }
 
@@ -257,9 +257,9 @@ export class ClusterLevel {
   }
 }
 
-function throwIfBlocked(obstacle: string | undefined): void {
-  if (obstacle === undefined) return;
-  throw new HoldfastError('membership-refused', `the level cannot rise now: ${obstacle}`);
+function throwIfBlocked(blocker: string | undefined): void {
+  if (blocker === undefined) return;
+  throw new HoldfastError('membership-refused', `the level cannot rise now: ${blocker}`);
 }
 
 function missing(members: readonly Known[]): string | undefined {

@@ -9,7 +9,7 @@ type Versions = ReadonlyMap<string, number>;
 const NONE: Versions = new Map();
 const NO_NAMES: ReadonlySet<string> = new Set();
 /** How often a leader looks for members that lack a machine. */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 
 /**
  * Activates machine versions by the same rules as the cluster's level. Every member, learners
@@ -39,7 +39,7 @@ export class MachineVersions {
    * repeated.
    */
   #loggedLacks = '';
-  #nextLookMs = 0;
+  #nextCheckMs = 0;
 
   /** `lacksDrop`: whether this node's last snapshot still has a machine that was dropped. */
   constructor(
@@ -75,8 +75,8 @@ export class MachineVersions {
   #logLacks(): void {
     const { environment } = this.#runtime;
     const nowMs = environment.now();
-    if (nowMs < this.#nextLookMs) return;
-    this.#nextLookMs = nowMs + LOOK_MS;
+    if (nowMs < this.#nextCheckMs) return;
+    this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     const members = this.#level.members();
     const lacks = this.status().flatMap(({ name, version, newest }) => {
       const lack = newest === version ? undefined : lackAmong(members, name, version);
@@ -148,7 +148,7 @@ export class MachineVersions {
     return names.toSorted().map((name) => {
       const version = active.get(name) ?? 0;
       const newest = Math.max(version, ...members.map((member) => versionOf(member, name)));
-      const waitsFor = newest === version ? undefined : this.#obstacle(members, name, version);
+      const waitsFor = newest === version ? undefined : this.#blocker(members, name, version);
       return { name, version, newest, waitsFor };
     });
   }
@@ -159,7 +159,7 @@ export class MachineVersions {
     return Array.from(dropped, (name) => ({ name, isNeeded })).toSorted(byName);
   }
 
-  #obstacle(members: readonly Known[], name: string, version: number): string {
+  #blocker(members: readonly Known[], name: string, version: number): string {
     return (
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??

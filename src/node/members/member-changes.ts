@@ -22,7 +22,7 @@ import type { UnavailableResult, Waiter } from '../runtime/waiter.ts';
 
 const DONE = new Uint8Array(0);
 /** Manual changes that are rejected with an autopilot, which would undo them. */
-const BY_HAND: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
+const MANUAL_CHANGES: ReadonlySet<string> = new Set(['add', 'promote', 'demote', 'remove']);
 
 function managedError(): HoldfastError {
   const rule =
@@ -75,14 +75,14 @@ export class MemberChanges implements LeaderService {
     try {
       const change = decodeChange(waiter.command);
       if (change.type === 'mark') return this.#mark(waiter, change.mark);
-      if (this.#level.hasAutopilot && BY_HAND.has(change.type)) throw managedError();
+      if (this.#level.hasAutopilot && MANUAL_CHANGES.has(change.type)) throw managedError();
       if (change.type === 'raiseLevel') this.#machines.approve();
       const target =
         change.type === 'raiseLevel'
           ? this.#level.target()
           : targetOf(this.#raft.membership, change);
-      if (change.type === 'standDown') this.#checkStandDown(change.id);
-      if (change.type === 'giveUpStore') this.#checkAlone(change.id);
+      if (change.type === 'standDown') this.#checkMayDropData(change.id);
+      if (change.type === 'giveUpStore') this.#checkNoneCatchingUp(change.id);
       this.#checkQuorum(target);
       const result = this.#raft.changeMembership(target, this.#stamp());
       if (result.type === 'appended') {
@@ -134,14 +134,14 @@ export class MemberChanges implements LeaderService {
    * Throws unless the voter may safely drop its data: it must not lead, and every other voter must
    * be reachable and have its data.
    */
-  #checkStandDown(id: NodeId): void {
+  #checkMayDropData(id: NodeId): void {
     const { role, membership } = this.#raft;
     if (role !== 'leader' || !membership.voters.includes(id)) return;
     const reject = (why: string): never => {
       throw new HoldfastError('membership-refused', `${id} cannot be installed anew now: ${why}`);
     };
     if (id === this.#raft.status().id) reject('it leads; leadership must move first');
-    this.#checkAlone(id);
+    this.#checkNoneCatchingUp(id);
     const others = membership.voters.filter((voter) => voter !== id);
     const alive = this.#alive(others);
     const missing = others.filter((voter) => !alive.includes(voter));
@@ -152,7 +152,7 @@ export class MemberChanges implements LeaderService {
    * Throws if another future voter is still catching up: only one current or future voter at a time
    * may be without its data.
    */
-  #checkAlone(id: NodeId): void {
+  #checkNoneCatchingUp(id: NodeId): void {
     const { role, membership } = this.#raft;
     const { learners, promotable } = membership;
     if (role !== 'leader' || (learners.includes(id) && !promotable.includes(id))) return;
@@ -259,7 +259,7 @@ export function targetOf(
     case 'demote':
       return { voters, learners: [...learners, id].toSorted(), promotable, members: staying };
     case 'standDown':
-      return targetOfStandingDown(membership, id);
+      return targetOfDemotion(membership, id);
     case 'giveUpStore':
       return targetOfGivingUp(membership, change);
     case 'remove': {
@@ -276,7 +276,7 @@ export function targetOf(
  * Demotes a voter to a promotable learner, so that it regains its vote even if the reinstall fails
  * midway.
  */
-function targetOfStandingDown(membership: Membership, id: NodeId): MembershipTarget {
+function targetOfDemotion(membership: Membership, id: NodeId): MembershipTarget {
   const { voters, learners, promotable, members } = membership;
   if (learners.includes(id)) return { voters, learners, promotable, members };
   return {

@@ -11,8 +11,8 @@ const NEW_LEADER_MS = 2_000;
 const FIRST_WARNING_MS = 10_000;
 const NEXT_WARNING_MS = 600_000;
 /** After this many election timeouts without a message, this node counts as unreachable. */
-const UNHEARD_TIMEOUTS = 10;
-const LOOK_MS = 1_000;
+const ISOLATED_TIMEOUTS = 10;
+const CHECK_INTERVAL_MS = 1_000;
 
 interface Absence {
   readonly since: number;
@@ -30,8 +30,8 @@ export class MissingMembers {
    */
   readonly #begunMs: number;
   readonly #absent = new Map<NodeId, Absence>();
-  #isUnheard = false;
-  #lookAt = 0;
+  #isIsolated = false;
+  #nextCheckAt = 0;
 
   constructor(runtime: Runtime, raft: Raft, peers: Peers, address: string) {
     this.#runtime = runtime;
@@ -46,7 +46,7 @@ export class MissingMembers {
    * Undefined while that is not the case.
    */
   get fault(): string | undefined {
-    if (!this.#isUnheard) return undefined;
+    if (!this.#isIsolated) return undefined;
     const where = memberAt(this.#runtime.id, this.#address);
     const remedy = 'correct its address in the peer list, or open its port';
     return `no member reaches ${where}, though it reaches them: ${remedy}`;
@@ -72,8 +72,8 @@ export class MissingMembers {
 
   tick(): void {
     const now = this.#runtime.environment.now();
-    if (now < this.#lookAt) return;
-    this.#lookAt = now + LOOK_MS;
+    if (now < this.#nextCheckAt) return;
+    this.#nextCheckAt = now + CHECK_INTERVAL_MS;
     if (this.#raft.role === 'leader') this.#watchMembers();
     else this.#absent.clear();
     this.#watchSelf();
@@ -135,12 +135,12 @@ export class MissingMembers {
   #watchSelf(): void {
     const { id, environment, settings } = this.#runtime;
     const { leader, membership } = this.#raft;
-    const wasUnheard = this.#isUnheard;
-    const unheardMs = Math.min(this.#peers.unheardMs, environment.now() - this.#begunMs);
-    this.#isUnheard =
+    const wasIsolated = this.#isIsolated;
+    const silentPeersMs = Math.min(this.#peers.silentPeersMs, environment.now() - this.#begunMs);
+    this.#isIsolated =
       leader === undefined &&
       membership.voters.includes(id) &&
-      unheardMs > UNHEARD_TIMEOUTS * settings.electionTimeoutMs;
-    if (this.#isUnheard && !wasUnheard) environment.log('warn', this.fault!);
+      silentPeersMs > ISOLATED_TIMEOUTS * settings.electionTimeoutMs;
+    if (this.#isIsolated && !wasIsolated) environment.log('warn', this.fault!);
   }
 }

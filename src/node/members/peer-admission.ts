@@ -73,7 +73,7 @@ export class PeerAdmission {
    */
   admit(peer: PeerIdentity): string | undefined {
     const membership = this.#hooks.membership();
-    if (peer.id === this.#options.id) return this.#namesake(peer, membership);
+    if (peer.id === this.#options.id) return this.#rejectDuplicateId(peer, membership);
     if (peer.storeId === this.#self.storeId) return this.#cloned(peer, membership);
     const outdated = this.#outdated(peer, membership);
     if (outdated !== undefined) return outdated;
@@ -88,7 +88,7 @@ export class PeerAdmission {
    * Rejects a peer with this node's own id. If the node has dialed itself at another node's
    * address, it is certainly the misconfigured one, and its start fails.
    */
-  #namesake(peer: PeerIdentity, membership: Membership | undefined): string {
+  #rejectDuplicateId(peer: PeerIdentity, membership: Membership | undefined): string {
     const { id, address } = this.#options;
     const isItself = peer.storeId === this.#self.storeId;
     const what = isItself

@@ -165,7 +165,7 @@ export class Peers {
   }
 
   /** For how long peers have been connected without sending anything. */
-  get unheardMs(): number {
+  get silentPeersMs(): number {
     return this.#heardAt === undefined ? 0 : this.#options.environment.now() - this.#heardAt;
   }
 

@@ -16,7 +16,7 @@ import type { Waiter } from '../runtime/waiter.ts';
 /** The node warns from this fraction of the limit on. */
 const WARN_SHARE = 0.8;
 /** Below this fraction of the limit, the node logs that memory has recovered. */
-const CALM_SHARE = 0.75;
+const RECOVERED_SHARE = 0.75;
 /**
  * The approximate memory overhead of an unapplied command beyond its bytes, including its client's.
  */
@@ -89,11 +89,11 @@ export class StateCapacity {
   tick(): void {
     this.#limit = this.#smallest();
     const { share } = this;
-    if (share >= CALM_SHARE) this.#machine.freeMemory?.();
+    if (share >= RECOVERED_SHARE) this.#machine.freeMemory?.();
     if (share >= WARN_SHARE && !this.#hasWarned) {
       this.#hasWarned = true;
       this.#runtime.environment.log('warn', `${this.#describe()}; ${REMEDY}`);
-    } else if (share < CALM_SHARE && this.#hasWarned) {
+    } else if (share < RECOVERED_SHARE && this.#hasWarned) {
       this.#hasWarned = false;
       this.#runtime.environment.log('info', `there is room again: ${this.#describe()}`);
     }

@@ -55,7 +55,7 @@ export class SuspectHandover {
 
   received({ from, to, index, isOffer }: ReliefMessage): void {
     if (!isOffer) {
-      if (!this.#mayRelieve(index)) return;
+      if (!this.#mayTakeOver(index)) return;
       this.#hooks.send({ type: 'relief', from: to, to: from, index, isOffer: true });
     } else if (index === this.#index && this.#raft.transfer(from).type === 'started') {
       this.#pause(RETRY_TIMEOUTS);
@@ -68,7 +68,7 @@ export class SuspectHandover {
    * Whether this node may offer to take over. It must have applied as far as the leader, since it
    * could otherwise still become suspect at the same entry.
    */
-  #mayRelieve(index: LogIndex): boolean {
+  #mayTakeOver(index: LogIndex): boolean {
     const { isSuspect, appliedIndex, mayCampaign } = this.#hooks;
     return appliedIndex() >= index && !this.#raft.isBehind && !isSuspect() && mayCampaign();
   }

@@ -9,7 +9,7 @@ import type { Peers } from './peers.ts';
 import type { MissingMembers } from './missing-members.ts';
 
 /** What a node knows of itself and its cluster. */
-interface Situation {
+interface NodeView {
   readonly id: NodeId;
   readonly raft: Raft;
   readonly peers: Peers;
@@ -26,7 +26,7 @@ interface Situation {
  * slow.
  */
 export function unavailableResult(
-  { id, raft, peers, missingMembers, ownMembership, work }: Situation,
+  { id, raft, peers, missingMembers, ownMembership, work }: NodeView,
   outcome: Outcome,
 ): CallResult {
   const { leader, membership } = raft;

@@ -388,7 +388,7 @@ export interface RaftNode {
   /** Transfers leadership to `to`, or to the best follower. */
   transfer(to: NodeId | undefined, options?: CallOptions): Promise<void>;
   /** Steps down and does not campaign until called with undefined. Not kept across restarts. */
-  sitOut(reason: string | undefined): void;
+  suspendCampaigns(reason: string | undefined): void;
   status(): NodeStatus;
   /** This node's metrics since it was started, for monitoring. */
   metrics(): readonly Metric[];

@@ -10,7 +10,7 @@ const MAX_COMMITTED_BYTES = MIB;
 /** A lease ends this fraction of an election timeout early, to allow for clock drift. */
 const LEASE_MARGIN = 0.2;
 /** The minimum fraction of the election timeout for which a node withholds its vote. */
-const LEAST_PROMISE = 0.9;
+const MIN_PROMISE = 0.9;
 
 /** See `StartIdentity.promisedMs`. */
 interface Promises {
@@ -31,7 +31,7 @@ export function raftOptions(
     storeId,
     random: () => environment.random(),
     isRestarted: !isNew,
-    pacesOf: (electionTimeoutMs) => paces(following(settings, electionTimeoutMs)),
+    tickSettingsOf: (electionTimeoutMs) => tickSettings(following(settings, electionTimeoutMs)),
     announcedPromises: {
       ticksOf: (voter) => {
         const promisedMs = promises.promisedMs(voter);
@@ -41,7 +41,7 @@ export function raftOptions(
         return Math.ceil(promises.longestPromiseMs / tickMs);
       },
     },
-    ...paces(settings),
+    ...tickSettings(settings),
     maxAppendBytes: settings.maxAppendBytes,
     maxInflightMessages: settings.maxInflightMessages,
     maxInflightBytes: settings.maxInflightBytes,
@@ -57,7 +57,7 @@ export function raftOptions(
  * come at once, so it does not count.
  */
 export function promiseOf(settings: NodeSettings): number {
-  return (paces(settings).electionTicks - 1) * settings.tickMs;
+  return (tickSettings(settings).electionTicks - 1) * settings.tickMs;
 }
 
 /**
@@ -65,8 +65,8 @@ export function promiseOf(settings: NodeSettings): number {
  * Whatever the length, each node withholds its vote for at least nine tenths of the election
  * timeout, and leases are shorter than that.
  */
-function paces({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): TickSettings {
-  const leastTicks = Math.ceil((LEAST_PROMISE * electionTimeoutMs) / tickMs) + 1;
+function tickSettings({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): TickSettings {
+  const leastTicks = Math.ceil((MIN_PROMISE * electionTimeoutMs) / tickMs) + 1;
   const electionTicks = Math.max(leastTicks, Math.round(electionTimeoutMs / tickMs));
   return {
     electionTicks,

@@ -25,7 +25,7 @@ const RUNNING = { leastGainMs: 1000, gainPerSave: 4 };
  */
 const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
 /** A suspect state is saved anyway once this many snapshots were due, or the disk would fill. */
-const SUSPECT_POINTS = 10;
+const MAX_OVERDUE_IF_SUSPECT = 10;
 
 /** The last entry applied; undefined while the state is being replaced. */
 export type AppliedPosition = Pick<SnapshotMeta, 'index' | 'term' | 'time'> | undefined;
@@ -68,16 +68,16 @@ export class SnapshotSaver {
   readonly #isReplaying: () => boolean;
   readonly #isAllowedAt: SaverHooks['isAllowedAt'];
   readonly #costs: RestartCosts;
-  readonly #points: SnapshotSchedule;
+  readonly #schedule: SnapshotSchedule;
   readonly #permissions: UnsavedPermissions;
   /** The throttle of the snapshot that is being saved. */
-  #underWay: SnapshotThrottle | undefined;
-  #isHurried = false;
+  #throttle: SnapshotThrottle | undefined;
+  #isUnthrottled = false;
   /**
    * How many scheduled snapshots are overdue, for example because they fell within a batch or the
    * replay of the stored log.
    */
-  #duePoints = 0;
+  #overdueCount = 0;
   /** The size of the state after the last applied entry; undefined before the first. */
   #bytes: number | undefined;
   #stopped = false;
@@ -111,7 +111,7 @@ export class SnapshotSaver {
     this.#isAllowedAt = isAllowedAt;
     this.#costs = costs;
     const { snapshotEveryEntries, snapshotEveryBytes } = runtime.settings;
-    this.#points = new SnapshotSchedule(snapshotEveryEntries, snapshotEveryBytes, {
+    this.#schedule = new SnapshotSchedule(snapshotEveryEntries, snapshotEveryBytes, {
       shareOf: (index) => this.#staggerAt(index),
       payback: (bytes) => this.#payback(bytes),
     });
@@ -119,7 +119,7 @@ export class SnapshotSaver {
   }
 
   get #saving(): boolean {
-    return this.#underWay !== undefined;
+    return this.#throttle !== undefined;
   }
 
   /** This node's rank among the members, from 0 to 1. It staggers their snapshots. */
@@ -157,12 +157,12 @@ export class SnapshotSaver {
     this.#costs.applied(entry);
     this.#saveDrop();
     const batched = entry.type === 'command' ? this.#runtime.joinedIn?.(entry.data) : undefined;
-    if (this.#points.passed(entry, bytes, batched?.length)) this.#duePoints += 1;
-    if (this.#duePoints === 0 || !isLast || !this.#isAllowedAt(entry)) return;
+    if (this.#schedule.passed(entry, bytes, batched?.length)) this.#overdueCount += 1;
+    if (this.#overdueCount === 0 || !isLast || !this.#isAllowedAt(entry)) return;
     if (this.#keepsLog) return;
-    if (this.#duePoints === 1 && isLarge(bytes) && this.#isReplaying()) return;
-    this.#duePoints = 0;
-    if (this.#saving) this.#points.missed();
+    if (this.#overdueCount === 1 && isLarge(bytes) && this.#isReplaying()) return;
+    this.#overdueCount = 0;
+    if (this.#saving) this.#schedule.missed();
     else this.#save(entry);
   }
 
@@ -171,7 +171,7 @@ export class SnapshotSaver {
    * `StateMachine.isSuspect`.
    */
   get #keepsLog(): boolean {
-    return this.#stateMachine.isSuspect === true && this.#duePoints < SUSPECT_POINTS;
+    return this.#stateMachine.isSuspect === true && this.#overdueCount < MAX_OVERDUE_IF_SUSPECT;
   }
 
   /**
@@ -219,11 +219,11 @@ export class SnapshotSaver {
     // Cached, so that an idle node does not ask the state machine at every tick.
     this.#bytes ??= this.#stateBytes();
     const isEarly =
-      this.#points.isDueEarly(position.index, this.#bytes, nowMs) ||
+      this.#schedule.isDueEarly(position.index, this.#bytes, nowMs) ||
       (this.#lacksPermissions &&
         this.#permissions.isDue(nowMs, this.#bytes, this.#staggerAt(position.index)));
-    if (this.#duePoints === 0 && !isEarly) return;
-    this.#duePoints = 0;
+    if (this.#overdueCount === 0 && !isEarly) return;
+    this.#overdueCount = 0;
     this.#save(position);
   }
 
@@ -242,11 +242,11 @@ export class SnapshotSaver {
    */
   verdictAtStop(withinMs: number): 'save' | 'needless' | 'too-slow' {
     const bytes = this.#bytes ?? 0;
-    const underWay = this.#awaitedAtStop;
-    const durationMs = this.#costs.durationMs(bytes - (underWay?.effort.bytes ?? 0));
+    const throttle = this.#awaitedAtStop;
+    const durationMs = this.#costs.durationMs(bytes - (throttle?.effort.bytes ?? 0));
     const leastGainMs = Math.max(STOPPING.leastGainMs, STOPPING.gainPerDuration * durationMs);
     const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
-    const isWanted = this.lacksDrop || underWay !== undefined || (pays && !this.#keepsLog);
+    const isWanted = this.lacksDrop || throttle !== undefined || (pays && !this.#keepsLog);
     if (this.#isReplaying() || !isWanted) return 'needless';
     // Without a snapshot the next start needs a dropped machine's code, so always try then.
     return (this.lacksDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
@@ -254,28 +254,30 @@ export class SnapshotSaver {
 
   /** The snapshot in progress, if a stopping node should finish it instead of starting another. */
   get #awaitedAtStop(): SnapshotThrottle | undefined {
-    return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#underWay : undefined;
+    return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#throttle : undefined;
   }
 
   /** Saves the state without throttling, or finishes the snapshot in progress. */
   saveAtStop(): Promise<LogIndex> {
-    this.#isHurried = true;
-    this.#underWay?.hurry();
+    this.#isUnthrottled = true;
+    this.#throttle?.unthrottle();
     if (this.#awaitedAtStop === undefined) return this.saveNow();
     return new Promise((resolve, reject) => this.#served.push({ resolve, reject }));
   }
 
-  /** See `PointHooks.payback`. The gain is 0 during the replay, or if a snapshot is already due. */
+  /**
+   * See `ScheduleHooks.payback`. The gain is 0 during the replay, or if a snapshot is already due.
+   */
   #payback(bytes: number): number {
-    if (this.#duePoints > 0 || this.#isReplaying()) return 0;
+    if (this.#overdueCount > 0 || this.#isReplaying()) return 0;
     const costMs = RUNNING.gainPerSave * this.#costs.saveMs(bytes);
     return this.#costs.gainMs(bytes, 'attempt') / Math.max(RUNNING.leastGainMs, costMs);
   }
 
   restored(): void {
     this.#costs.restored(this.#stateBytes());
-    this.#points.restart();
-    this.#duePoints = 0;
+    this.#schedule.restart();
+    this.#overdueCount = 0;
     this.#bytes = undefined;
     this.#dropped.saved = this.#drops;
     this.#dropped.asked = this.#drops;
@@ -317,7 +319,7 @@ export class SnapshotSaver {
     const { revision } = this.#permissions;
     let stream: SnapshotStream;
     const bytes = this.#stateBytes();
-    this.#points.taken(bytes);
+    this.#schedule.taken(bytes);
     this.#costs.saving(bytes);
     this.#takeRequests();
     try {
@@ -331,8 +333,8 @@ export class SnapshotSaver {
       this.#failed(meta, error);
       return;
     }
-    this.#underWay = stream.pace;
-    if (this.#isHurried) stream.pace.hurry();
+    this.#throttle = stream.pace;
+    if (this.#isUnthrottled) stream.pace.unthrottle();
     this.#startedAt = this.#runtime.environment.now();
     const saved = this.#store.saveSnapshot(meta, stream.chunks);
     // End the iterator explicitly: the state machine keeps the snapshot's state until then, and a
@@ -352,7 +354,7 @@ export class SnapshotSaver {
   }
 
   #saved(meta: SnapshotMeta, effort: SaveEffort): void {
-    this.#underWay = undefined;
+    this.#throttle = undefined;
     this.#costs.saved(effort);
     const atMs = this.#runtime.environment.now();
     this.#last = { atMs, tookMs: atMs - this.#startedAt };
@@ -369,8 +371,8 @@ export class SnapshotSaver {
   }
 
   #failed({ index }: SnapshotMeta, error: unknown): void {
-    this.#underWay = undefined;
-    this.#points.missed();
+    this.#throttle = undefined;
+    this.#schedule.missed();
     this.#runtime.instruments.snapshotFailures.add(1);
     const reason = messageOf(error);
     const times = (this.#failure?.times ?? 0) + 1;

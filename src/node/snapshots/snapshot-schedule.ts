@@ -38,7 +38,7 @@ const QUIET_PART = 1 / 64;
  */
 const QUIET_MS = 2 * 60 * 1000;
 
-interface PointHooks {
+interface ScheduleHooks {
   /** Returns the fraction of members whose ids come before this node's, at a log index. */
   readonly shareOf: (index: LogIndex) => number;
   /**
@@ -65,7 +65,7 @@ interface PointHooks {
 export class SnapshotSchedule {
   readonly #everyEntries: number;
   readonly #everyBytes: number;
-  readonly #hooks: PointHooks;
+  readonly #hooks: ScheduleHooks;
   #entries = 0;
   #commands = 0;
   #bytes = 0;
@@ -78,7 +78,7 @@ export class SnapshotSchedule {
   /** Whether a snapshot that was due has not been saved. */
   #isOwed = false;
 
-  constructor(everyEntries: number, everyBytes: number, hooks: PointHooks) {
+  constructor(everyEntries: number, everyBytes: number, hooks: ScheduleHooks) {
     this.#everyEntries = everyEntries;
     this.#everyBytes = everyBytes;
     this.#hooks = hooks;

@@ -11,13 +11,13 @@ export const MAX_CHUNK_BYTES: number = 1024 * 1024;
  * The node pauses this many times as long as it spends on making chunks, so that saving takes at
  * most a quarter of the time. Time spent on other work counts as a pause.
  */
-const REST_PER_WORK = 3;
+const PAUSE_PER_WORK = 3;
 /** If a pause lasts longer than required, later pauses are shortened by up to this much. */
 const MAX_CREDIT_MS = 10;
 /** Yield to the event loop after this many bytes, however quickly they were made. */
 const TURN_BYTES = 256 * 1024;
 /** Shorter pauses are accumulated, because timers cannot be shorter. */
-const SHORTEST_REST_MS = 2;
+const MIN_PAUSE_MS = 2;
 
 /** The cost of a snapshot so far. */
 export interface SaveEffort {
@@ -111,7 +111,7 @@ async function* paced(
         chunk.length > MAX_CHUNK_BYTES ? chunk.subarray(at, at + MAX_CHUNK_BYTES) : chunk;
       pace.worked(part.length);
       if (part.length > 0) yield mayKeep ? new Uint8Array(part) : part;
-      await pace.rest();
+      await pace.pause();
     }
   }
   // Throw instead of ending: a store commits a snapshot whose chunks end without an error.
@@ -128,7 +128,7 @@ export class SnapshotThrottle {
   #turnMs = 0;
   /** How long the node still has to pause; negative if it has paused longer than required. */
   #owedMs = 0;
-  #restPerWork = REST_PER_WORK;
+  #pausePerWork = PAUSE_PER_WORK;
   readonly #begunAt: number;
   readonly #total = { bytes: 0, workMs: 0, pausedMs: 0 };
 
@@ -149,8 +149,8 @@ export class SnapshotThrottle {
   }
 
   /** Stops pausing. It still yields to the event loop between chunks. */
-  hurry(): void {
-    this.#restPerWork = 0;
+  unthrottle(): void {
+    this.#pausePerWork = 0;
   }
 
   #elapsed(): number {
@@ -164,31 +164,31 @@ export class SnapshotThrottle {
     const tookMs = this.#elapsed();
     this.#turnBytes += bytes;
     this.#turnMs += tookMs;
-    this.#owedMs += this.#restPerWork * tookMs;
+    this.#owedMs += this.#pausePerWork * tookMs;
     this.#total.bytes += bytes;
     this.#total.workMs += tookMs;
   }
 
   /** To be called when the store asks for the next chunk. */
-  async rest(): Promise<void> {
-    this.#rested();
-    const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < SHORTEST_REST_MS;
+  async pause(): Promise<void> {
+    this.#paused();
+    const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < MIN_PAUSE_MS;
     // Skip the yield only if time has passed. A simulation's clock stands still within an event
     // loop turn, so there every chunk yields.
     if (isShort && this.#turnMs > 0) return;
     // A timer alone could fire in the same event loop turn, before any message is read.
     await nextTurn(this.#environment);
-    this.#rested();
-    if (this.#owedMs >= SHORTEST_REST_MS) {
+    this.#paused();
+    if (this.#owedMs >= MIN_PAUSE_MS) {
       this.#total.pausedMs += this.#owedMs;
       await pause(this.#environment, this.#owedMs);
     }
-    this.#rested();
+    this.#paused();
     this.#turnBytes = 0;
     this.#turnMs = 0;
   }
 
-  #rested(): void {
+  #paused(): void {
     this.#owedMs = Math.max(this.#owedMs - this.#elapsed(), -MAX_CREDIT_MS);
   }
 }

@@ -109,7 +109,7 @@ export function permissionsForCommand(
 
 /** Users may change their own passwords and tokens. Only an admin may assign a certificate. */
 function permissionsForLogin({ login }: CommandOf<'putLogin'>): Requirements {
-  return login.way.type === 'certificate' ? ADMIN : [{ type: 'user', user: login.user }];
+  return login.method.type === 'certificate' ? ADMIN : [{ type: 'user', user: login.user }];
 }
 
 function permissionsForDropLogin(

@@ -58,14 +58,14 @@ export function readRange(range: KeyRange, now: OpenSessions): Requirements {
 function reservedRange({ start, end }: KeyRange, now: OpenSessions): Requirements | undefined {
   const kind = reservedKind(start);
   if (kind === undefined || end === undefined) return undefined;
-  const behindKind = behind(start.slice(0, KIND_LENGTH));
-  if (end > behindKind) return undefined;
+  const afterKind = keyAfterPrefix(start.slice(0, KIND_LENGTH));
+  if (end > afterKind) return undefined;
   if (kind === 'notice') return noticesIn(start, end, now);
   if (kind === 'place') return end === `${start}\0` ? [seeLock(lockOfPlace(start))] : undefined;
   const names = NAMES_IN[kind];
   if (names === undefined) return undefined;
   const first = start.slice(KIND_LENGTH).split('\0', 1)[0]!;
-  const last = end === behindKind ? undefined : lastName(end.slice(KIND_LENGTH));
+  const last = end === afterKind ? undefined : lastName(end.slice(KIND_LENGTH));
   return [{ type: 'names', kind: names, verb: 'read', start: first, end: last }];
 }
 
@@ -89,13 +89,13 @@ function noticesIn(
   now: OpenSessions,
 ): Requirements | undefined {
   const prefix = start.slice(0, KIND_LENGTH + NUMBER_DIGITS);
-  if (prefix.length < KIND_LENGTH + NUMBER_DIGITS || end > behind(prefix)) return undefined;
+  if (prefix.length < KIND_LENGTH + NUMBER_DIGITS || end > keyAfterPrefix(prefix)) return undefined;
   const session = Number.parseInt(prefix.slice(KIND_LENGTH), 16) as SessionId;
   return now.isOpen(session) ? [own(session)] : undefined;
 }
 
 /** The first key after those that begin with `prefix`, whose last byte is a letter or digit. */
-function behind(prefix: ByteString): ByteString {
+function keyAfterPrefix(prefix: ByteString): ByteString {
   const last = prefix.length - 1;
   return prefix.slice(0, last) + String.fromCharCode(prefix.charCodeAt(last) + 1);
 }

@@ -44,7 +44,7 @@ function moveTo({ state, session, node, index }: ExecutionContext): RegistryResu
   const expiresAt = store.time + limits.maxTreeLockMs;
   store.put({ key: TREE_LOCK_KEY, stored, session, expiresAt, node });
   const revision = state.commit();
-  state.tree.moveOn();
+  state.tree.advance();
   return { type: 'treeLocked', revision, index };
 }
 

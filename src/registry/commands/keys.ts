@@ -69,11 +69,11 @@ export function remove(context: ExecutionContext, command: CommandOf<'delete'>):
   const { state, node } = context;
   const { key } = command;
   const entry = state.store.find(key);
-  const isThere = entry?.live !== undefined;
-  const rejection = checkKnownKey(key, state, isThere) ?? checkNotLocked(context, key);
+  const exists = entry?.live !== undefined;
+  const rejection = checkKnownKey(key, state, exists) ?? checkNotLocked(context, key);
   if (rejection !== undefined) return rejection;
   const view = viewOf(context, key);
-  if (isThere) state.store.remove(entry, 'request', node);
+  if (exists) state.store.remove(entry, 'request', node);
   return { type: 'key', revision: state.commit(), view };
 }
 

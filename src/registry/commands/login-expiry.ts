@@ -4,7 +4,7 @@ import { LOGIN_TERMS_LEVEL } from '../schema/codec/rights.ts';
 import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type { Login } from '../schema/rights-types.ts';
 import type { RegistryState } from '../state.ts';
-import { endDateOf } from '../store/login-ends.ts';
+import { endDateOf } from '../store/login-expiry-dates.ts';
 import { GUEST } from '../store/rights.ts';
 
 type Logins = ReadonlyMap<number, Login>;
@@ -19,7 +19,7 @@ export function withTerms(
 ): Login {
   if (state.level < LOGIN_TERMS_LEVEL) return login;
   const by = state.rights.records.logins.get(creator);
-  const parent = login.way.type === 'token' && by?.way.type === 'token' ? by : undefined;
+  const parent = login.method.type === 'token' && by?.method.type === 'token' ? by : undefined;
   const endDate = earlier(endDateOf(login, state.store.time, state.dates), parent?.endDate);
   return {
     ...login,

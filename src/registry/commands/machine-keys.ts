@@ -95,13 +95,13 @@ export class MachineKeyChanges {
     expireNamed(state, key);
     const earlier = this.#changes.get(key);
     const before = earlier === undefined ? this.recordBefore(key)?.value.length : lengthOf(earlier);
-    const isThere = before !== undefined;
+    const exists = before !== undefined;
     const wrong =
       change.type === 'put'
         ? checkPut(this.#context, change, false)
-        : checkKnownKey(key, state, isThere);
+        : checkKnownKey(key, state, exists);
     throwIfRejected(wrong ?? checkNotLocked(this.#context, key));
-    if (change.type === 'delete' && !isThere) return;
+    if (change.type === 'delete' && !exists) return;
     throwIfRejected(this.checkChange(key));
     if (change.type === 'put' && !mayGrow(this.#context)) this.#checkLengths(change);
     const bytes = this.#bytes + sizeOf(change) - sizeOf(earlier);

@@ -54,7 +54,7 @@ export class MachineTimerChanges {
     this.#checkDated('at', body);
     const id = timerId(index, this.#count);
     const value = encodeTimer({ header: { due }, body });
-    const expiresAt = due > this.#context.state.date ? due : this.#soon;
+    const expiresAt = due > this.#context.state.date ? due : this.#earliestFutureDate;
     this.#set(machine, datedTimerKey(machine, id), { value, expiresAt });
     this.#count++;
     return id;
@@ -80,7 +80,7 @@ export class MachineTimerChanges {
     const key = datedTimerKey(machine, id);
     if (this.#records.find(key) !== undefined) return;
     const { attempts: _attempts, error: _error, failedAt: _failedAt, ...fresh } = header;
-    const expiresAt = header.rule === undefined ? this.#soon : undefined;
+    const expiresAt = header.rule === undefined ? this.#earliestFutureDate : undefined;
     this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt }, MAX_BATCH);
   }
 
@@ -91,7 +91,7 @@ export class MachineTimerChanges {
   }
 
   /** The earliest date that is not yet due in this log entry. */
-  get #soon(): number {
+  get #earliestFutureDate(): number {
     return this.#context.state.leaderClock + 1;
   }
 

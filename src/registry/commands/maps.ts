@@ -75,9 +75,9 @@ function detachMap(context: ExecutionContext, command: CommandOf<'detachMap'>): 
   const rejection = checkExists(store.find(mapKey(command.map))?.live, command);
   if (rejection !== undefined) return rejection;
   const opener = store.find(openerKey(command.map, session));
-  const isThere = opener?.live !== undefined;
-  if (isThere) store.remove(opener, 'request', node);
-  const more = isThere ? openerLeft(state, opener.key, 'request', node) : undefined;
+  const exists = opener?.live !== undefined;
+  if (exists) store.remove(opener, 'request', node);
+  const more = exists ? openerLeft(state, opener.key, 'request', node) : undefined;
   const detached = (): RegistryResult => ({ type: 'done', revision: state.commit() });
   return more === undefined ? detached() : after(more, detached);
 }
@@ -125,13 +125,13 @@ function mapRemove(context: ExecutionContext, command: CommandOf<'mapRemove'>): 
   const { map, key: name } = command;
   const key = mapEntryPrefix(map) + name;
   const entry = store.find(key);
-  const isThere = entry?.live !== undefined;
+  const exists = entry?.live !== undefined;
   const rejection =
-    (isThere ? undefined : checkEntryKey(name, limits)) ??
+    (exists ? undefined : checkEntryKey(name, limits)) ??
     checkExists(store.find(mapKey(map))?.live, command);
   if (rejection !== undefined) return rejection;
   const view = viewOf(context, key);
-  if (isThere) store.remove(entry, 'request', node);
+  if (exists) store.remove(entry, 'request', node);
   return { type: 'key', revision: state.commit(), view };
 }
 

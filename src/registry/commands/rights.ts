@@ -30,7 +30,7 @@ const MAX_USERS = 10_000;
 /** The maximum logins per user. It is needed because users can create logins without an admin. */
 const MAX_LOGINS = 100;
 /** The maximum logins in one `putUser` command: a password, a certificate and a token. */
-const MAX_WAYS = 3;
+const MAX_LOGIN_METHODS = 3;
 const MAX_QUOTAS = 1_000;
 /**
  * From level 4 on, all permissions together may take this many bytes, or this share of the memory
@@ -49,7 +49,7 @@ const MAX_SALT_BYTES = 64;
 const MAX_HASH_WORK = 2 ** 21;
 /** From this level on, a user name may contain a colon, like `system:master` in Kubernetes. */
 const COLONS_FIRST_LEVEL = 4;
-const ROOT_STAYS = 'the role "root" is built in, and never changes';
+const ROOT_IS_FIXED = 'the role "root" is built in, and never changes';
 
 /**
  * The permission records that a command replaces, and the id of the affected role, user or login.
@@ -112,7 +112,7 @@ function changeOf(context: ExecutionContext, command: RightsCommand): Change | R
     case 'putRole':
       return putRole(context, command);
     case 'putUser':
-      return putUserWithWays(context, command);
+      return putUserWithLogins(context, command);
     case 'putLogin':
       return putLogin(context, records, command.login);
     case 'dropRole':
@@ -136,7 +136,7 @@ function putRole(
 ): Change | RegistryError {
   const { records } = state.rights;
   const { roles } = records;
-  if (role.id === ROOT.id) return registryError('invalid-argument', ROOT_STAYS);
+  if (role.id === ROOT.id) return registryError('invalid-argument', ROOT_IS_FIXED);
   if (role.id !== 0 && !roles.has(role.id)) return unknown('role', role.id);
   const rejection =
     checkName('role', role.name) ??
@@ -167,21 +167,22 @@ function putUser(
   return { id, records: { users: new Map(users).set(id, { ...user, id }) } };
 }
 
-function putUserWithWays(
+function putUserWithLogins(
   context: ExecutionContext,
   command: CommandOf<'putUser'>,
 ): Change | RegistryError {
-  const { ways = [] } = command;
+  const { methods = [] } = command;
   const user =
-    checkCount(ways.length, MAX_WAYS, 'logins of a new user') ?? putUser(context, command);
+    checkCount(methods.length, MAX_LOGIN_METHODS, 'logins of a new user') ??
+    putUser(context, command);
   if ('code' in user) return user;
   const before = context.state.rights.records;
   let records = { ...user.records, lastId: Math.max(before.lastId, user.id) };
-  for (const way of ways) {
+  for (const method of methods) {
     const login = putLogin(
       context,
       { ...before, ...records },
-      { id: 0, user: user.id, endsAt: 0, way },
+      { id: 0, user: user.id, endsAt: 0, method },
     );
     if ('code' in login) return login;
     records = { ...records, ...login.records, lastId: login.id };
@@ -206,18 +207,18 @@ function putLogin(
   const login = withTerms(context, given);
   const { logins, users } = records;
   if (!users.has(login.user)) return unknown('user', login.user);
-  const { way } = login;
-  const fault = checkWay(way);
+  const { method } = login;
+  const fault = checkLoginMethod(method);
   if (fault !== undefined) return fault;
   if (login.id !== 0 && logins.get(login.id)?.user !== login.user) {
     return unknown(`login of user ${login.user}`, login.id);
   }
-  if (way.type === 'certificate') {
+  if (method.type === 'certificate') {
     const same = [...logins.values()].find(
-      (one) => one.way.type === 'certificate' && one.way.name === way.name,
+      (one) => one.method.type === 'certificate' && one.method.name === method.name,
     );
     if (same !== undefined && same.id !== login.id) {
-      const whose = `the name ${show(way.name)} in certificates`;
+      const whose = `the name ${show(method.name)} in certificates`;
       const user = show(users.get(same.user)!.name);
       return registryError('invalid-argument', `${whose} stands for user ${user} already`);
     }
@@ -253,16 +254,16 @@ function firstToEnd(logins: readonly Login[], added: Login): Login | undefined {
   return ending.toSorted((a, b) => a.endsAt - b.endsAt)[0];
 }
 
-function checkWay(way: LoginMethod): RegistryError | undefined {
-  if (way.type === 'certificate') return undefined;
-  if (way.stored.length !== HASH_BYTES || way.server.length !== HASH_BYTES) {
+function checkLoginMethod(method: LoginMethod): RegistryError | undefined {
+  if (method.type === 'certificate') return undefined;
+  if (method.stored.length !== HASH_BYTES || method.server.length !== HASH_BYTES) {
     return registryError(
       'invalid-argument',
-      `a ${way.type} is checked by hashes of ${HASH_BYTES} bytes`,
+      `a ${method.type} is checked by hashes of ${HASH_BYTES} bytes`,
     );
   }
-  if (way.type === 'token') return undefined;
-  const { salt, log2N, blockSize, parallelism } = way;
+  if (method.type === 'token') return undefined;
+  const { salt, log2N, blockSize, parallelism } = method;
   const work = 2 ** log2N * blockSize * parallelism;
   const isUsable = log2N > 0 && work > 0 && work <= MAX_HASH_WORK;
   if (isUsable && salt.length <= MAX_SALT_BYTES) return undefined;
@@ -273,7 +274,7 @@ function checkWay(way: LoginMethod): RegistryError | undefined {
 }
 
 function dropRole({ roles, users, guest }: RightsRecords, id: number): Change | RegistryError {
-  if (id === ROOT.id) return registryError('invalid-argument', ROOT_STAYS);
+  if (id === ROOT.id) return registryError('invalid-argument', ROOT_IS_FIXED);
   if (!roles.has(id)) return unknown('role', id);
   const left = new Map(roles);
   left.delete(id);

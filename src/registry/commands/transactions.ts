@@ -91,7 +91,7 @@ class Transaction {
     for (const step of steps) {
       if (step.type === 'plan') results.push({ type: 'txn', ...(yield* this.run(step)) });
       else if (step.type === 'range') results.push(yield* this.#range(step));
-      else if (step.type !== 'deleteEntries') results.push(this.#carryOut(step));
+      else if (step.type !== 'deleteEntries') results.push(this.#execute(step));
       else results.push(yield* this.#deleteAll(step.entries));
     }
     return { succeeded, results };
@@ -109,7 +109,7 @@ class Transaction {
     return { type: 'deleteRange', deleted };
   }
 
-  #carryOut(step: Exclude<Step, Plan | { type: 'deleteEntries' | 'range' }>): TxnOpResult {
+  #execute(step: Exclude<Step, Plan | { type: 'deleteEntries' | 'range' }>): TxnOpResult {
     const { store } = this.#context.state;
     switch (step.type) {
       case 'put':

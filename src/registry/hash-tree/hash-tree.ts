@@ -30,7 +30,7 @@ interface Limited {
  * The hash tree of one replica: sums of the hashes of all keys and sessions at one log position,
  * called the tree's point. It is not part of the replicated state, and is built only on request.
  *
- * `moveOn` sets the point, between two commands. History is then pinned at that revision, so that
+ * `advance` sets the point, between two commands. History is then pinned at that revision, so that
  * `step` can hash `entry.at(revision)` incrementally while commands continue. Keys that change
  * after the point are queued once for the next point. The first tree scans all keys, and later ones
  * rehash only the queued keys. Afterwards history is unpinned, unless the tree is locked: a locked
@@ -110,7 +110,7 @@ export class HashTree implements HistoryPin {
    * Sets the tree's point to the current state. Call it between two commands. It is fast, except
    * that a new tree copies the list of sessions.
    */
-  moveOn(): void {
+  advance(): void {
     if (this.#root === undefined || this.#notes.overflowed || this.#resetWanted) this.#begin();
     this.#notes.freeze();
     this.#index = this.#store.index;
@@ -219,7 +219,7 @@ export class HashTree implements HistoryPin {
    * Call it between commands. Returns false when no work is left.
    */
   step(budget: number): boolean {
-    if (this.#mayReset) this.moveOn();
+    if (this.#mayReset) this.advance();
     let left = budget;
     while (left > 0 && this.#scanAt !== undefined) left = this.#scan(this.#scanAt, left);
     while (left > 0 && this.#notes.anyDue) left -= this.#rehash(this.#notes.next()!);

@@ -1,5 +1,5 @@
 import type { MvccStore } from '../store/mvcc-store.ts';
-import { behindGroup, prefixOf, rangeOf, subPrefixOf } from './tree-path.ts';
+import { keyAfterGroup, prefixOf, rangeOf, subPrefixOf } from './tree-path.ts';
 import { bucketOf, isHashed, type TreeItem } from './tree-hash.ts';
 import { BucketSums, type TreeSum } from './tree-node.ts';
 import type { ByteString } from '../schema/basics.ts';
@@ -7,7 +7,7 @@ import type { ByteString } from '../schema/basics.ts';
 /** Keys visited between two checks of the budget. */
 const KEYS_PER_BATCH = 128;
 /** The budget cost of visiting a key, in bytes. */
-const LOOK_BYTES = 64;
+const VISIT_COST_BYTES = 64;
 /** The number of cached listings. Each holds a reference to every key of its sub-prefix. */
 const MAX_LISTINGS = 2;
 
@@ -54,7 +54,7 @@ export class TreeListing {
       const batch = this.#batches.next();
       if (batch.done === true) this.#done = true;
       else for (const item of batch.value) this.#take(item);
-      left -= KEYS_PER_BATCH * LOOK_BYTES;
+      left -= KEYS_PER_BATCH * VISIT_COST_BYTES;
     }
     return left;
   }
@@ -131,7 +131,7 @@ function* keysOf(
       if (end !== undefined && key >= end) return false;
       if (seen++ >= KEYS_PER_BATCH) next = key;
       else if (prefixOf(key) === prefix && subPrefixOf(key) === subPrefix) batch.push(entry);
-      else next = behindGroup(key, prefix);
+      else next = keyAfterGroup(key, prefix);
       return next === undefined;
     });
     yield batch;

@@ -45,7 +45,7 @@ export function rangeOf(prefix: ByteString, subPrefix: ByteString): KeyRange {
  * The key from which to continue when the scan of a sub-prefix meets `key`, which belongs to
  * another one. It skips all keys with the same prefix or sub-prefix, if they are adjacent.
  */
-export function behindGroup(key: ByteString, prefix: ByteString): ByteString | undefined {
+export function keyAfterGroup(key: ByteString, prefix: ByteString): ByteString | undefined {
   const own = prefixOf(key);
   if (own !== prefix) return rangeOf(own, '').end;
   const subPrefix = subPrefixOf(key);

@@ -37,7 +37,7 @@ const MACHINES_RESUME_SHARE = 0.8;
  * How often the leader checks for machine versions to activate. During an upgrade it takes a while
  * to learn all members' versions.
  */
-const LOOK_AGAIN_MS = 100;
+const RECHECK_MS = 100;
 
 /**
  * The leader's tasks beside applying commands. It ends sessions that were not kept alive. It also
@@ -78,7 +78,7 @@ export class RegistryLeaderSide {
    * proposed before any client command, so that a restarted cluster checks its first command
    * against the new limits, and a new cluster has its machines from the start.
    */
-  opening(cluster: ClusterView = this.#alone): readonly Uint8Array[] {
+  opening(cluster: ClusterView = this.#localView): readonly Uint8Array[] {
     const commands = [this.#limits(cluster), this.#memoryLimit(cluster), this.#machines(cluster)];
     return commands.filter((command) => command !== undefined);
   }
@@ -129,7 +129,7 @@ export class RegistryLeaderSide {
   }
 
   /** The cluster as this replica sees it without information from other nodes. */
-  get #alone(): ClusterView {
+  get #localView(): ClusterView {
     const { level, machines } = this.#state();
     return { isAgreed: true, level, machines: machines.versions.known };
   }
@@ -167,7 +167,7 @@ export class RegistryLeaderSide {
     return Math.min(store.expiry.nextAt, nextDatedAt);
   }
 
-  due(time: number, cluster: ClusterView = this.#alone): Uint8Array | undefined {
+  due(time: number, cluster: ClusterView = this.#localView): Uint8Array | undefined {
     return (
       this.#limitsDue(time, cluster) ??
       (this.#leading ? this.#memoryLimit(cluster) : undefined) ??
@@ -258,7 +258,7 @@ export class RegistryLeaderSide {
   #machinesDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#machinesDueAt) return undefined;
     const command = this.#machines(cluster) ?? this.machines.migration(time, cluster);
-    this.#machinesDueAt = time + (command === undefined ? LOOK_AGAIN_MS : PROPOSE_AGAIN_MS);
+    this.#machinesDueAt = time + (command === undefined ? RECHECK_MS : PROPOSE_AGAIN_MS);
     return command;
   }
 }

@@ -23,7 +23,7 @@ export const PROPOSE_AGAIN_MS = 1000;
 const NOTED_SHARE = 1 / 4;
 const NOTED_AFTER_MS = [1_000, 60_000] as const;
 /** At most this many sessions are ended by one command. */
-const MAX_EXPIRED_TOGETHER = 512;
+const MAX_EXPIRY_BATCH = 512;
 /** How many stale leases of closed sessions are tolerated, plus one for each open session. */
 const STALE_LEASES = 1024;
 
@@ -98,7 +98,7 @@ export class SessionLeases {
   opened(session: SessionId, ttlMs: number, time: number): void {
     // A retried command returns the session again, which has its lease already.
     if (!this.#leading || this.#leases.has(session)) return;
-    if (this.#queue.size > 2 * this.#state().store.sessions.size + STALE_LEASES) this.#tidy();
+    if (this.#queue.size > 2 * this.#state().store.sessions.size + STALE_LEASES) this.#dropClosed();
     const deadline = time + ttlMs;
     const lease: Lease = { session, ttlMs, deadline, queuedAt: deadline, expiring: false };
     this.#leases.set(session, lease);
@@ -106,7 +106,7 @@ export class SessionLeases {
   }
 
   /** Removes the leases of sessions that were closed before their deadline. */
-  #tidy(): void {
+  #dropClosed(): void {
     const { sessions } = this.#state().store;
     const stale = [...this.#leases.keys()].filter((id) => sessions.get(id) === undefined);
     for (const id of stale) this.#leases.delete(id);
@@ -185,7 +185,7 @@ export class SessionLeases {
   #overdue(time: number): SessionId[] {
     const { sessions } = this.#state().store;
     const overdue: SessionId[] = [];
-    while (overdue.length < MAX_EXPIRED_TOGETHER) {
+    while (overdue.length < MAX_EXPIRY_BATCH) {
       const lease = this.#queue.first;
       if (lease === undefined || lease.queuedAt > time) break;
       this.#queue.pop();

@@ -16,7 +16,7 @@ export const MAX_PAGE_BYTES: number = MIB;
 /** The most bytes that a reserved key adds to the client's key: a kind, a name and numbers. */
 const AROUND_KEY_BYTES = MAX_NAME_BYTES + 25;
 
-type IsThere = (key: ByteString) => boolean;
+type KeyExists = (key: ByteString) => boolean;
 
 /** For queries and watches. Returns an error if a bound of the range is too long for a key. */
 export function checkBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
@@ -59,18 +59,18 @@ function isShort({ limits: { maxKeyBytes } }: RegistryState, { start, end }: Key
 function checkLongRange(
   { limits: { maxKeyBytes } }: RegistryState,
   { start, end }: KeyRange,
-  isThere: IsThere,
+  exists: KeyExists,
 ): RegistryError | undefined {
   const bounds = end === undefined ? [start] : [start, end];
-  const beyond = bounds.find((bound) => isBeyond(bound, maxKeyBytes, isThere));
+  const beyond = bounds.find((bound) => isBeyond(bound, maxKeyBytes, exists));
   return beyond === undefined ? undefined : tooLong('key or bound', beyond, maxKeyBytes);
 }
 
-function isBeyond(bound: ByteString, maxKeyBytes: number, isThere: IsThere): boolean {
+function isBeyond(bound: ByteString, maxKeyBytes: number, exists: KeyExists): boolean {
   // A bound that excludes or includes a single key is the key with a zero byte after it.
   const key = bound.endsWith('\0') ? bound.slice(0, -1) : bound;
   const own = isReserved(key) ? key.length - AROUND_KEY_BYTES : lengthWithoutPlace(key);
-  return own > maxKeyBytes && !isThere(key);
+  return own > maxKeyBytes && !exists(key);
 }
 
 /**

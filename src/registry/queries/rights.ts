@@ -26,7 +26,7 @@ export function shownRights(
   const time = clock.present(now);
   const ends = new Map(loginEnds.sorted.map((end) => [end.id, Math.max(1, end.time)]));
   const logins = Array.from(shown.logins, ([id, one]) => {
-    return [id, { ...one, endsAt: ends.get(id) ?? 0, way: withoutSecrets(one.way) }] as const;
+    return [id, { ...one, endsAt: ends.get(id) ?? 0, method: withoutSecrets(one.method) }] as const;
   });
   const records = { ...shown, secret: NO_BYTES, logins: new Map(logins) };
   const taken = Array.from(records.quotas.keys(), (prefix) => {
@@ -52,8 +52,10 @@ function ownPart(rights: RegistryState['rights'], asking: number, user: number):
   };
 }
 
-function withoutSecrets(way: LoginMethod): LoginMethod {
-  if (way.type === 'certificate') return way;
+function withoutSecrets(method: LoginMethod): LoginMethod {
+  if (method.type === 'certificate') return method;
   const verifier = { stored: NO_BYTES, server: NO_BYTES };
-  return way.type === 'token' ? { ...way, ...verifier } : { ...way, ...verifier, salt: NO_BYTES };
+  return method.type === 'token'
+    ? { ...method, ...verifier }
+    : { ...method, ...verifier, salt: NO_BYTES };
 }

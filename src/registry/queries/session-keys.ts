@@ -27,7 +27,7 @@ export function sessionWithKeys(
       id === 0 ? {} : { session: id },
     );
   }
-  const { names, more } = namesBehind(state, session, after);
+  const { names, more } = namesAfter(state, session, after);
   const page = new Page<ByteString>(limit);
   for (const name of names) if (!page.add(name, NAME_BYTES + name.length)) break;
   return {
@@ -44,7 +44,7 @@ export function sessionWithKeys(
  * The first names after `after`, in order. A session may own very many keys, which are unordered,
  * so the list is repeatedly sorted and trimmed to what a response can hold.
  */
-function namesBehind(
+function namesAfter(
   { store }: RegistryState,
   { keys }: Session,
   after: ByteString,

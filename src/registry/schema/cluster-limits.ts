@@ -8,7 +8,7 @@ import {
   POSITIVE_INTEGER,
   type NumberSetting,
 } from '../../base/index.ts';
-import { LONGEST_KEY_BYTES } from './reserved-keys.ts';
+import { MAX_KEY_BYTES } from './reserved-keys.ts';
 
 /**
  * Limits that `apply` enforces. They are part of the replicated state: log entries set them, and
@@ -138,7 +138,7 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
 
 /** The order is a stored format: logs and snapshots name a limit by its index. Add at the end. */
 export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterLimit>> = {
-  maxKeyBytes: limit({ level: 1, initial: KIB, default: 4 * KIB, max: LONGEST_KEY_BYTES }),
+  maxKeyBytes: limit({ level: 1, initial: KIB, default: 4 * KIB, max: MAX_KEY_BYTES }),
   maxValueBytes: limit({ level: 1, initial: MIB, default: 1.5 * MIB }),
   maxLabelBytes: limit({ level: 1, initial: 4 * KIB }),
   maxSessions: limit({ level: 1, initial: 100_000 }),

@@ -39,7 +39,7 @@ export const NUMBER_DIGITS = 16;
 export const KIND_LENGTH = 2;
 const KEY_LENGTH_BYTES = 2;
 /** The longest key whose length fits in the two-byte `len` field of an edge's key. */
-export const LONGEST_KEY_BYTES = 0xffff;
+export const MAX_KEY_BYTES = 0xffff;
 /** The longest name of a table or map. */
 export const MAX_NAME_BYTES = 255;
 const RESERVED = '\0';

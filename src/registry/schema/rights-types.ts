@@ -88,7 +88,7 @@ export interface Login {
   readonly user: number;
   /** The cluster time in ms at which the login expires; 0 for never. */
   readonly endsAt: number;
-  readonly way: LoginMethod;
+  readonly method: LoginMethod;
   /** The expiry date in ms since 1970. Like `parent`, it is set by `apply` from level 4 on. */
   readonly endDate?: number;
   /** The id of the token that created this one, and whose end also ends it. */
@@ -131,8 +131,8 @@ export type RightsCommand = { readonly at: Revision } & (
   | { readonly type: 'putRole'; readonly role: Role }
   /** Also revokes the role from all users and from the guest. */
   | { readonly type: 'dropRole'; readonly id: number }
-  /** `ways` are credentials that become the user's logins, without expiry. They need level 4. */
-  | { readonly type: 'putUser'; readonly user: User; readonly ways?: readonly LoginMethod[] }
+  /** `methods` are credentials that become the user's logins, without expiry. They need level 4. */
+  | { readonly type: 'putUser'; readonly user: User; readonly methods?: readonly LoginMethod[] }
   /** Also ends the user's logins. */
   | { readonly type: 'dropUser'; readonly id: number }
   /** Always creates a new login. If the id names an existing login, that one ends. */

@@ -5,7 +5,7 @@ import { changeRights } from '../commands/rights.ts';
 import { openLease } from '../commands/sessions.ts';
 import { NO_SESSION, type LeaseId, type Revision, type SessionId } from '../schema/basics.ts';
 import { defaultLimits, type RegistryLimits } from '../schema/cluster-limits.ts';
-import { LONGEST_KEY_BYTES } from '../schema/reserved-keys.ts';
+import { MAX_KEY_BYTES } from '../schema/reserved-keys.ts';
 import type { RightsCommand } from '../schema/rights-types.ts';
 import type { ImportedState } from '../schema/snapshot-types.ts';
 import type { RegistryResult } from '../schema/types.ts';
@@ -48,7 +48,7 @@ export function importedState(data: ImportedState): { state: RegistryState; inde
 function limitsFor({ keys, leases }: ImportedState): RegistryLimits {
   let { maxKeyBytes, maxValueBytes } = defaultLimits;
   for (const { key, value } of keys) {
-    maxKeyBytes = Math.min(Math.max(maxKeyBytes, key.length), LONGEST_KEY_BYTES);
+    maxKeyBytes = Math.min(Math.max(maxKeyBytes, key.length), MAX_KEY_BYTES);
     maxValueBytes = Math.max(maxValueBytes, value.length);
   }
   // Allow twice the imported leases: clients open new ones before those have expired.
@@ -76,8 +76,8 @@ function importRights(
     const own = names.flatMap((role) => roleIds.get(role) ?? []);
     const user = { id: 0, name, roles: own, maxSessions: 0, writesPerSecond: 0 };
     const id = change(what, { type: 'putUser', at, user });
-    for (const way of logins) {
-      change(what, { type: 'putLogin', at, login: { id: 0, user: id, endsAt: 0, way } });
+    for (const method of logins) {
+      change(what, { type: 'putLogin', at, login: { id: 0, user: id, endsAt: 0, method } });
     }
   }
   if (closedWith === undefined) return;

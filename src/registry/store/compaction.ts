@@ -72,7 +72,7 @@ export class Compaction {
   /** The changes of revision `#taken`, while its cleanup is unfinished. */
   #cleaning: Changes | undefined;
   /** The number of changes in `#cleaning` that are already cleaned up. */
-  #cleanedOfIt = 0;
+  #cleanedCount = 0;
   /** The backlog of changes to clean up in addition to `EVENTS_PER_STEP`. */
   #owed = 0;
 
@@ -188,10 +188,10 @@ export class Compaction {
     while (budget > 0 && (this.#cleaning !== undefined || this.#taken < target)) {
       const changes = this.#cleaning ?? this.#takeNext();
       const count = changeCount(changes);
-      const stop = Math.min(count, this.#cleanedOfIt + budget);
-      budget -= stop - this.#cleanedOfIt;
-      for (; this.#cleanedOfIt < stop; this.#cleanedOfIt++) {
-        this.#cleanVersion(changeAt(changes, this.#cleanedOfIt));
+      const stop = Math.min(count, this.#cleanedCount + budget);
+      budget -= stop - this.#cleanedCount;
+      for (; this.#cleanedCount < stop; this.#cleanedCount++) {
+        this.#cleanVersion(changeAt(changes, this.#cleanedCount));
       }
       if (stop === count) this.#cleaning = undefined;
     }
@@ -206,7 +206,7 @@ export class Compaction {
    */
   #takeNext(): Changes {
     this.#cleaning = this.#store.history.takeFirst();
-    this.#cleanedOfIt = 0;
+    this.#cleanedCount = 0;
     this.#taken++;
     return this.#cleaning;
   }

@@ -7,7 +7,7 @@ import type { KeyEntry } from './key-version.ts';
  * and leaves no stale item.
  */
 export class ExpiryQueue {
-  readonly #heap = new Heap(goesBefore, noteIndex);
+  readonly #heap = new Heap(isBefore, noteIndex);
 
   get size(): number {
     return this.#heap.size;
@@ -50,7 +50,7 @@ function noteIndex(entry: KeyEntry, index: number): void {
   entry.expirySlot = index;
 }
 
-function goesBefore(a: KeyEntry, b: KeyEntry): boolean {
+function isBefore(a: KeyEntry, b: KeyEntry): boolean {
   const difference = a.latest.expiresAt! - b.latest.expiresAt!;
   return difference === 0 ? a.key < b.key : difference < 0;
 }

@@ -12,7 +12,7 @@ const BUCKET = 1 << BUCKET_BITS;
  * During a restore, keys are buffered until their shard has this many, or until it is searched.
  * Adding them in one batch takes half the time, since the shard then stays in the CPU cache.
  */
-const LOADED_TOGETHER = 1024;
+const LOAD_BATCH_SIZE = 1024;
 
 type Item = KeyEntry | PackedKey;
 type Packed = Pick<PackedKeys, 'keyAt' | 'unpack'>;
@@ -51,7 +51,7 @@ export class KeyTable {
     return this.#shardOf(hash).find(hash, key);
   }
 
-  /** Like `add`, for bulk loading; see `LOADED_TOGETHER`. */
+  /** Like `add`, for bulk loading; see `LOAD_BATCH_SIZE`. */
   load(key: ByteString, item: PackedKey): void {
     const hash = hashOf(key);
     this.#shardOf(hash).load(hash, item);
@@ -89,7 +89,7 @@ class Shard {
   load(hash: number, item: PackedKey): void {
     this.#loaded.push(item);
     this.#loadedHashes.push(hash);
-    if (this.#loaded.length === LOADED_TOGETHER) this.#addLoaded();
+    if (this.#loaded.length === LOAD_BATCH_SIZE) this.#addLoaded();
   }
 
   #addLoaded(): void {

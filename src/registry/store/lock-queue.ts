@@ -62,7 +62,7 @@ export class LockQueue {
 
   /** Whether a new request with these terms would be granted at once. */
   admits(terms: LockTerms): boolean {
-    return this.waiting.size === 0 && this.#goesWithHolders(terms);
+    return this.waiting.size === 0 && this.#isCompatibleWithHolders(terms);
   }
 
   /** Appends an entry to the queue, and returns whether it gets the lock at once. */
@@ -96,7 +96,7 @@ export class LockQueue {
     for (const place of places) this.join(place);
   }
 
-  #goesWithHolders(terms: LockTerms): boolean {
+  #isCompatibleWithHolders(terms: LockTerms): boolean {
     if (this.granted.size === 0) return true;
     if (terms.mode === 'shared') return this.first?.terms.mode === 'shared';
     return terms.mode === 'semaphore' && this.permits + terms.permits <= terms.limit;
@@ -110,7 +110,7 @@ export class LockQueue {
   /** Grants the lock to waiters in order, up to the first that must keep waiting. */
   #grantMore(decided: (place: QueuePlace) => void): void {
     for (const place of this.waiting.values()) {
-      if (!this.#goesWithHolders(place.terms)) return;
+      if (!this.#isCompatibleWithHolders(place.terms)) return;
       this.waiting.delete(place.session);
       this.#grant(place);
       decided(place);

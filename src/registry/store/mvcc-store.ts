@@ -335,7 +335,7 @@ export class MvccStore {
     const wasLive = before !== undefined;
     if (wasLive === version.deleted) {
       if (known !== undefined) this.#index.recount(entry.key, wasLive ? -1 : 1);
-      this.#cameOrWent(entry, wasLive);
+      this.#createdOrDeleted(entry, wasLive);
     }
     const owner = before === undefined ? 0 : before.session;
     if (owner !== version.session) this.#changeOwner(entry, owner as SessionId, version.session);
@@ -361,18 +361,18 @@ export class MvccStore {
     return entry;
   }
 
-  #cameOrWent(entry: KeyEntry, went: boolean): void {
-    this.#liveKeys += went ? -1 : 1;
-    this.memory.live.entry(went ? -1 : 1);
+  #createdOrDeleted(entry: KeyEntry, isDeleted: boolean): void {
+    this.#liveKeys += isDeleted ? -1 : 1;
+    this.memory.live.entry(isDeleted ? -1 : 1);
     if (this.locks.isPlace(entry.latest)) {
-      this.memory.live.place(went ? -1 : 1);
-      if (went) this.locks.left(entry);
+      this.memory.live.place(isDeleted ? -1 : 1);
+      if (isDeleted) this.locks.left(entry);
       else this.locks.joined(entry);
     } else if (isReserved(entry.key)) {
-      this.maps.changed(entry.key, went ? -1 : 1);
-      this.tables.changed(entry.key, went ? -1 : 1);
-      this.timers.changed(entry.key, went ? -1 : 1);
-      this.deadLetters.changed(entry.key, went ? -1 : 1);
+      this.maps.changed(entry.key, isDeleted ? -1 : 1);
+      this.tables.changed(entry.key, isDeleted ? -1 : 1);
+      this.timers.changed(entry.key, isDeleted ? -1 : 1);
+      this.deadLetters.changed(entry.key, isDeleted ? -1 : 1);
     }
   }
 

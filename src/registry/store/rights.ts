@@ -216,7 +216,7 @@ export class Rights {
 function certificatesOf(logins: Iterable<Login>): NameIndex<Login> {
   const found = new Map<ByteString, Login>();
   for (const login of logins) {
-    if (login.way.type === 'certificate') found.set(login.way.name, login);
+    if (login.method.type === 'certificate') found.set(login.method.name, login);
   }
   return new NameIndex(found);
 }

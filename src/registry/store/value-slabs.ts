@@ -53,11 +53,11 @@ export class ValueSlabs {
    * Copies a value into a slab or page. Call `added` with its version before storing another value.
    */
   store(value: Uint8Array): StoredValue {
-    if (!fitsSlab(value)) return this.#storeApart(value);
+    if (!fitsSlab(value)) return this.#storeSeparately(value);
     if (this.#recent.used + value.length > this.#recent.bytes.length) {
       const full = this.#recent;
       this.#recent = this.#emptySlab();
-      this.#tidy(full);
+      this.#evacuateIfSparse(full);
     }
     this.#recent.inHistory++;
     return copyInto(this.#recent, value);
@@ -72,7 +72,7 @@ export class ValueSlabs {
       version.stored = this.#storeOld(value);
       this.#old.settled.push(version);
     } else {
-      version.stored = this.#storeApart(value);
+      version.stored = this.#storeSeparately(value);
     }
   }
 
@@ -90,7 +90,7 @@ export class ValueSlabs {
     if (slab === undefined || slab instanceof Page) return;
     slab.inHistory--;
     if (version.isLatest) slab.settled.push(version);
-    this.#tidy(slab);
+    this.#evacuateIfSparse(slab);
   }
 
   /** Frees a version's value. Call it once, when no read can need the version any more. */
@@ -100,11 +100,11 @@ export class ValueSlabs {
     if (slab instanceof Page) return this.#pages.drop(version, slab);
     if (version.isKept) version.stored = storeValue(version.value);
     slab.wanted -= version.valueLength;
-    this.#tidy(slab);
+    this.#evacuateIfSparse(slab);
   }
 
   /** Empties a slab if none of its changes is in history and little of it is needed. */
-  #tidy(slab: Slab): void {
+  #evacuateIfSparse(slab: Slab): void {
     const isFilling = slab === this.#recent || slab === this.#old || slab === this.#packing;
     if (isFilling || slab.inHistory > 0 || slab.wanted >= slab.minWanted) return;
     slab.unpack?.();
@@ -135,21 +135,22 @@ export class ValueSlabs {
     this.#packing = this.#emptySlab();
     // `PackedKeys` raises this by half of each value's length.
     this.#packing.minWanted = 0;
-    this.#tidy(full);
+    this.#evacuateIfSparse(full);
     return this.#packing;
   }
 
-  #storeApart(value: Uint8Array): StoredValue {
+  #storeSeparately(value: Uint8Array): StoredValue {
     const { length } = value;
     return length > 0 && length <= MAX_PAGE_VALUE ? this.#pages.store(value) : storeValue(value);
   }
 
   #storeOld(value: Uint8Array): SlabValue {
-    // A loop, because the values that `#tidy` moves out of the full slab may fill the next one.
+    // A loop, because the values that `#evacuateIfSparse` moves out of the full slab may fill the
+    // next one.
     while (this.#old.used + value.length > this.#old.bytes.length) {
       const full = this.#old;
       this.#old = this.#emptySlab();
-      this.#tidy(full);
+      this.#evacuateIfSparse(full);
     }
     return copyInto(this.#old, value);
   }

@@ -16,7 +16,7 @@ const MODE = 0o600;
 /** The most characters to buffer while the disk is slow. Further lines are dropped. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
 /** How often the node checks whether the file was renamed or deleted, for example by logrotate. */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 const LINE_END = 10;
 const NOTHING = Buffer.alloc(0);
 
@@ -41,7 +41,7 @@ export class AuditFile {
   readonly #path: string;
   readonly #environment: FileEnvironment;
   #file: OpenFile;
-  #lookedAt: number;
+  #checkedAt: number;
   /** Lines that are not written yet, each with its line end. */
   #waiting = '';
   #waitingLines = 0;
@@ -55,7 +55,7 @@ export class AuditFile {
     this.#path = path;
     this.#environment = environment;
     this.#file = file;
-    this.#lookedAt = environment.now();
+    this.#checkedAt = environment.now();
   }
 
   /**
@@ -77,7 +77,7 @@ export class AuditFile {
   /** Buffers the line. All lines of one event loop iteration are written together. */
   append(line: string): void {
     if (this.#waiting.length + line.length > MAX_WAITING_CHARS) {
-      this.#leaveOut(1, 'the disk is too slow');
+      this.#dropLines(1, 'the disk is too slow');
       return;
     }
     this.#waiting += `${line}\n`;
@@ -112,7 +112,7 @@ export class AuditFile {
     try {
       await this.#follow();
     } catch (error) {
-      this.#leaveOut(lines, messageOf(error));
+      this.#dropLines(lines, messageOf(error));
       return;
     }
     const hasRest = this.#rest.length > 0;
@@ -125,13 +125,13 @@ export class AuditFile {
       }
       this.#rest = NOTHING;
       this.#written.add(lines + (hasRest ? 1 : 0));
-      if (this.#missing > 0) this.#worksAgain();
+      if (this.#missing > 0) this.#recovered();
     } catch (error) {
       const isInLine = done === 0 ? hasRest : bytes[done - 1] !== LINE_END;
       const next = isInLine ? bytes.indexOf(LINE_END, done) + 1 : done;
       this.#rest = bytes.subarray(done, next);
       this.#written.add(linesIn(bytes.subarray(0, done)));
-      this.#leaveOut(linesIn(bytes.subarray(next)), messageOf(error));
+      this.#dropLines(linesIn(bytes.subarray(next)), messageOf(error));
     }
   }
 
@@ -139,18 +139,18 @@ export class AuditFile {
   async #follow(): Promise<void> {
     const now = this.#environment.now();
     const { device, inode, handle } = this.#file;
-    if (inode === undefined || now - this.#lookedAt < LOOK_MS) return;
+    if (inode === undefined || now - this.#checkedAt < CHECK_INTERVAL_MS) return;
     const present = await stat(this.#path).catch(() => undefined);
     if (present?.ino !== inode || present.dev !== device) {
       this.#file = await openFile(this.#path);
       await handle.close().catch(() => undefined);
-      if (this.#rest.length > 0) this.#leaveOut(1, 'the file was replaced');
+      if (this.#rest.length > 0) this.#dropLines(1, 'the file was replaced');
       this.#rest = NOTHING;
     }
-    this.#lookedAt = now;
+    this.#checkedAt = now;
   }
 
-  #leaveOut(lines: number, why: string): void {
+  #dropLines(lines: number, why: string): void {
     if (this.#missing === 0 && lines > 0) {
       const what = `cannot write to the audit file ${this.#path}`;
       this.#environment.log('error', `${what}: ${why}. Lines are left out until it works again`);
@@ -159,7 +159,7 @@ export class AuditFile {
     this.#leftOut.add(lines);
   }
 
-  #worksAgain(): void {
+  #recovered(): void {
     const missing = this.#missing;
     this.#missing = 0;
     const what = `the audit file ${this.#path} is written again`;

@@ -85,8 +85,8 @@ export class AuditLog implements LoginAudit {
   /**
    * Logs a failed login, subject to the rate limit. The caller has redacted secrets from `name`.
    */
-  loginFailed({ way, name }: LoginAttempt, result: string, client: LoginClient): void {
-    const tried = `,"way":"${way}"${name === '' ? '' : `,"name":${textJson(name)}`}`;
+  loginFailed({ method, name }: LoginAttempt, result: string, client: LoginClient): void {
+    const tried = `,"way":"${method}"${name === '' ? '' : `,"name":${textJson(name)}`}`;
     const who = { program: undefined, ...client };
     if (this.#withinBudget(who)) this.#append(who, 'login', tried, `,"result":${textJson(result)}`);
   }

@@ -31,9 +31,9 @@ export function matchCertificate(
   const matches = [...names.filter(isCommon), ...names].flatMap((name) => {
     const bytes = utf8ToByteString(name);
     const login = rights.certificateLogin(bytes);
-    if (login?.way.type !== 'certificate') return [];
+    if (login?.method.type !== 'certificate') return [];
     const isAlternative = !isCommon(name) && !names.includes(COMMON_NAME_PREFIX + name);
-    return [{ match: { login, isAlternative }, isExact: login.way.name === bytes }];
+    return [{ match: { login, isAlternative }, isExact: login.method.name === bytes }];
   });
   // Prefer a byte-exact match: another Unicode form of the name may belong to another user.
   return (matches.find(({ isExact }) => isExact) ?? matches[0])?.match;

@@ -145,9 +145,9 @@ export class ClientLogin {
     return { type: 'accepted', proof: NO_PROOF };
   }
 
-  #find({ way, name }: Begin): Login | undefined {
+  #find({ method, name }: Begin): Login | undefined {
     const { rights } = this.#logins.registry;
-    if (way === 'password') return passwordOf(rights, name);
+    if (method === 'password') return passwordOf(rights, name);
     return name === String(NODE) ? this.#loginOfNodes() : tokenOf(this.#logins, name);
   }
 
@@ -160,7 +160,7 @@ export class ClientLogin {
     if (keys === undefined || (this.#logins.haveCertificates && !this.#hasCertificate)) {
       return undefined;
     }
-    return { id: NODE, user: NODE, endsAt: 0, way: { type: 'token', ...verifierOf(keys) } };
+    return { id: NODE, user: NODE, endsAt: 0, method: { type: 'token', ...verifierOf(keys) } };
   }
 
   #begin(begin: Begin): LoginResponse {
@@ -170,9 +170,11 @@ export class ClientLogin {
     const { name, nonce: clientNonce } = begin;
     const terms = { clusterId: this.#logins.clusterId, name, clientNonce, nodeNonce: nonce };
     this.#challenge = { begin, terms, login };
-    if (begin.way === 'token') return { type: 'challenge', nonce, hash: undefined };
+    if (begin.method === 'token') return { type: 'challenge', nonce, hash: undefined };
     const hash =
-      login?.way.type === 'password' ? login.way : unknownUserHash(rights.records.secret, name);
+      login?.method.type === 'password'
+        ? login.method
+        : unknownUserHash(rights.records.secret, name);
     return { type: 'challenge', nonce, hash };
   }
 
@@ -204,12 +206,12 @@ export class ClientLogin {
   }
 
   #accept(proof: Uint8Array, { login, terms }: Challenge): LoginResponse | undefined {
-    if (login === undefined || login.way.type === 'certificate') return undefined;
-    if (!isProof(proof, login.way, terms)) return undefined;
+    if (login === undefined || login.method.type === 'certificate') return undefined;
+    if (!isProof(proof, login.method, terms)) return undefined;
     if (this.#logins.userOf(login.id) === undefined) return undefined;
     this.#proven = login.id;
     this.#authorizedBy = undefined;
-    return { type: 'accepted', proof: proveNode(login.way, terms) };
+    return { type: 'accepted', proof: proveNode(login.method, terms) };
   }
 }
 
@@ -219,12 +221,12 @@ export class ClientLogin {
  */
 export function passwordOf(rights: Rights, name: string): Login | undefined {
   const logins = rights.loginsOf(utf8ToByteString(name));
-  return logins.findLast(({ way }) => way.type === 'password');
+  return logins.findLast(({ method }) => method.type === 'password');
 }
 
 export function tokenOf(logins: Logins, id: string): Login | undefined {
   const login = logins.registry.rights.records.logins.get(logins.effective(Number(id)));
-  return login?.way.type === 'token' ? login : undefined;
+  return login?.method.type === 'token' ? login : undefined;
 }
 
 /**
@@ -233,7 +235,7 @@ export function tokenOf(logins: Logins, id: string): Login | undefined {
  */
 export function isExpiredToken(
   logins: Logins,
-  { way, name }: Pick<Begin, 'way' | 'name'>,
+  { method, name }: Pick<Begin, 'method' | 'name'>,
 ): boolean {
-  return way === 'token' && logins.hasExpired(Number(name));
+  return method === 'token' && logins.hasExpired(Number(name));
 }

@@ -2,7 +2,7 @@
 import { HoldfastError, oneLine } from '../../base/index.ts';
 
 export interface LoginAttempt {
-  readonly way: 'password' | 'token' | 'certificate';
+  readonly method: 'password' | 'token' | 'certificate';
   /** The user's name, the token's id or the certificate's name, as claimed; '' if unreadable. */
   readonly name: string;
 }
@@ -19,8 +19,8 @@ export interface LoginAudit {
 }
 
 /** The name with secrets redacted. Users often pass `USER:PASSWORD` or a whole token by mistake. */
-export function shownName({ way, name }: LoginAttempt): string {
-  if (way === 'token') return /^\d{0,16}$/.test(name) ? name : '...';
+export function shownName({ method, name }: LoginAttempt): string {
+  if (method === 'token') return /^\d{0,16}$/.test(name) ? name : '...';
   return oneLine(name.replace(/(:|h[fp]1\.\d+\.).*/s, '$1...'));
 }
 
@@ -31,7 +31,7 @@ export function shownName({ way, name }: LoginAttempt): string {
 export function rejectionOf(attempt: LoginAttempt): HoldfastError {
   const shown = shownName(attempt);
   const text =
-    attempt.way === 'token'
+    attempt.method === 'token'
       ? `token ${shown} is unknown, or has ended: make a new one`
       : `there is no user '${shown}' with this password: check both, ` +
         `or have an admin set a new password (\`holdfast user password ${shown}\`)`;

@@ -5,7 +5,7 @@ import type { Logins } from './logins.ts';
  * The longest wait before the date is read again, since timers do not follow changes of the system
  * clock.
  */
-const LONGEST_WAIT_MS = 1_000;
+const MAX_WAIT_MS = 1_000;
 
 /**
  * Reports when a login expires, so that its open watches and backups end at that time. The leader
@@ -50,7 +50,7 @@ export class LoginExpiry {
   #schedule(): void {
     this.#cancelTimer?.();
     if (this.#isStopped || this.#nextDate === Infinity) return;
-    const waitMs = Math.max(0, Math.min(this.#nextDate - this.#logins.date, LONGEST_WAIT_MS));
+    const waitMs = Math.max(0, Math.min(this.#nextDate - this.#logins.date, MAX_WAIT_MS));
     this.#cancelTimer = this.#environment.setTimer(waitMs, () => {
       this.check();
       this.#schedule();

@@ -150,9 +150,9 @@ export class Logins {
    * 0.3 gave such a login to each user added through etcd's API, but etcd matches only the common
    * name.
    */
-  #warnOfAlternative({ id, user, way }: Login): void {
+  #warnOfAlternative({ id, user, method }: Login): void {
     const name = this.registry.rights.records.users.get(user)?.name;
-    if (way.type !== 'certificate' || way.name !== name || this.#warned.has(id)) return;
+    if (method.type !== 'certificate' || method.name !== name || this.#warned.has(id)) return;
     this.#warned.add(id);
     const shown = oneLine(byteStringToUtf8(name));
     const add = `holdfast user certificate ${shown} ${COMMON_NAME_PREFIX}${shown}`;
@@ -179,7 +179,11 @@ export class Logins {
 
   /** Writes a failed login to the audit log. */
   audit(attempt: LoginAttempt, { code }: HoldfastError, client: LoginClient): void {
-    this.#options.audit?.loginFailed({ way: attempt.way, name: shownName(attempt) }, code, client);
+    this.#options.audit?.loginFailed(
+      { method: attempt.method, name: shownName(attempt) },
+      code,
+      client,
+    );
   }
 
   /** Calls `send` at once, or after a delay if this IP address is throttled. */

@@ -50,8 +50,8 @@ function toggleMask(
   token: number,
   secret: Uint8Array,
 ): Buffer | undefined {
-  const way = records.logins.get(login)?.way;
-  if (way?.type !== 'password') return undefined;
-  const mask = createHmac('sha256', way.server).update(`cookie ${token}`).digest();
+  const method = records.logins.get(login)?.method;
+  if (method?.type !== 'password') return undefined;
+  const mask = createHmac('sha256', method.server).update(`cookie ${token}`).digest();
   return Buffer.from(secret.map((byte, i) => byte ^ mask[i]!));
 }

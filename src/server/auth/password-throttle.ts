@@ -1,7 +1,7 @@
 /** Throttles password guessing. */
 
 /** Throttling starts at this many failed proofs from one address within a second. */
-const MOST = 5;
+const MAX_FAILURES = 5;
 const WITHIN_MS = 1_000;
 /** The delay of each response to a throttled address. */
 const DELAY_MS = 1_000;
@@ -15,12 +15,12 @@ export class PasswordThrottle {
   /** The delay of a response to this address. */
   delayMs(address: string, now: number): number {
     const [first, ...others] = this.#times.get(address) ?? [];
-    const isFull = first !== undefined && others.length === MOST - 1;
+    const isFull = first !== undefined && others.length === MAX_FAILURES - 1;
     return isFull && now - first < WITHIN_MS ? DELAY_MS : 0;
   }
 
   add(address: string, now: number): void {
-    const times = [...(this.#times.get(address) ?? []), now].slice(-MOST);
+    const times = [...(this.#times.get(address) ?? []), now].slice(-MAX_FAILURES);
     this.#times.delete(address);
     this.#times.set(address, times);
     for (const [other, past] of this.#times) {

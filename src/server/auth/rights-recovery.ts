@@ -86,10 +86,10 @@ export class RightsRecovery {
   /** Calls `done` once the property is true, or with the error that prevents it. */
   when(property: 'canAuthorize' | 'isComplete', done: Done): void {
     if (this[property]) return done(undefined);
-    const goOn = (): void => (this[property] ? done(undefined) : this.#awaitLeader(done));
-    if (this.isBlank || this.#lastChanges !== NOT_READ) return goOn();
+    const proceed = (): void => (this[property] ? done(undefined) : this.#awaitLeader(done));
+    if (this.isBlank || this.#lastChanges !== NOT_READ) return proceed();
     this.#reading ??= this.#readLog();
-    void this.#reading.then(goOn);
+    void this.#reading.then(proceed);
   }
 
   async #readLog(): Promise<void> {

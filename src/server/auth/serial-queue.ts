@@ -2,17 +2,17 @@ import { HoldfastError } from '../../base/index.ts';
 
 /** Runs one task at a time, with a bounded queue. Further tasks are rejected. */
 export class SerialQueue {
-  readonly #mostWaiting: number;
+  readonly #maxWaiting: number;
   #last: Promise<unknown> = Promise.resolve();
   #open = 0;
 
-  constructor(mostWaiting: number) {
-    this.#mostWaiting = mostWaiting;
+  constructor(maxWaiting: number) {
+    this.#maxWaiting = maxWaiting;
   }
 
   /** Rejects with `overloaded` if the queue is full. */
   async take<T>(work: () => Promise<T>): Promise<T> {
-    if (this.#open > this.#mostWaiting) {
+    if (this.#open > this.#maxWaiting) {
       const text = 'too many passwords are being checked at this node: try again in a second';
       throw new HoldfastError('overloaded', text);
     }

@@ -35,9 +35,9 @@ import { SerialQueue } from './serial-queue.ts';
  * The most password checks that may be queued. Each check occupies a thread of the pool that also
  * writes the log.
  */
-const MOST_WAITING = 8;
-/** The lifetime of an auth token ("pass"); see `auth-tokens.ts`. */
-const PASS_MS = 24 * 3600_000;
+const MAX_WAITING = 8;
+/** The lifetime of an auth token; see `auth-tokens.ts`. */
+const AUTH_TOKEN_TTL_MS = 24 * 3600_000;
 
 interface Password {
   readonly name: string;
@@ -46,14 +46,14 @@ interface Password {
 
 /** A client's credential. `name` is the user's name, or the token's id. */
 export type WebSecret =
-  | ({ readonly way: 'password' } & Password)
-  | { readonly way: 'token'; readonly name: string; readonly secret: Uint8Array };
+  | ({ readonly method: 'password' } & Password)
+  | { readonly method: 'token'; readonly name: string; readonly secret: Uint8Array };
 
 /** The result of a successful authentication. */
 interface Proven {
   readonly login: number;
   /** The auth token issued for a password; '' if the client logged in with a token. */
-  readonly pass: string;
+  readonly authToken: string;
 }
 
 /** A login's permissions, for callers that filter what they show. */
@@ -69,7 +69,7 @@ export interface WebAccess {
 export class WebLogins {
   readonly #logins: Logins;
   readonly #isMember: (socket: Socket) => boolean;
-  readonly #queue = new SerialQueue(MOST_WAITING);
+  readonly #queue = new SerialQueue(MAX_WAITING);
   readonly #passwords = new PasswordCache<Proven>();
 
   /** @param isMember whether a connection presents a member's certificate */
@@ -114,9 +114,9 @@ export class WebLogins {
   }
 
   /** Audits a request whose credential is invalid or has ended, and returns the error to throw. */
-  rejected(way: LoginAttempt['way'], host: string): HoldfastError {
-    const error = new HoldfastError('not-logged-in', `this ${way} has ended: log in again`);
-    this.#logins.audit({ way, name: '' }, error, clientAt(host));
+  rejected(method: LoginAttempt['method'], host: string): HoldfastError {
+    const error = new HoldfastError('not-logged-in', `this ${method} has ended: log in again`);
+    this.#logins.audit({ method, name: '' }, error, clientAt(host));
     return error;
   }
 
@@ -136,7 +136,8 @@ export class WebLogins {
    */
   async bySecret(secret: WebSecret, host: string): Promise<number> {
     await this.#recovered('isComplete');
-    const proven = secret.way === 'token' ? this.#prove(secret, host) : this.#enter(secret, host);
+    const proven =
+      secret.method === 'token' ? this.#prove(secret, host) : this.#enter(secret, host);
     return (await proven).login;
   }
 
@@ -148,7 +149,7 @@ export class WebLogins {
     if (!isAuthToken(text)) {
       if (!isLoginToken(text)) throw this.rejected('token', host);
       const { id, secret } = readLoginToken(text);
-      return await this.bySecret({ way: 'token', name: id, secret }, host);
+      return await this.bySecret({ method: 'token', name: id, secret }, host);
     }
     if (this.msLeft(text) <= 0) throw this.rejected('token', host);
     await this.#recovered('isComplete');
@@ -167,13 +168,13 @@ export class WebLogins {
    * undefined. A correct password gets a token even then, so that the client's leases belong to the
    * user once authentication is enabled.
    */
-  async passFor(user: Password, host: string): Promise<string | undefined> {
+  async issueToken(user: Password, host: string): Promise<string | undefined> {
     await this.#recovered('isComplete');
     if (this.isOpen) await this.#catchUp();
     const { rights } = this.#logins.registry;
     if (this.isOpen && passwordOf(rights, user.name) === undefined) return undefined;
     try {
-      return (await this.#enter(user, host)).pass;
+      return (await this.#enter(user, host)).authToken;
     } catch (error) {
       const isWrong = error instanceof HoldfastError && error.code === 'not-logged-in';
       if (isWrong && this.isOpen) return undefined;
@@ -216,7 +217,7 @@ export class WebLogins {
   }
 
   async #enter({ name, password }: Password, host: string): Promise<Proven> {
-    const secret = { way: 'password', name, password } as const;
+    const secret = { method: 'password', name, password } as const;
     const { found, hosts } = await this.#passwords.find(
       secret,
       () => this.#prove(secret, host),
@@ -234,10 +235,11 @@ export class WebLogins {
     while (!isExpiredToken(this.#logins, secret)) {
       const known = this.#find(secret);
       const keys = await this.#keysOf(secret, known);
-      if (known !== undefined && known.way.type !== 'certificate') {
-        const isRight = timingSafeEqual(verifierOf(keys).stored, known.way.stored);
-        const pass = secret.way === 'token' || !isRight ? '' : this.#sealAuthToken(known, keys);
-        if (isRight) return { login: known.id, pass };
+      if (known !== undefined && known.method.type !== 'certificate') {
+        const isRight = timingSafeEqual(verifierOf(keys).stored, known.method.stored);
+        const authToken =
+          secret.method === 'token' || !isRight ? '' : this.#sealAuthToken(known, keys);
+        if (isRight) return { login: known.id, authToken };
       }
       error = await new Promise((resolve) => this.#logins.catchUp(resolve));
       // Retry if catching up has brought a new user, password or token.
@@ -261,15 +263,15 @@ export class WebLogins {
     return new Promise((resolve) => this.#logins.respond(host, resolve));
   }
 
-  #find({ way, name }: WebSecret): Login | undefined {
+  #find({ method, name }: WebSecret): Login | undefined {
     const { rights } = this.#logins.registry;
-    return way === 'token' ? tokenOf(this.#logins, name) : passwordOf(rights, name);
+    return method === 'token' ? tokenOf(this.#logins, name) : passwordOf(rights, name);
   }
 
   async #keysOf(secret: WebSecret, login: Login | undefined): Promise<LoginKeys> {
-    if (secret.way === 'token') return keysOf(secret.secret);
+    if (secret.method === 'token') return keysOf(secret.secret);
     const { records } = this.#logins.registry.rights;
-    const kept = login?.way;
+    const kept = login?.method;
     // Hash the password for an unknown user too, so that timing does not reveal which users exist.
     const hash = kept?.type === 'password' ? kept : unknownUserHash(records.secret, secret.name);
     return await this.#queue.take(() => keysOfPassword(secret.password, hash));
@@ -279,7 +281,7 @@ export class WebLogins {
     const { secret } = this.#logins.registry.rights.records;
     return sealAuthToken(secret.length === 0 ? server : secret, {
       login: id,
-      endsAt: this.#logins.date + PASS_MS,
+      endsAt: this.#logins.date + AUTH_TOKEN_TTL_MS,
       key,
     });
   }
@@ -287,14 +289,14 @@ export class WebLogins {
   /** Returns the login id in an auth token, or undefined if the token is invalid or has expired. */
   #openAuthToken(text: string): number | undefined {
     const { secret, logins } = this.#logins.registry.rights.records;
-    const way = logins.get(loginInAuthToken(text))?.way;
-    if (way?.type !== 'password') return undefined;
-    const pass =
+    const method = logins.get(loginInAuthToken(text))?.method;
+    if (method?.type !== 'password') return undefined;
+    const authToken =
       (secret.length === 0 ? undefined : openAuthToken(secret, text)) ??
-      openAuthToken(way.server, text);
-    if (pass === undefined || pass.endsAt <= this.#logins.date) return undefined;
-    const { stored } = verifierOf({ client: pass.key, server: way.server });
-    return timingSafeEqual(stored, way.stored) ? pass.login : undefined;
+      openAuthToken(method.server, text);
+    if (authToken === undefined || authToken.endsAt <= this.#logins.date) return undefined;
+    const { stored } = verifierOf({ client: authToken.key, server: method.server });
+    return timingSafeEqual(stored, method.stored) ? authToken.login : undefined;
   }
 
   /** Returns a login's permissions, or undefined if the login was removed or has expired. */

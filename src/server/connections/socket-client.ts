@@ -66,7 +66,7 @@ const LONG_REQUEST_BYTES = 128 * 1024;
 /** The pacing cost of copying one chunk of a long request, in ordinary requests. */
 const CHUNK_COST = 8;
 /** The minimum interval between heartbeats. Clients consider a node dead after 2 s of silence. */
-const SIGN_INTERVAL_MS = 500;
+const HEARTBEAT_INTERVAL_MS = 500;
 
 /**
  * Serves one client over a socket. All responses of one event loop iteration go out in one write.
@@ -99,7 +99,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
    */
   readonly #noticeBytes: number;
   /** When the last heartbeat was sent during a long request. */
-  #lastSignMs = -Infinity;
+  #lastHeartbeatMs = -Infinity;
   /** The number of complete frames received. */
   #received = 0;
   #flow: FrameFlow | undefined = undefined;
@@ -205,10 +205,10 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
 
   #added(): void {
     const queued = this.#frames.queuedBytes;
-    if (queued >= this.#noticeBytes) this.#pileUp(queued);
+    if (queued >= this.#noticeBytes) this.#applyBackpressure(queued);
   }
 
-  #pileUp(queued: number): void {
+  #applyBackpressure(queued: number): void {
     if (!this.#full && queued >= this.#limits.pauseOutputBytes) {
       this.#full = true;
       this.#socket.pause();
@@ -235,8 +235,8 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   /** Sends a heartbeat, so that the client does not time out while its long request arrives. */
   #sendHeartbeat(): void {
     const now = this.#hooks.now();
-    if (now - this.#lastSignMs < SIGN_INTERVAL_MS) return;
-    this.#lastSignMs = now;
+    if (now - this.#lastHeartbeatMs < HEARTBEAT_INTERVAL_MS) return;
+    this.#lastHeartbeatMs = now;
     this.send(this.#context.leaderNotice());
   }
 

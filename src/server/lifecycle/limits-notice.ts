@@ -32,14 +32,14 @@ export class LimitsNotice {
     if (limits === this.#seen) return;
     this.#seen = limits;
     this.#cancelTimer();
-    this.#cancelTimer = environment.setTimer(SETTLE_MS, () => this.#say());
+    this.#cancelTimer = environment.setTimer(SETTLE_MS, () => this.#log());
   }
 
   stop(): void {
     this.#cancelTimer();
   }
 
-  #say(): void {
+  #log(): void {
     const { activeLimits, configured, environment } = this.#options;
     const limits = activeLimits();
     const names = Object.keys(configured) as (keyof RegistryLimits)[];

@@ -5,16 +5,16 @@ import type { MaintainAction } from '../../protocol/index.ts';
 import type { ServerInstance } from './server-instance.ts';
 
 export interface MaintainedServer {
-  readonly life: ServerInstance;
+  readonly instance: ServerInstance;
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
   /** Stops the current node instance, empties its store and starts a new one, in the background. */
-  readonly beginAnew: () => void;
+  readonly restartEmpty: () => void;
 }
 
 const QUARANTINE = 'this node is quarantined: its data may differ from what the others hold';
 
 /** How often a node checks for an interrupted reinstall. */
-const LOOK_AGAIN_MS = 1_000;
+const RECHECK_MS = 1_000;
 /**
  * Call options for resuming a reinstall. The timeout is short, so that a request lost with a
  * failing leader is retried soon.
@@ -44,7 +44,7 @@ export class Maintenance {
    */
   watch(): void {
     if (this.#stopped) return;
-    this.#cancelTimer = this.#server.environment.setTimer(LOOK_AGAIN_MS, () => {
+    this.#cancelTimer = this.#server.environment.setTimer(RECHECK_MS, () => {
       this.#resume();
       this.watch();
     });
@@ -56,9 +56,9 @@ export class Maintenance {
   }
 
   #resume(): void {
-    const { life, environment } = this.#server;
-    if (this.#reinstalling || life === this.#emptied) return;
-    if (!isToBeEmptied(life.node.status())) {
+    const { instance, environment } = this.#server;
+    if (this.#reinstalling || instance === this.#emptied) return;
+    if (!isToBeEmptied(instance.node.status())) {
       // The interrupted membership change was never committed, so this node can serve again.
       if (this.#isInterrupted) this.#endQuarantine();
       return;
@@ -100,7 +100,7 @@ export class Maintenance {
   }
 
   async #quarantine(options: CallOptions): Promise<void> {
-    const { node, service } = this.#server.life;
+    const { node, service } = this.#server.instance;
     const { membership, role } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     if (others.length === 0) throw rejected('no other node votes, so none could serve instead');
@@ -109,24 +109,25 @@ export class Maintenance {
       try {
         await node.transfer(undefined, options);
       } catch {
-        // A failed transfer is harmless: `sitOut` below steps down even without a successor.
+        // A failed transfer is harmless: `suspendCampaigns` below steps down even without a
+        // successor.
       }
     }
-    node.sitOut(QUARANTINE);
+    node.suspendCampaigns(QUARANTINE);
   }
 
   #endQuarantine(): void {
     this.#isInterrupted = false;
-    const { node, service } = this.#server.life;
+    const { node, service } = this.#server.instance;
     service.quarantine(undefined);
-    node.sitOut(undefined);
+    node.suspendCampaigns(undefined);
   }
 
   /**
    * Throws unless the node could reconnect to the other voters, as it must once its store is empty.
    */
   async #checkReturn(): Promise<void> {
-    const { node, whyCannotRejoin } = this.#server.life;
+    const { node, whyCannotRejoin } = this.#server.instance;
     const { membership } = node.status();
     const others = membership?.voters.filter((voter) => voter !== node.id) ?? [];
     const why = await whyCannotRejoin?.(others);
@@ -139,7 +140,7 @@ export class Maintenance {
    * from then on, so a crash at any later point cannot lose an acknowledged write.
    */
   async #reinstall(options: CallOptions): Promise<void> {
-    const { node, service } = this.#server.life;
+    const { node, service } = this.#server.instance;
     const { id } = node;
     await this.#checkReturn();
     const wasServing = service.quarantined === undefined;
@@ -156,8 +157,8 @@ export class Maintenance {
     this.#isInterrupted = wasServing;
     await node.changeMembership({ type: 'giveUpStore', id, storeId }, options);
     this.#isInterrupted = false;
-    this.#emptied = this.#server.life;
-    this.#server.beginAnew();
+    this.#emptied = this.#server.instance;
+    this.#server.restartEmpty();
   }
 }
 

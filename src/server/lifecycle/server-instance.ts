@@ -1,4 +1,4 @@
-/** One instance ("life") of a server's node. A reinstall ends one instance and starts the next. */
+/** One instance of a server's node. A reinstall ends one instance and starts the next. */
 import {
   createNode,
   type Environment,
@@ -167,7 +167,7 @@ function trackerOf({ hooks, environment, resolved, audit }: InstanceOptions): Co
     hooks.connections ?? trackConnections(environment.log.bind(environment), serviceLimits);
   tracker.onUntrusted = (socket) => {
     const [name = ''] = certificateNames(socket.getPeerX509Certificate()!);
-    const attempt = { way: 'certificate', name: oneLine(name) } as const;
+    const attempt = { method: 'certificate', name: oneLine(name) } as const;
     audit?.loginFailed(attempt, 'wrong-certificate', clientOn(socket));
   };
   return tracker;

@@ -4,7 +4,7 @@ import { clearTimeout, printToStderr, setTimeout } from '../../system/index.ts';
 import type { NodeLogger, NodeId } from '../../node/index.ts';
 import type { ServerOptions } from './server-options.ts';
 
-const PATIENCE_MS = 5_000;
+const WARN_AFTER_MS = 5_000;
 
 export class StartLog {
   #timer: NodeJS.Timeout | undefined = undefined;
@@ -15,7 +15,7 @@ export class StartLog {
     { log, environment }: Pick<ServerOptions, 'log' | 'environment'>,
   ) {
     if (log !== undefined || environment !== undefined) return;
-    this.#timer = setTimeout(() => complain(id, kept), PATIENCE_MS);
+    this.#timer = setTimeout(() => warnOfSlowStart(id, kept), WARN_AFTER_MS);
   }
 
   /** Cancels the message. Call it when the start has succeeded or failed. */
@@ -25,7 +25,7 @@ export class StartLog {
   }
 }
 
-function complain(id: NodeId, kept: NodeLogger): void {
+function warnOfSlowStart(id: NodeId, kept: NodeLogger): void {
   const known = [kept.newest('info'), kept.newest('error') ?? kept.newest('warn')];
   const why = known.filter((line) => line !== undefined).join('; ');
   const more = 'give Holdfast.start a function as `log` to read more';

@@ -91,7 +91,7 @@ export async function startServer(
   return server;
 }
 
-interface Surroundings extends ServerHooks {
+interface ServerContext extends ServerHooks {
   readonly environment: Environment;
   readonly audit: AuditFile | undefined;
 }
@@ -115,7 +115,7 @@ class Server implements RunningServer {
   constructor(
     options: ServerOptions,
     resolved: ResolvedOptions,
-    { environment, audit, ...hooks }: Surroundings,
+    { environment, audit, ...hooks }: ServerContext,
   ) {
     this.address = resolved.address;
     this.stopped = new Promise((resolve) => {
@@ -130,11 +130,11 @@ class Server implements RunningServer {
     this.#instance = this.#assemble(resolved.peers, hooks.replica?.joins);
     const instance = (): ServerInstance => this.#instance;
     this.#maintenance = new Maintenance({
-      get life() {
+      get instance() {
         return instance();
       },
       environment,
-      beginAnew: () => {
+      restartEmpty: () => {
         // Defer the restart, so that the operator's request gets its response before the node
         // stops.
         const responded = new Promise<void>((resolve) => environment.defer(resolve));
@@ -182,7 +182,7 @@ class Server implements RunningServer {
   async #restartEmpty(): Promise<void> {
     try {
       await stopInstance(this.#instance);
-      await this.#installAnew();
+      await this.#reinstall();
     } catch (error) {
       // `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
@@ -205,7 +205,7 @@ class Server implements RunningServer {
    * Destroys the store, which must be closed, and starts a new instance. That instance never
    * bootstraps a cluster, and joins only its former one.
    */
-  async #installAnew(): Promise<void> {
+  async #reinstall(): Promise<void> {
     await this.#options.store.destroy();
     if (this.#stopping !== undefined) return;
     this.#environment.log('info', 'the store is empty: waiting to be found by the cluster');

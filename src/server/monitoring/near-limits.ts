@@ -7,7 +7,7 @@ import type { UserLimiter } from '../requests/user-limits.ts';
 /** The fraction of a limit from which usage is reported as near it. */
 const NEAR = 0.9;
 /** The maximum number of entries in the status, nearest first. */
-const MOST_SHOWN = 10;
+const MAX_SHOWN = 10;
 const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches'] as const;
 
 interface NearLimit {
@@ -63,7 +63,7 @@ function isQuota(kind: NearLimit['kind']): boolean {
 
 /** Formats the entries, truncated so that the status stays short. */
 export function limitTexts(near: readonly NearLimit[]): readonly string[] {
-  const texts = near.slice(0, MOST_SHOWN).map(limitText);
+  const texts = near.slice(0, MAX_SHOWN).map(limitText);
   const more = near.length - texts.length;
   return more === 0 ? texts : [...texts, `${more} more`];
 }

@@ -5,7 +5,7 @@ import type { MemberStatus, StatusReport } from '../../protocol/index.ts';
 import type { MachineSize } from '../../registry/index.ts';
 
 /** The parts of the report that `NodeStatus` lacks. */
-interface Surroundings {
+interface ReportExtras {
   /** Latest revision of the registry; 0 for a state machine of another kind. */
   readonly revision: number;
   readonly clusterName: string;
@@ -37,7 +37,7 @@ export function effectWaitMs(
   return oldestEffectDate === undefined ? 0 : Math.max(0, Math.floor(date - oldestEffectDate));
 }
 
-export function reportOf(status: NodeStatus, around: Surroundings): StatusReport {
+export function reportOf(status: NodeStatus, around: ReportExtras): StatusReport {
   const { revision, clusterName, certificate } = around;
   return {
     id: status.id,
@@ -111,7 +111,7 @@ function levelOf({ level: known }: NodeStatus): Pick<StatusReport, 'level'> {
 
 function machinesOf(
   { machines }: NodeStatus,
-  { machines: sizes = [], unhandled, date }: Surroundings,
+  { machines: sizes = [], unhandled, date }: ReportExtras,
 ): Pick<StatusReport, 'machines'> {
   if (machines === undefined) return {};
   return {

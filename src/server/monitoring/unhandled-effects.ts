@@ -5,7 +5,7 @@ import type { RegistryStateMachine } from '../../registry/index.ts';
 /**
  * The interval between checks. An effect that is pending at two consecutive checks counts as stuck.
  */
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 
 interface UnhandledEffectsOptions {
   readonly registry: Pick<RegistryStateMachine, 'machines' | 'machineOf'>;
@@ -27,7 +27,7 @@ export class UnhandledEffects {
 
   constructor(options: UnhandledEffectsOptions) {
     this.#options = options;
-    if (options.registry.machines.known.size > 0) this.#lookLater();
+    if (options.registry.machines.known.size > 0) this.#scheduleCheck();
   }
 
   /** Whether this machine has pending effects without a handler. */
@@ -39,15 +39,15 @@ export class UnhandledEffects {
     this.#cancelTimer();
   }
 
-  #lookLater(): void {
-    const look = (): void => {
-      this.#look();
-      this.#lookLater();
+  #scheduleCheck(): void {
+    const check = (): void => {
+      this.#check();
+      this.#scheduleCheck();
     };
-    this.#cancelTimer = this.#options.environment.setTimer(LOOK_MS, look);
+    this.#cancelTimer = this.#options.environment.setTimer(CHECK_INTERVAL_MS, check);
   }
 
-  #look(): void {
+  #check(): void {
     const { registry, environment, isLeader } = this.#options;
     const leads = isLeader();
     if (!leads) this.#logged.clear();

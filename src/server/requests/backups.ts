@@ -71,7 +71,7 @@ export class Backups {
   readonly #registry: RegistryStateMachine;
   readonly #environment: Pick<Environment, 'date' | 'defer' | 'setTimer'>;
   readonly #limits: ServiceLimits;
-  readonly #underWay = new Set<Backup>();
+  readonly #running = new Set<Backup>();
   /** When the last backup was complete, in ms since 1970. */
   lastAt: number | undefined = undefined;
 
@@ -90,7 +90,7 @@ export class Backups {
    */
   open(origin: BackupOrigin, target: BackupTarget): Backup | undefined {
     const { maxBackups, watchWindowBytes } = this.#limits;
-    if (this.#underWay.size >= maxBackups) {
+    if (this.#running.size >= maxBackups) {
       const text = `${maxBackups} backups are being taken from this node (maxBackups): wait`;
       target.finished(
         new HoldfastError('overloaded', text, { fields: limitFields('maxBackups', maxBackups) }),
@@ -111,7 +111,7 @@ export class Backups {
       cancelTimer: () => undefined,
       state: 'idle',
     };
-    this.#underWay.add(backup);
+    this.#running.add(backup);
     this.#watchForStall(backup);
     target.started(origin);
     this.wake(backup);
@@ -138,7 +138,7 @@ export class Backups {
    */
   applied(): void {
     const { maxBackupGrowthBytes } = this.#limits;
-    for (const backup of this.#underWay) {
+    for (const backup of this.#running) {
       if (!this.#isAllowed(backup)) continue;
       const grown = this.#registry.changedBytes - backup.changedBytesAtStart;
       if (grown <= maxBackupGrowthBytes) continue;
@@ -159,7 +159,7 @@ export class Backups {
    * their login expired.
    */
   reauthorize(): void {
-    for (const backup of this.#underWay) {
+    for (const backup of this.#running) {
       const denial = backup.target.denial();
       if (denial !== undefined) this.#end(backup, denial);
     }
@@ -180,7 +180,7 @@ export class Backups {
     if (backup.state === 'ended') return;
     backup.state = 'ended';
     backup.cancelTimer();
-    this.#underWay.delete(backup);
+    this.#running.delete(backup);
     backup.chunks.return?.();
   }
 

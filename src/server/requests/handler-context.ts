@@ -51,7 +51,7 @@ export interface HandlerContext {
    * Called with a response that cannot be sent, because the client is gone or has cancelled the
    * request.
    */
-  unheard(open: OpenRequest, response: Response, client: ConnectedClient): void;
+  undelivered(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**
    * Runs a query as this login, and then updates the node's clock for the slow request log. Returns
    * the result, or the steps of a long query, which the caller passes to `longQueries`.

@@ -15,8 +15,8 @@ export function checkNewToken(
   const end = loginEnds.sorted.find(({ id }) => id === creator);
   const command = end && readCommand(bytes)?.command;
   if (end === undefined || command?.type !== 'putLogin') return undefined;
-  const { way, endsAt } = command.login;
-  if (way.type !== 'token' || (endsAt > 0 && endsAt <= end.time)) return undefined;
+  const { method, endsAt } = command.login;
+  if (method.type !== 'token' || (endsAt > 0 && endsAt <= end.time)) return undefined;
   const rule = 'a token cannot create one that outlasts it';
   return new HoldfastError('denied', `${rule}: give the new token an earlier end (\`--expires\`)`);
 }

@@ -41,7 +41,7 @@ export function denialOf(
  * including permission changes. Actions on this node alone also work without a quorum: they are
  * then authorized from its local state.
  */
-export function demandLatest(
+export function authorizeLatest(
   node: Pick<RaftNode, 'level' | 'readBarrier'>,
   registry: RegistryStateMachine,
   login: number,

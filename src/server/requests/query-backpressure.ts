@@ -24,7 +24,7 @@ export class HeldQueries {
   readonly #longQueries: LongQueries;
   /** Multi-step queries. They are passed to `LongQueries` one at a time. */
   readonly #long: LongQuery[] = [];
-  #hasLongUnderWay = false;
+  #hasLongRunning = false;
   #resultBytes = 0;
   #waitsForTurn = false;
 
@@ -59,12 +59,12 @@ export class HeldQueries {
   }
 
   #releaseLong(): void {
-    if (this.#hasLongUnderWay || !this.#sink.writable) return;
+    if (this.#hasLongRunning || !this.#sink.writable) return;
     const query = this.#long.shift();
     if (query === undefined) return;
-    this.#hasLongUnderWay = true;
+    this.#hasLongRunning = true;
     const done = (result: Uint8Array | undefined): void => {
-      this.#hasLongUnderWay = false;
+      this.#hasLongRunning = false;
       query.done(result);
       this.#releaseLong();
     };

@@ -32,7 +32,7 @@ import { LongRequests, type RequestEnds } from './long-requests.ts';
 import { withoutErrorFields } from './older-clients.ts';
 import { operatorAction } from './operator-actions.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
-import { demandLatest, denialOf, isAuthorizedLocally } from './permission.ts';
+import { authorizeLatest, denialOf, isAuthorizedLocally } from './permission.ts';
 import {
   asHoldfast,
   callOptions,
@@ -192,7 +192,7 @@ export class RequestHandler implements RequestEnds {
       this.#long.drop(open);
       if (open.type !== 'backup') continue;
       const gone = new HoldfastError('connection-lost', 'the client is gone');
-      this.#context.unheard(open, this.#error(id, gone), this.#client);
+      this.#context.undelivered(open, this.#error(id, gone), this.#client);
     }
     this.#open.clear();
     if (isFirst) this.#share.close();
@@ -268,7 +268,7 @@ export class RequestHandler implements RequestEnds {
       case 'transfer':
       case 'maintain': {
         const { node, registry } = this.#context;
-        const allowed = demandLatest(node, registry, this.login, request);
+        const allowed = authorizeLatest(node, registry, this.login, request);
         const done = allowed?.then(() => this.#operate(request)) ?? this.#operate(request);
         return this.#await(request, open, done);
       }
@@ -339,19 +339,19 @@ export class RequestHandler implements RequestEnds {
   }
 
   /**
-   * Calls `goOn` once this node has caught up with the cluster. Until then it may not know the
+   * Calls `proceed` once this node has caught up with the cluster. Until then it may not know the
    * cluster level, the limits, or the client's login.
    */
   #onceCurrent(
     { id, timeoutMs }: RequestOf<'propose' | 'leaderQuery'>,
     open: OpenRequest,
-    goOn: () => void,
+    proceed: () => void,
   ): void {
     this.#share.begin(open);
     this.#context.logins.catchUp((error) => {
       this.#share.end(open);
       if (this.#open.get(id) !== open) return;
-      if (error === undefined) goOn();
+      if (error === undefined) proceed();
       else this.fail(id, error);
     }, callOptions(timeoutMs));
   }
@@ -424,7 +424,7 @@ export class RequestHandler implements RequestEnds {
       result.type === 'ok' ? this.#result(id, result.payload) : this.#error(id, result.error);
     // If the request was cancelled, its id may belong to another one by now.
     if (this.#open.get(id) === open) this.finish(response);
-    else this.#context.unheard(open, response, this.#client);
+    else this.#context.undelivered(open, response, this.#client);
   }
 
   #cancel(id: number): void {

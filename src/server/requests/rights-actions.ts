@@ -25,16 +25,18 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
     case 'dropRole':
       return `remove ${named('role', command.id, rights.role(command.id))}`;
     case 'putUser': {
-      const ways = command.ways?.map(wayText).join(' or ') ?? '';
-      return userAction(command.user, rights) + (ways === '' ? '' : `, who logs in by ${ways}`);
+      const methods = command.methods?.map(methodText).join(' or ') ?? '';
+      return (
+        userAction(command.user, rights) + (methods === '' ? '' : `, who logs in by ${methods}`)
+      );
     }
     case 'dropUser':
       return `remove ${userOf(command.id)}`;
     case 'putLogin':
-      return `let ${userOf(command.login.user)} log in by ${wayText(command.login.way)}`;
+      return `let ${userOf(command.login.user)} log in by ${methodText(command.login.method)}`;
     case 'dropLogin': {
       const login = logins.get(command.id);
-      const whose = login === undefined ? '' : ` of ${userOf(login.user)} by ${login.way.type}`;
+      const whose = login === undefined ? '' : ` of ${userOf(login.user)} by ${login.method.type}`;
       return `end login ${command.id}${whose}`;
     }
     case 'setGuest':
@@ -50,8 +52,8 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
   }
 }
 
-function wayText(way: LoginMethod): string {
-  return way.type === 'certificate' ? `certificate ${shownBytes(way.name)}` : way.type;
+function methodText(method: LoginMethod): string {
+  return method.type === 'certificate' ? `certificate ${shownBytes(method.name)}` : method.type;
 }
 
 /**

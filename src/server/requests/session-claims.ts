@@ -22,7 +22,7 @@ import type { ConnectedClient } from './connected-client.ts';
 import type { HandlerContext } from './handler-context.ts';
 
 /** The maximum number of sessions in one command. The rest follow in later commands. */
-const MAX_TOGETHER = 512;
+const MAX_BATCH = 512;
 
 type Reason = 'opened' | 'renewed';
 
@@ -72,7 +72,7 @@ export class SessionClaims {
     const { login } = this.#client;
     const user = registry.rights.userOf(login) ?? GUEST;
     if (user === GUEST || registry.level < CLAIMS_LEVEL) return;
-    const sessions = [...this.#prune()].slice(0, MAX_TOGETHER);
+    const sessions = [...this.#prune()].slice(0, MAX_BATCH);
     if (sessions.length === 0) return;
     this.#isClaiming = true;
     const by = (reason: Reason): SessionId[] =>

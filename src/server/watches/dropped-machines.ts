@@ -18,7 +18,7 @@ export class DroppedMachines {
   }
 
   /** Whether a machine was dropped since the last call. */
-  hasNews(): boolean {
+  hasNewDrops(): boolean {
     const { dropped } = this.#source.machines;
     const isNew = dropped !== this.#seen;
     this.#seen = dropped;

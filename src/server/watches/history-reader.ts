@@ -4,7 +4,7 @@ import type {
   Revision,
   RevisionEvents,
 } from '../../registry/index.ts';
-import { splitPieces, pieceOf, revisionBytes, type EventPiece } from './event-pieces.ts';
+import { splitChunks, chunkOf, revisionBytes, type EventChunk } from './event-chunks.ts';
 import { selectEvents, wantsPrevious, type WatchSelection } from './event-filter.ts';
 
 /** What watches need from the registry. */
@@ -24,7 +24,7 @@ export type HistorySlice =
   | {
       readonly type: 'events';
       /** The events that were read; undefined if nothing in the range changed. */
-      readonly piece: EventPiece | undefined;
+      readonly chunk: EventChunk | undefined;
       /** The first revision that was not read. */
       readonly next: number;
     }
@@ -91,11 +91,11 @@ export class HistoryReader {
   }
 
   /** Caches the already selected changes of one revision. */
-  keepChanges(selection: WatchSelection, changes: RevisionEvents): EventPiece {
-    const [piece] = splitPieces([changes], wantsPrevious(selection.filter), this.#sliceBytes);
+  keepChanges(selection: WatchSelection, changes: RevisionEvents): EventChunk {
+    const [chunk] = splitChunks([changes], wantsPrevious(selection.filter), this.#sliceBytes);
     const { revision } = changes;
-    this.#keep(cacheKeyOf(selection, revision), { type: 'events', piece, next: revision + 1 });
-    return piece!;
+    this.#keep(cacheKeyOf(selection, revision), { type: 'events', chunk, next: revision + 1 });
+    return chunk!;
   }
 
   /** Clears the cache. Called when no watch is behind. */
@@ -125,17 +125,17 @@ export class HistoryReader {
       this.#keep(cacheKeyOf(selection, from), slice);
       return slice;
     }
-    const pieces = splitPieces(revisions, wantsPrevious(filter), this.#sliceBytes);
-    const slices = pieces.map((piece, i): HistorySlice => {
-      const isLast = i === pieces.length - 1;
-      return { type: 'events', piece, next: isLast ? part.next : piece.through + 1 };
+    const chunks = splitChunks(revisions, wantsPrevious(filter), this.#sliceBytes);
+    const slices = chunks.map((chunk, i): HistorySlice => {
+      const isLast = i === chunks.length - 1;
+      return { type: 'events', chunk, next: isLast ? part.next : chunk.through + 1 };
     });
-    const [first = { type: 'events', piece: undefined, next: part.next } as const] = slices;
+    const [first = { type: 'events', chunk: undefined, next: part.next } as const] = slices;
     // Cache in reverse order: the oldest entries are evicted first, and the early slices are needed
     // next.
     for (let i = slices.length - 1; i > 0; i--) {
-      const piece = pieces[i - 1];
-      if (piece !== undefined) this.#keep(cacheKeyOf(selection, piece.through + 1), slices[i]!);
+      const chunk = chunks[i - 1];
+      if (chunk !== undefined) this.#keep(cacheKeyOf(selection, chunk.through + 1), slices[i]!);
     }
     this.#keep(cacheKeyOf(selection, from), first);
     return first;
@@ -149,7 +149,7 @@ export class HistoryReader {
       if (this.#kept.size <= MAX_KEPT_SLICES && this.#keptBytes <= this.#maxKeptBytes) return;
       // Never evict a slice that is partly read or encoded: that takes many event loop iterations,
       // and would have to start over.
-      if (oldest !== cacheKey && !isUnderWay(kept)) this.#drop(oldest);
+      if (oldest !== cacheKey && !isInProgress(kept)) this.#drop(oldest);
     }
   }
 
@@ -177,17 +177,17 @@ function gathered(
   const bytes = (before?.bytes ?? 0) + (part === undefined ? 0 : revisionBytes(part, withPrevious));
   if (resumeAt !== undefined) return { type: 'gathering', events, bytes, resumeAt };
   const whole = [{ revision: revision as Revision, events }];
-  const piece = events.length === 0 ? undefined : pieceOf(whole, withPrevious, bytes);
-  return { type: 'events', piece, next: revision + 1 };
+  const chunk = events.length === 0 ? undefined : chunkOf(whole, withPrevious, bytes);
+  return { type: 'events', chunk, next: revision + 1 };
 }
 
-function isUnderWay(slice: HistorySlice): boolean {
+function isInProgress(slice: HistorySlice): boolean {
   if (slice.type === 'gathering') return true;
-  return slice.type === 'events' && slice.piece?.encoding !== undefined;
+  return slice.type === 'events' && slice.chunk?.encoding !== undefined;
 }
 
 function bytesOf(slice: HistorySlice): number {
-  return slice.type === 'events' ? (slice.piece?.bytes ?? 0) : 0;
+  return slice.type === 'events' ? (slice.chunk?.bytes ?? 0) : 0;
 }
 
 /** A key for one range, filter and revision. */

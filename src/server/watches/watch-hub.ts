@@ -11,7 +11,7 @@
 import type { LargeRevision, RevisionEvents, Rights } from '../../registry/index.ts';
 import { DroppedMachines } from './dropped-machines.ts';
 import { wantsPrevious, type WatchSelection } from './event-filter.ts';
-import { splitPieces, encodePiece, type EventPiece } from './event-pieces.ts';
+import { splitChunks, encodeChunk, type EventChunk } from './event-chunks.ts';
 import { GatheredChanges, type GroupEvents } from './gathered-changes.ts';
 import { HistoryReader, type WatchSource } from './history-reader.ts';
 import { LiveWatches, type WatchGroup } from './live-watches.ts';
@@ -186,7 +186,7 @@ export class WatchHub {
     if (this.#rights !== this.#source.rights) this.#reauthorizeAll();
     if (this.#live.isEmpty && this.#large === undefined) {
       this.#source.skipEvents();
-      this.#passedTo(this.#source.revision);
+      this.#advanceTo(this.#source.revision);
       return;
     }
     this.#large ??= this.#takeLarge();
@@ -204,7 +204,7 @@ export class WatchHub {
       else this.#jumped(first, last);
     }
     // Advance last, or a watch cancelled during the dispatch would resume past unsent events.
-    this.#passedTo(last);
+    this.#advanceTo(last);
   }
 
   #takeLarge(): GatheredRevision | undefined {
@@ -224,7 +224,7 @@ export class WatchHub {
     }
     end();
     this.#large = undefined;
-    this.#passedTo(revision);
+    this.#advanceTo(revision);
   }
 
   /** Sends the next groups their events of a large revision. Returns false if none were left. */
@@ -250,8 +250,8 @@ export class WatchHub {
     for (const watcher of owed) this.#fallBehind(watcher, revision);
     if (!owed.some(({ state }) => state === 'queued')) return;
     // Start encoding now: that pins the slice in the cache, even if the revision is compacted.
-    const piece = this.#history.keepChanges(selection, { revision, events });
-    encodePiece(piece, this.#options.maxPayloadBytes);
+    const chunk = this.#history.keepChanges(selection, { revision, events });
+    encodeChunk(chunk, this.#options.maxPayloadBytes);
   }
 
   /** Whether there are changes that live watchers were not sent yet. */
@@ -259,10 +259,10 @@ export class WatchHub {
     return this.#revision < this.#source.revision;
   }
 
-  #passedTo(revision: number): void {
+  #advanceTo(revision: number): void {
     this.#revision = revision;
     for (const watcher of this.#owedMarks) this.#sendOwedMark(watcher);
-    if (this.isBehind || !this.#dropped.hasNews()) return;
+    if (this.isBehind || !this.#dropped.hasNewDrops()) return;
     for (const watcher of this.#watchers) if (watcher.state === 'live') this.#mayWait(watcher);
   }
 
@@ -298,35 +298,35 @@ export class WatchHub {
     first: number,
     last: number,
   ): void {
-    const pieces = splitPieces(revisions, wantsPrevious(group.filter), this.#options.sliceBytes);
+    const chunks = splitChunks(revisions, wantsPrevious(group.filter), this.#options.sliceBytes);
     for (const watcher of group.watchers) {
       if (watcher.next > last) continue;
       if (watcher.next > first) this.#fallBehind(watcher, watcher.next);
-      else this.#sendPieces(watcher, pieces, first);
+      else this.#sendChunks(watcher, chunks, first);
     }
   }
 
-  #sendPieces(watcher: Watcher, pieces: readonly EventPiece[], first: number): void {
+  #sendChunks(watcher: Watcher, chunks: readonly EventChunk[], first: number): void {
     let next = first;
-    for (const piece of pieces) {
+    for (const chunk of chunks) {
       if (!mayBeSent(watcher)) {
         this.#fallBehind(watcher, next);
         return;
       }
-      while (!encodePiece(piece, this.#options.maxPayloadBytes));
-      if (!this.#sendPiece(watcher, piece)) return;
-      next = piece.through + 1;
+      while (!encodeChunk(chunk, this.#options.maxPayloadBytes));
+      if (!this.#sendChunk(watcher, chunk)) return;
+      next = chunk.through + 1;
       watcher.next = next;
     }
   }
 
   /** Sends an encoded piece. Returns false if the watch ended during the call. */
-  #sendPiece(watcher: Watcher, piece: EventPiece): boolean {
-    const { payload } = piece;
+  #sendChunk(watcher: Watcher, chunk: EventChunk): boolean {
+    const { payload } = chunk;
     if (payload === undefined) {
-      watcher.next = piece.through + 1;
+      watcher.next = chunk.through + 1;
       const limit = this.#options.maxPayloadBytes;
-      const message = `revision ${piece.through} changed more than fits in ${limit} bytes`;
+      const message = `revision ${chunk.through} changed more than fits in ${limit} bytes`;
       this.#end(watcher, 'overrun', `${message}; read the range again and watch from there`);
       return false;
     }
@@ -346,11 +346,11 @@ export class WatchHub {
    */
   #reauthorizeAll(): void {
     this.#rights = this.#source.rights;
-    for (const watcher of this.#watchers) this.#mayGoOn(watcher);
+    for (const watcher of this.#watchers) this.#ensureAuthorized(watcher);
   }
 
   /** Reauthorizes a watch if permissions have changed. Returns false if that ended the watch. */
-  #mayGoOn(watcher: Watcher): boolean {
+  #ensureAuthorized(watcher: Watcher): boolean {
     const { rights } = this.#source;
     if (watcher.rights === rights) return true;
     watcher.rights = rights;
@@ -369,7 +369,7 @@ export class WatchHub {
   }
 
   #send(watcher: Watcher, payload: Uint8Array): void {
-    if (!this.#mayGoOn(watcher)) return;
+    if (!this.#ensureAuthorized(watcher)) return;
     watcher.credit -= payload.length;
     watcher.target.send({ type: 'watchEvents', id: watcher.id, payload });
   }
@@ -463,17 +463,17 @@ export class WatchHub {
       return 0;
     }
     const { maxPayloadBytes } = this.#options;
-    if (slice.type === 'gathering' || (slice.piece && !encodePiece(slice.piece, maxPayloadBytes))) {
+    if (slice.type === 'gathering' || (slice.chunk && !encodeChunk(slice.chunk, maxPayloadBytes))) {
       watcher.state = 'blocked';
       this.#proceed(watcher);
       return ENCODING_COST_BYTES;
     }
-    if (slice.piece !== undefined && !this.#sendPiece(watcher, slice.piece)) return 0;
-    if (slice.piece === undefined && !this.#sendMark(watcher, slice.next - 1)) return 0;
+    if (slice.chunk !== undefined && !this.#sendChunk(watcher, slice.chunk)) return 0;
+    if (slice.chunk === undefined && !this.#sendMark(watcher, slice.next - 1)) return 0;
     watcher.next = slice.next;
     watcher.state = 'blocked';
     this.#proceed(watcher);
-    return slice.piece?.payload?.length ?? 0;
+    return slice.chunk?.payload?.length ?? 0;
   }
 
   #endCompacted(watcher: Watcher, firstRevision: number): void {

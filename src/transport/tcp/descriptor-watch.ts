@@ -7,9 +7,9 @@ import { lacksDescriptors } from '../../base/index.ts';
 import { descriptorLimit } from '../../connections/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 
-const LOOK_MS = 1_000;
+const CHECK_INTERVAL_MS = 1_000;
 /** While no descriptor is free, the warning is repeated after this many checks. */
-const REPEAT_LOOKS = 60;
+const REPEAT_AFTER_CHECKS = 60;
 
 export class DescriptorWatch {
   readonly #environment: TransportEnvironment;
@@ -28,19 +28,19 @@ export class DescriptorWatch {
   }
 
   #plan(): void {
-    this.#cancelTimer = this.#environment.setTimer(LOOK_MS, () => {
-      this.#look();
+    this.#cancelTimer = this.#environment.setTimer(CHECK_INTERVAL_MS, () => {
+      this.#check();
       this.#plan();
     });
   }
 
-  #look(): void {
+  #check(): void {
     if (!isLacking()) {
       if (this.#lackingFor > 0) this.#notice('file descriptors are free again');
       this.#lackingFor = 0;
       return;
     }
-    if (this.#lackingFor % REPEAT_LOOKS === 0) {
+    if (this.#lackingFor % REPEAT_AFTER_CHECKS === 0) {
       this.#notice(
         `no file descriptors are left${this.#limit}: new connections are closed, and files ` +
           'cannot be opened. Raise the limit with `ulimit -n` or LimitNOFILE of systemd and ' +

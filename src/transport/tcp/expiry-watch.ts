@@ -1,6 +1,6 @@
 /** Warns once a day about a certificate or CA certificate that is about to expire. */
 import { dateNow } from '../../system/index.ts';
-import { endWarning, firstEnd } from '../../wire/index.ts';
+import { expiryWarning, firstExpiry } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import type { TlsOptions } from './options.ts';
 
@@ -23,14 +23,14 @@ export class ExpiryWatch {
 
   constructor(options: ExpiryWatchOptions) {
     this.#options = options;
-    this.#look();
+    this.#check();
   }
 
-  #look(): void {
+  #check(): void {
     const { environment, tls, notice, now = dateNow } = this.#options;
     // Check hourly, although the warning is daily: a timer runs late if the host was suspended.
-    this.#cancelTimer = environment.setTimer(HOUR_MS, () => this.#look());
-    const warning = endWarning(firstEnd(tls.cert, tls.ca), now());
+    this.#cancelTimer = environment.setTimer(HOUR_MS, () => this.#check());
+    const warning = expiryWarning(firstExpiry(tls.cert, tls.ca), now());
     if (warning === undefined || now() - this.#warnedAt < DAY_MS) return;
     this.#warnedAt = now();
     notice(`this node's ${warning}`);
@@ -40,7 +40,7 @@ export class ExpiryWatch {
   renewed(): void {
     this.#cancelTimer();
     this.#warnedAt = -Infinity;
-    this.#look();
+    this.#check();
   }
 
   stop(): void {

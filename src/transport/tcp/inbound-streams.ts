@@ -43,7 +43,7 @@ export interface InboundOptions {
 interface InboundStream {
   readonly socket: Socket;
   readonly peer: PeerIdentity;
-  readonly life: LivenessCheck;
+  readonly livenessCheck: LivenessCheck;
 }
 
 /** Verifies, accepts and reads the streams that other nodes have opened to this one. */
@@ -83,17 +83,17 @@ export class InboundStreams {
       return;
     }
     const unsound = handlers.refuseStore(peer);
-    if (unsound === undefined) this.#welcome(introduction, peer);
+    if (unsound === undefined) this.#accept(introduction, peer);
     else this.#rejectPeer(introduction, peer, unsound);
   }
 
   /** Whether a different process that runs on a copy of this peer's store is already connected. */
-  hasRival(peer: PeerIdentity): boolean {
+  hasDuplicate(peer: PeerIdentity): boolean {
     const present = this.#streams.get(streamName('peer', peer));
     return present !== undefined && isSameStore(present.peer, peer);
   }
 
-  #welcome(introduction: Introduction, peer: PeerIdentity): void {
+  #accept(introduction: Introduction, peer: PeerIdentity): void {
     const { socket, hello } = introduction;
     const { handlers, notices } = this.#options;
     const own = handlers.identity(peer.id);
@@ -110,7 +110,7 @@ export class InboundStreams {
 
   #reject(introduction: Introduction, source: string, who: string, rejection: Rejection): void {
     const { socket, hello, remote } = introduction;
-    this.#options.notices.say(source, `refused ${who} from ${remote}: ${rejection.reason}`);
+    this.#options.notices.log(source, `refused ${who} from ${remote}: ${rejection.reason}`);
     connectionOf(socket).reject();
     rejectHello(socket, hello, rejection);
   }
@@ -121,10 +121,10 @@ export class InboundStreams {
    */
   #compare(introduction: Introduction, peer: PeerIdentity, present: InboundStream): void {
     const { handlers } = this.#options;
-    present.life.ask((sign) => {
+    present.livenessCheck.ask((liveness) => {
       if (introduction.socket.destroyed) return;
-      if (sign !== undefined) {
-        const asked = { ...present.peer, start: { ...present.peer.start!, ...sign } };
+      if (liveness !== undefined) {
+        const asked = { ...present.peer, start: { ...present.peer.start!, ...liveness } };
         if (handlers.staysConnected(asked, peer)) {
           this.#rejectPeer(introduction, peer, duplicateNodeRejection(peer));
           return;
@@ -155,11 +155,11 @@ export class InboundStreams {
     const { version } = hello;
     const { limits, handlers } = this.#options;
     const name = streamName(hello.streamKind, peer);
-    const life = new LivenessCheck(
+    const livenessCheck = new LivenessCheck(
       (frame) => socket.write(frame),
       (delayMs, callback) => this.#options.environment.setTimer(delayMs, callback),
     );
-    const stream = { socket, peer, life };
+    const stream = { socket, peer, livenessCheck };
     // The peer has reconnected, so its earlier stream is dead, even if the socket still looks open.
     this.#streams.get(name)?.socket.destroy();
     this.#streams.set(name, stream);
@@ -167,7 +167,7 @@ export class InboundStreams {
     const stopWatching = this.#watch(socket);
     receiveFrames(socket, decoder, {
       frame: (frame) => {
-        if (frame.kind === FrameKind.pong) life.onResponse(frame.head);
+        if (frame.kind === FrameKind.pong) livenessCheck.onResponse(frame.head);
         else this.#handle(frame, peer, { from: peer.id, to: own.id, version });
       },
       partial: () => handlers.arriving?.(peer),
@@ -177,7 +177,7 @@ export class InboundStreams {
           this.#streams.delete(name);
           if (hello.streamKind === 'peer') this.#options.ended(peer.id);
         }
-        life.over();
+        livenessCheck.over();
         if (reason === undefined) return;
         handlers.notice(`closed the connection of peer '${peer.id}' from ${remote}: ${reason}`);
       },

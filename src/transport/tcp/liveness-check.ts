@@ -7,10 +7,10 @@ import { readPosition, writePosition } from '../identity-codec.ts';
 const RESPONSE_MS = 1_000;
 
 /** The uptime and store position of the process at the other end. */
-export type Sign = Pick<StartIdentity, 'uptimeMs' | 'position'>;
+export type Liveness = Pick<StartIdentity, 'uptimeMs' | 'position'>;
 
 /** Receives the result of a probe: undefined if the process did not respond. */
-type Done = (sign: Sign | undefined) => void;
+type Done = (liveness: Liveness | undefined) => void;
 
 interface Probe {
   readonly done: Done;
@@ -54,12 +54,12 @@ export class LivenessCheck {
     for (const number of this.#probes.keys()) this.#end(number, undefined);
   }
 
-  #end(number: number, sign: Sign | undefined): void {
+  #end(number: number, liveness: Liveness | undefined): void {
     const probe = this.#probes.get(number);
     if (probe === undefined) return;
     this.#probes.delete(number);
     probe.cancelTimer();
-    probe.done(sign);
+    probe.done(liveness);
   }
 }
 
@@ -67,7 +67,7 @@ export class LivenessCheck {
  * Writes the response to a `ping` of `LivenessCheck`.
  * @throws MalformedBytesError
  */
-export function writeResponse(writer: ByteWriter, probe: Uint8Array, sign: Sign): void {
-  writer.varint(new ByteReader(probe).varint()).varint(Math.floor(sign.uptimeMs));
-  writePosition(writer, sign.position);
+export function writeResponse(writer: ByteWriter, probe: Uint8Array, liveness: Liveness): void {
+  writer.varint(new ByteReader(probe).varint()).varint(Math.floor(liveness.uptimeMs));
+  writePosition(writer, liveness.position);
 }

@@ -141,7 +141,7 @@ class OutboundOffers {
     this.#options = options;
     this.#onEnd = onEnd;
     try {
-      const socket = dial(address, options.tls, () => this.#greet(socket));
+      const socket = dial(address, options.tls, () => this.#sendHello(socket));
       this.#socket = socket.on('error', (error) => this.end(failureText(error)));
       this.#endAfter(CONNECT_TIMEOUT_MS, `no connection within ${CONNECT_TIMEOUT_MS} ms`);
     } catch (error) {
@@ -163,7 +163,7 @@ class OutboundOffers {
     this.#settle({ reason, isRejected });
   }
 
-  #greet(socket: Socket): void {
+  #sendHello(socket: Socket): void {
     const { clusterName, environment } = this.#options;
     const payload = Buffer.from(clusterName);
     const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;

@@ -39,14 +39,14 @@ export interface OutboundOptions {
    * Whether a different process on a copy of this peer's store is already connected to this node:
    * see `duplicate-node.ts`.
    */
-  readonly hasRival: (peer: PeerIdentity) => boolean;
+  readonly hasDuplicate: (peer: PeerIdentity) => boolean;
   readonly verifier: PeerVerifier;
   readonly opened: (peer: PeerIdentity) => void;
   /** Called when an open stream has closed, or messages were dropped because its queue was full. */
   readonly lost: (cause: 'closed' | 'overflow') => void;
 }
 
-const HAS_RIVAL = 'another process on its store is connected';
+const HAS_DUPLICATE = 'another process on its store is connected';
 
 type State =
   | { readonly type: 'stopped' }
@@ -87,7 +87,7 @@ export class OutboundStream {
    */
   #isOutdated = false;
   /**
-   * Whether `connectAnew` has closed an open connection without calling `lost`. The loss is
+   * Whether `reconnect` has closed an open connection without calling `lost`. The loss is
    * reported only if the reconnect fails.
    */
   #wasOpen = false;
@@ -113,14 +113,14 @@ export class OutboundStream {
   }
 
   /** Skips the backoff and dials at once, because the peer has just connected to this node. */
-  hurry(): void {
+  dialNow(): void {
     if (this.#state.type !== 'waiting') return;
     this.#state.cancelTimer();
     this.#dial();
   }
 
   /** Reconnects, because this node's identity has changed since its last hello. */
-  connectAnew(): void {
+  reconnect(): void {
     switch (this.#state.type) {
       case 'stopped':
         return;
@@ -173,7 +173,7 @@ export class OutboundStream {
     const { limits, handlers, id } = this.#options;
     const bytes = encodePeerMessage(state.writer, message, state.version);
     if (bytes > 0) return handlers.transferred?.('sentBytes', id, bytes);
-    this.#notice.say(
+    this.#notice.log(
       `${this.#name()}: dropped a ${message.type} longer than ${limits.maxFrameBytes} bytes`,
     );
   }
@@ -184,7 +184,7 @@ export class OutboundStream {
 
   #overflowed(): void {
     const { maxQueueBytes, lost, environment } = this.#options;
-    this.#notice.say(`${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages`);
+    this.#notice.log(`${this.#name()}: ${maxQueueBytes} bytes waiting, dropping further messages`);
     // Defer the callback: `send` runs inside the node's main loop, which must not be re-entered.
     environment.defer(() => lost('overflow'));
   }
@@ -303,7 +303,7 @@ export class OutboundStream {
         admit: (one) => handlers.admit(one),
       });
       if (rejection !== undefined) return { type: 'refused', reason: rejection.reason };
-      if (this.#options.hasRival(peer)) return { type: 'refused', reason: HAS_RIVAL };
+      if (this.#options.hasDuplicate(peer)) return { type: 'refused', reason: HAS_DUPLICATE };
       const unsound = handlers.refuseStore(peer);
       return unsound === undefined ? { type: 'fits', peer } : { ...unsound, type: 'refused' };
     } catch (error) {
@@ -334,7 +334,7 @@ export class OutboundStream {
       closed: (reason) => this.#closed(socket, reason ?? 'closed by the peer'),
     });
     if (this.#isOpen(socket)) this.#options.opened(peer);
-    if (this.#isOutdated && this.#isOpen(socket)) this.connectAnew();
+    if (this.#isOutdated && this.#isOpen(socket)) this.reconnect();
   }
 
   #sendPong(question: Uint8Array): void {
@@ -379,7 +379,7 @@ export class OutboundStream {
   }
 
   #retryLater(reason: string, delayMs: number = this.#nextDelayMs()): void {
-    this.#notice.say(`${this.#name()}: ${reason}`);
+    this.#notice.log(`${this.#name()}: ${reason}`);
     const cancelTimer = this.#options.environment.setTimer(delayMs, () => this.#dial());
     this.#state = { type: 'waiting', cancelTimer };
     if (!this.#wasOpen) return;

@@ -14,8 +14,8 @@ export interface PeerLinkOptions {
   readonly tls: TlsOptions | undefined;
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
-  /** See `OutboundOptions.hasRival`. */
-  readonly hasRival: (peer: PeerIdentity) => boolean;
+  /** See `OutboundOptions.hasDuplicate`. */
+  readonly hasDuplicate: (peer: PeerIdentity) => boolean;
   /** Called when messages were lost although the peer remains connected. */
   readonly lostSome: () => void;
   readonly verifier: PeerVerifier;
@@ -89,14 +89,14 @@ export class PeerLink {
   }
 
   /** Skips the reconnect backoff. Call it when the peer has just connected to this node. */
-  hurry(): void {
-    this.#messages.hurry();
+  dialNow(): void {
+    this.#messages.dialNow();
   }
 
   /** Reconnects, so that the peer gets this node's current identity in a new hello. */
-  connectAnew(): void {
+  reconnect(): void {
     this.#bulk.stop(true);
-    this.#messages.connectAnew();
+    this.#messages.reconnect();
   }
 
   send(message: PeerMessage): void {

@@ -13,7 +13,7 @@ import {
   namesHost,
   namesId,
   readToken,
-  TOKEN_LIFE_MS,
+  TOKEN_TTL_MS,
   type NodeCertificate,
   type ReadToken,
   type Rejection,
@@ -68,11 +68,11 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    * The member addresses that each peer has announced. They let this node admit members that joined
    * while it was down.
    */
-  readonly #heardOf = new Map<NodeId, ReadonlyMap<NodeId, string>>();
+  readonly #announced = new Map<NodeId, ReadonlyMap<NodeId, string>>();
 
   /**
-   * The peers that were accepted provisionally, before this node knew the membership. `hears`
-   * checks them again.
+   * The peers that were accepted provisionally, before this node knew the membership.
+   * `acceptsMessages` checks them again.
    */
   readonly #acceptedEarly = new Map<Connection, PeerIdentity>();
 
@@ -107,16 +107,16 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
   }
 
   /** Records the members that an accepted peer announces. */
-  met({ id, members = '' }: PeerIdentity): void {
+  recordMembers({ id, members = '' }: PeerIdentity): void {
     if (this.#rule === undefined) return;
     const announced = members.split(',').map((one): [NodeId, string] => {
       const at = one.indexOf('=');
       return [one.slice(0, at) as NodeId, one.slice(at + 1)];
     });
-    this.#heardOf.set(id, new Map(announced));
+    this.#announced.set(id, new Map(announced));
     const own = this.#options.members();
-    for (const other of this.#heardOf.keys()) {
-      if (own[other] === undefined && other !== id) this.#heardOf.delete(other);
+    for (const other of this.#announced.keys()) {
+      if (own[other] === undefined && other !== id) this.#announced.delete(other);
     }
   }
 
@@ -133,8 +133,9 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     const certificate = this.#options.shownBy(connection);
     if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
     if (this.#rule === 'any') return undefined;
-    if (this.#isOfOurKind(certificate)) return undefined;
-    const address = this.#addressOf(peer.id) ?? (this.#mayBelieve(peer) ? peer.address : undefined);
+    if (this.#hasOwnNames(certificate)) return undefined;
+    const address =
+      this.#addressOf(peer.id) ?? (this.#mayTrustAddress(peer) ? peer.address : undefined);
     const record = this.#options.members()[peer.id];
     const listed = record?.listed;
     const isNamed =
@@ -171,7 +172,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    * Whether messages of this peer are accepted. Peers that connected before this node knew its
    * cluster are checked again once it does.
    */
-  hears(peer: PeerIdentity): boolean {
+  acceptsMessages(peer: PeerIdentity): boolean {
     if (this.#acceptedEarly.size === 0 || !this.#knowsMembers) return true;
     const early = [...this.#acceptedEarly];
     this.#acceptedEarly.clear();
@@ -185,7 +186,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    * a join token it relies on the peer's certificate alone. With a token, the peer must also be one
    * of the members that the token lists.
    */
-  #mayBelieve({ id, clusterId }: PeerIdentity): boolean {
+  #mayTrustAddress({ id, clusterId }: PeerIdentity): boolean {
     if (!this.#isJoining) return false;
     const token = readToken(this.#options.joinToken ?? '');
     return token === undefined || (token.clusterId === clusterId && token.members.includes(id));
@@ -209,7 +210,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     const members = this.#options.members();
     const known = members[id]?.address;
     if (known !== undefined) return known;
-    for (const [by, announced] of this.#heardOf) {
+    for (const [by, announced] of this.#announced) {
       if (members[by] !== undefined && announced.has(id)) return announced.get(id);
     }
     return undefined;
@@ -226,7 +227,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    * for all nodes, or several with the same names. Always false on a node that needs a token, since
    * clients may have certificates like its own.
    */
-  #isOfOurKind(certificate: NodeCertificate): boolean {
+  #hasOwnNames(certificate: NodeCertificate): boolean {
     return this.#options.joinToken === undefined && this.#isOwn(certificate);
   }
 
@@ -244,12 +245,12 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     if (clusterId !== '' && clusterId !== token.clusterId) {
       return 'its join token is for another cluster';
     }
-    if (!this.#isMade(token)) return `its join token is not from a member's certificate`;
+    if (!this.#isSignedByMember(token)) return `its join token is not from a member's certificate`;
     // A token has to be unexpired only for the node's first connection. After the node has joined,
     // the token stays valid together with the store id that is on record.
     const recorded = this.#options.members()[id]?.storeId ?? '';
     const ageMs = dateNow() - token.madeAt;
-    if (ageMs < TOKEN_LIFE_MS && ageMs > -MAX_SKEW_MS) return undefined;
+    if (ageMs < TOKEN_TTL_MS && ageMs > -MAX_SKEW_MS) return undefined;
     if (recorded !== '' && recorded === storeId) {
       this.#options.reliesOnToken(id, token.by);
       return undefined;
@@ -261,10 +262,10 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    * Whether the token's signer is a member. A valid signature is not enough, since a client could
    * sign a token with the key of its own certificate.
    */
-  #isMade({ by, certificates, madeAt }: ReadToken): boolean {
+  #isSignedByMember({ by, certificates, madeAt }: ReadToken): boolean {
     const [signer] = certificates;
     if (signer === undefined || !isIssuedBy(certificates, this.#authorities, madeAt)) return false;
-    if (this.#isOfOurKind(signer)) return true;
+    if (this.#hasOwnNames(signer)) return true;
     const address = this.#addressOf(by as NodeId);
     if (address === undefined) return this.#isJoining && namesId(signer, by);
     return this.#names(signer, by, address);

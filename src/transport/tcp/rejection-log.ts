@@ -15,14 +15,14 @@ export class RejectionLog {
     this.#notice = notice;
   }
 
-  say(source: string, line: string): void {
+  log(source: string, line: string): void {
     let notice = this.#bySource.get(source);
     if (notice === undefined) {
       if (this.#bySource.size >= MAX_REMEMBERED) this.#bySource.clear();
       notice = new LogOnce(this.#notice);
       this.#bySource.set(source, notice);
     }
-    notice.say(line);
+    notice.log(line);
   }
 
   /** Forgets a source that was accepted, so that its next rejection is logged again. */

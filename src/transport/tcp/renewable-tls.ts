@@ -5,9 +5,9 @@ import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
   certificatesIn,
-  endWarning,
-  firstEnd,
-  type CertificateEnd,
+  expiryWarning,
+  firstExpiry,
+  type CertificateExpiry,
   haveSameNames,
   hostOf,
   isIssuedBy,
@@ -53,7 +53,7 @@ export class RenewableTls implements TlsOptions {
   readonly joinToken?: string;
   readonly clientCertificates?: ClientCertificates;
   readonly #listeners = new Set<() => void>();
-  #knownEnd: CertificateEnd | undefined;
+  #knownExpiry: CertificateExpiry | undefined;
 
   constructor(tls: GivenTls) {
     this.key = tls.key;
@@ -70,17 +70,17 @@ export class RenewableTls implements TlsOptions {
     return this.#end?.at;
   }
 
-  /** A warning if the certificate or its CA expires soon: see `endWarning`. */
+  /** A warning if the certificate or its CA expires soon: see `expiryWarning`. */
   get warning(): string | undefined {
-    return endWarning(this.#end, dateNow());
+    return expiryWarning(this.#end, dateNow());
   }
 
   /**
    * The earliest expiry in the chain. Cached, since every status report reads it and parsing the
    * certificates takes about a millisecond.
    */
-  get #end(): CertificateEnd | undefined {
-    return (this.#knownEnd ??= firstEnd(this.cert, this.ca));
+  get #end(): CertificateExpiry | undefined {
+    return (this.#knownExpiry ??= firstExpiry(this.cert, this.ca));
   }
 
   onRenewal(listener: () => void): () => void {
@@ -101,7 +101,7 @@ export class RenewableTls implements TlsOptions {
     this.key = next.key;
     this.cert = next.cert;
     if (next.ca !== undefined) this.ca = next.ca;
-    this.#knownEnd = undefined;
+    this.#knownExpiry = undefined;
     for (const listener of this.#listeners) listener();
   }
 

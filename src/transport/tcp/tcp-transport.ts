@@ -15,7 +15,7 @@ import { PeerVerifier } from './peer-verifier.ts';
 import { PeerLink } from './peer-link.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
-import { tryAnew } from './trial-connection.ts';
+import { tryConnection } from './trial-connection.ts';
 
 /** An unknown peer is rejected about this many times before this node asks the members about it. */
 const REJECTIONS_BEFORE_ASKING = 5;
@@ -114,7 +114,7 @@ export class TcpTransport implements Transport {
       askMembers: () => this.#askMembersSoon(),
       reliesOnToken: (id, madeBy) => {
         const remedy = `give it a certificate that names it before ${madeBy} leaves the cluster`;
-        notices.say(`token ${id}`, `peer '${id}' still needs its join token: ${remedy}`);
+        notices.log(`token ${id}`, `peer '${id}' still needs its join token: ${remedy}`);
       },
     });
     const guarded = this.#guard(handlers, verifier);
@@ -166,8 +166,8 @@ export class TcpTransport implements Transport {
     const { environment, tls } = this.#options;
     for (const [id, address] of this.#peers) {
       if (id === ownId || this.#links.has(id)) continue;
-      const hasRival = (peer: PeerIdentity): boolean => this.#inbound!.hasRival(peer);
-      const shared = { limits: this.#limits, tls, environment, handlers, verifier, hasRival };
+      const hasDuplicate = (peer: PeerIdentity): boolean => this.#inbound!.hasDuplicate(peer);
+      const shared = { limits: this.#limits, tls, environment, handlers, verifier, hasDuplicate };
       const lostSome = (): void => {
         const peer = this.#present.get(id);
         handlers.peerLost(id);
@@ -180,7 +180,7 @@ export class TcpTransport implements Transport {
   identityChanged(): void {
     if (this.#closing !== undefined) return;
     this.#inbound?.reverify();
-    for (const link of this.#links.values()) link.connectAnew();
+    for (const link of this.#links.values()) link.reconnect();
   }
 
   /**
@@ -195,7 +195,7 @@ export class TcpTransport implements Transport {
     const trials = ids.map(async (id) => {
       const [peer, address] = [this.#present.get(id), this.#links.get(id)?.address];
       if (peer === undefined || address === undefined) return `${id} cannot be reached`;
-      return await tryAnew({ ...shared, peer, address, own: handlers.identity(id) });
+      return await tryConnection({ ...shared, peer, address, own: handlers.identity(id) });
     });
     return (await Promise.all(trials)).find((reason) => reason !== undefined);
   }
@@ -213,7 +213,7 @@ export class TcpTransport implements Transport {
     this.#cancelAsking = this.#options.environment.setTimer(delayMs, () => {
       this.#cancelAsking = undefined;
       this.#timesAsked++;
-      for (const link of this.#links.values()) link.connectAnew();
+      for (const link of this.#links.values()) link.reconnect();
     });
   }
 
@@ -293,16 +293,16 @@ export class TcpTransport implements Transport {
       admit: (peer) => (open() ? handlers.admit(peer) : 'this node is stopping'),
       peerSeen: (peer) => {
         if (!open()) return;
-        verifier.met(peer);
-        this.#links.get(peer.id)?.hurry();
+        verifier.recordMembers(peer);
+        this.#links.get(peer.id)?.dialNow();
         this.#present.set(peer.id, peer);
         handlers.peerSeen(peer);
       },
       message: (message, peer) => {
-        if (open() && verifier.hears(peer)) handlers.message(message, peer);
+        if (open() && verifier.acceptsMessages(peer)) handlers.message(message, peer);
       },
       arriving: (peer) => void (open() && handlers.arriving?.(peer)),
-      transferred: (way, id, bytes) => handlers.transferred?.(way, id, bytes),
+      transferred: (direction, id, bytes) => handlers.transferred?.(direction, id, bytes),
       peerLost: (id) => {
         // The inbound and the outbound stream both report the loss. Notify the node only once.
         if (this.#present.delete(id) && open()) handlers.peerLost(id);

@@ -33,7 +33,7 @@ export interface Trial {
  * have changed since it was made. Resolves to the reason why the two nodes could not connect now,
  * or to undefined.
  */
-export function tryAnew(trial: Trial): Promise<string | undefined> {
+export function tryConnection(trial: Trial): Promise<string | undefined> {
   const { peer, address, tls, verifier, limits, environment } = trial;
   return new Promise((resolve) => {
     let socket: Socket | undefined;

@@ -60,7 +60,7 @@ export async function serve(
     sockets.push(socket);
     tracker.accept(socket);
     connections.serve(socket, (connection) => {
-      connection.greet();
+      connection.sendSettings();
       return handler;
     });
   });

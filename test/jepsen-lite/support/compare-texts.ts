@@ -28,7 +28,7 @@ const whole: StateText = {
 
 loadPlanted(await openSources());
 const { Cluster, electionTicksOf } = await import('../../../jepsen-lite/exploration/cluster.ts');
-const { beginningOf } = await import('../../../jepsen-lite/exploration/initial-state.ts');
+const { initialStateOf } = await import('../../../jepsen-lite/exploration/initial-state.ts');
 const { Search } = await import('../../../jepsen-lite/exploration/search.ts');
 
 async function situations(setting: Setting, text: StateText): Promise<[number, Set<string>]> {
@@ -40,7 +40,7 @@ async function situations(setting: Setting, text: StateText): Promise<[number, S
     return keyOf(state);
   };
   const limits = { ms: 600_000, bytes: Infinity };
-  const result = await new Search(cluster, limits).run(beginningOf(cluster, setting), () =>
+  const result = await new Search(cluster, limits).run(initialStateOf(cluster, setting), () =>
     Promise.resolve(true),
   );
   if (result.ended !== 'all') throw new Error(`ended with ${result.ended}`);

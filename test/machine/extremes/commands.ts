@@ -161,11 +161,11 @@ const GENERATORS: Generators = {
   putUser: (s) => {
     const rates = { maxSessions: s.whole(0), writesPerSecond: s.whole(0) };
     const user = { id: newId(s), name: newName(s), roles: roles(s), ...rates };
-    return { at: at(s), user, ...(s.flag() ? { ways: s.list(3, 2, () => way(s)) } : {}) };
+    return { at: at(s), user, ...(s.flag() ? { methods: s.list(3, 2, () => way(s)) } : {}) };
   },
   putLogin: (s) => ({
     at: at(s),
-    login: { id: s.whole(0), user: id(s), endsAt: s.whole(0), way: way(s) },
+    login: { id: s.whole(0), user: id(s), endsAt: s.whole(0), method: way(s) },
   }),
   dropRole: (s) => ({ at: at(s), id: id(s) }),
   dropUser: (s) => ({ at: at(s), id: id(s) }),

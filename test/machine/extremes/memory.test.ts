@@ -144,7 +144,11 @@ const BURSTS: Record<string, (rig: Rig, i: number) => RegistryResult> = {
     const added = rig.do({ type: 'putUser', at: NOW, user });
     const way = { type: 'certificate', name: `${i}`.padEnd(i < 4 ? 100 : SIZE) } as const;
     if (added.type !== 'rights') return added;
-    return rig.do({ type: 'putLogin', at: NOW, login: { id: 0, user: added.id, endsAt: 0, way } });
+    return rig.do({
+      type: 'putLogin',
+      at: NOW,
+      login: { id: 0, user: added.id, endsAt: 0, method: way },
+    });
   },
 };
 

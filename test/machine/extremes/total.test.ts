@@ -90,7 +90,7 @@ class Trial {
   #addUser(name: string, roles: readonly number[]): number {
     const rates = { maxSessions: 0, writesPerSecond: 0 };
     const user = this.#idOf({ type: 'putUser', at: ANY, user: { id: 0, name, roles, ...rates } });
-    const login = { id: 0, user, endsAt: 0, way: { type: 'certificate', name } } as const;
+    const login = { id: 0, user, endsAt: 0, method: { type: 'certificate', name } } as const;
     return this.#idOf({ type: 'putLogin', at: ANY, login });
   }
 

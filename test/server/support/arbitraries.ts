@@ -71,7 +71,7 @@ export const anyRequest: fc.Arbitrary<Request> = fc.oneof(
     step: fc.oneof(
       fc.record({
         type: kind('begin'),
-        way: fc.constantFrom('password', 'token'),
+        method: fc.constantFrom('password', 'token'),
         name: text,
         nonce: bytes,
       }),

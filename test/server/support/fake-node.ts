@@ -56,7 +56,7 @@ export class FakeNode implements RaftNode {
     this.onApplied();
   }
 
-  sitOut(): void {}
+  suspendCampaigns(): void {}
 
   compareStates(): never {
     throw new Error('not in this test');

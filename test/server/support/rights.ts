@@ -47,8 +47,8 @@ export class ClosedService extends TestService {
   user(name: string, roles: readonly number[], limits: UserLimits = {}): number {
     const record = { id: 0, name, roles, maxSessions: 0, writesPerSecond: 0, ...limits };
     const user = this.change({ type: 'putUser', at: ANY, user: record });
-    const way = { type: 'certificate', name } as const;
-    return this.change({ type: 'putLogin', at: ANY, login: { id: 0, user, endsAt: 0, way } });
+    const method = { type: 'certificate', name } as const;
+    return this.change({ type: 'putLogin', at: ANY, login: { id: 0, user, endsAt: 0, method } });
   }
 
   /** Gives the role of this name these rights, and no others. */

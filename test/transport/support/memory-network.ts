@@ -228,7 +228,7 @@ export class MemoryTransport implements Transport {
   }
 
   identityChanged(): void {
-    for (const link of this.#links.values()) link.connectAnew();
+    for (const link of this.#links.values()) link.reconnect();
     this.network.identityChanged(this);
   }
 
@@ -249,7 +249,7 @@ export class MemoryTransport implements Transport {
       notice = new LogOnce((text) => this.#handlers?.notice(text));
       this.#rejections.set(peer, notice);
     }
-    notice.say(line);
+    notice.log(line);
   }
 
   /** Called by a link whose handshake this node accepted. */
@@ -299,7 +299,7 @@ class MemoryLink {
   }
 
   /** Connects again, because this node's identity has changed since the handshake. */
-  connectAnew(): void {
+  reconnect(): void {
     this.#before ??= this.session;
     this.session = undefined;
     this.#cancelTimer();
@@ -389,7 +389,7 @@ class MemoryLink {
   }
 
   #fail(line: string): void {
-    this.#notice.say(line);
+    this.#notice.log(line);
     this.#retry();
     const before = this.#before;
     if (before === undefined) return;

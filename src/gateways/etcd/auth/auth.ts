@@ -31,7 +31,7 @@ async function authenticate(
   const endsAtMs = machineClock.now() + timeoutMs - PAUSE_MS;
   for (;;) {
     try {
-      const token = await node.logins.passFor(user, address);
+      const token = await node.logins.issueToken(user, address);
       if (token !== undefined) return { header: headers.at(), token };
       throw etcdError('authNotEnabled');
     } catch (error) {

@@ -5,7 +5,7 @@ import {
   NameIndex,
   COMMON_NAME_PREFIX,
   ROOT,
-  USER_WAYS_LEVEL,
+  USER_LOGINS_LEVEL,
   type LoginMethod,
   type RightsRecords,
   type User,
@@ -58,18 +58,18 @@ async function add(
   const stored = utf8ToByteString(name);
   const user = { id: 0, name: stored, roles: [], maxSessions: 0, writesPerSecond: 0 };
   const common = COMMON_NAME_PREFIX + stored;
-  const waysWith = (certified: string, now: RightsRecords): readonly LoginMethod[] =>
+  const methodsWith = (certified: string, now: RightsRecords): readonly LoginMethod[] =>
     isTaken(stored, now) || isTaken(common, now)
       ? passwords
       : [...passwords, { type: 'certificate', name: certified }];
-  if (client.node.level() < USER_WAYS_LEVEL) {
-    // At this cluster level, a member may run a release that supports neither `ways` in `putUser`
-    // nor `COMMON_NAME_PREFIX`.
-    return addInSteps(client, user, waysWith(stored, rights), timeoutMs);
+  if (client.node.level() < USER_LOGINS_LEVEL) {
+    // At this cluster level, a member may run a release that supports neither `methods` in
+    // `putUser` nor `COMMON_NAME_PREFIX`.
+    return addInSteps(client, user, methodsWith(stored, rights), timeoutMs);
   }
   const addWhole = (now: RightsRecords): Change => {
     if (findUser(now, name) !== undefined) throw etcdError('userExists');
-    return { type: 'putUser', user, ways: waysWith(common, now) };
+    return { type: 'putUser', user, methods: methodsWith(common, now) };
   };
   return changeRights(client, addWhole, timeoutMs);
 }
@@ -77,13 +77,13 @@ async function add(
 async function addInSteps(
   client: Client,
   user: User,
-  ways: readonly LoginMethod[],
+  methods: readonly LoginMethod[],
   timeoutMs: number,
 ): Promise<Draft<'HeaderResponse'>> {
   const added = await changeAnyTime(client, { type: 'putUser', user }, timeoutMs);
   let { revision } = added;
-  for (const way of ways) {
-    const login = { id: 0, user: added.id, endsAt: 0, way };
+  for (const method of methods) {
+    const login = { id: 0, user: added.id, endsAt: 0, method };
     ({ revision } = await changeAnyTime(client, { type: 'putLogin', login }, timeoutMs));
   }
   return { header: client.headers.at(revision) };
@@ -102,8 +102,8 @@ function passwordLogin({ node }: Client, password: string): Promise<LoginMethod>
 
 /** Whether a certificate with this name is already mapped to a user. */
 function isTaken(name: string, { logins }: RightsRecords): boolean {
-  const names = [...logins.values()].flatMap(({ way }) =>
-    way.type === 'certificate' ? [[way.name, way] as const] : [],
+  const names = [...logins.values()].flatMap(({ method }) =>
+    method.type === 'certificate' ? [[method.name, method] as const] : [],
   );
   return new NameIndex(names).find(name) !== undefined;
 }
@@ -148,11 +148,11 @@ async function changePassword(
 ): Promise<Draft<'HeaderResponse'>> {
   const rights = await readOwnOrAll(client, isCalled(name), timeoutMs);
   const { id: user } = userNamed(rights, name);
-  const way = await passwordLogin(client, password);
+  const method = await passwordLogin(client, password);
   const old = [...rights.logins.values()].find(
-    (login) => login.user === user && login.way.type === 'password',
+    (login) => login.user === user && login.method.type === 'password',
   );
-  const login = { id: old?.id ?? 0, user, endsAt: 0, way };
+  const login = { id: old?.id ?? 0, user, endsAt: 0, method };
   const { revision } = await changeAnyTime(client, { type: 'putLogin', login }, timeoutMs);
   return { header: client.headers.at(revision) };
 }

@@ -66,7 +66,7 @@ async function alarm(
   client: Client,
   { action }: Message<'AlarmRequest'>,
 ): Promise<Draft<'AlarmResponse'>> {
-  if (action !== ALARM.get) await demandOperator(client);
+  if (action !== ALARM.get) await requireOperator(client);
   if (action === ALARM.activate) {
     const text = 'etcdserver: the cluster raises its alarms itself';
     throw new StatusError(StatusCode.failedPrecondition, text);
@@ -82,7 +82,7 @@ function isFull({ state }: StatusReport): boolean {
 
 /** A no-op, since nodes maintain their files themselves. */
 async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
-  await demandOperator(client);
+  await requireOperator(client);
   return { header: client.headers.at() };
 }
 
@@ -90,7 +90,7 @@ async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
  * Rejects unless the client has the permission `operate`. It reads the log level, a harmless
  * request that requires this permission.
  */
-function demandOperator({ calls }: Client): Promise<void> {
+function requireOperator({ calls }: Client): Promise<void> {
   return calls.operate({ type: 'examine', diagnostic: { type: 'logLevel', level: undefined } });
 }
 
@@ -111,7 +111,7 @@ async function downgrade(
   client: Client,
   { action }: Message<'DowngradeRequest'>,
 ): Promise<Draft<'DowngradeResponse'>> {
-  await demandOperator(client);
+  await requireOperator(client);
   if (action === CANCEL_DOWNGRADE) throw etcdError('noDowngrade');
   const text = 'etcdserver: a cluster cannot go back to an earlier version';
   throw new StatusError(StatusCode.failedPrecondition, text);

@@ -47,7 +47,7 @@ class Backup {
       this.#arrived.push(arrived);
       this.#wake();
     };
-    this.#request = calls.backup(START_TIMEOUT_MS, { news: take, failed: take });
+    this.#request = calls.backup(START_TIMEOUT_MS, { onUpdate: take, failed: take });
   }
 
   async begun(): Promise<BackupOrigin> {

@@ -44,7 +44,7 @@ export type Availability = 'open' | 'pending' | 'closed';
 
 /** The server behind the connections. */
 export interface CallServer {
-  readonly welcome: ConnectionListener;
+  readonly onConnection: ConnectionListener;
   maxMessageBytes(): number;
   /** Polled while there are connections. */
   availability(): Availability;
@@ -63,7 +63,7 @@ export interface CallServer {
  * client. `other`: the connection carries no gRPC, or has ended.
  */
 type Kind = 'silent' | 'client' | 'other';
-type File = (calls: Calls, kind: Kind) => void;
+type Classify = (calls: Calls, kind: Kind) => void;
 
 /** Serves gRPC on all HTTP/2 connections of one node. */
 export class GrpcServer {
@@ -81,10 +81,10 @@ export class GrpcServer {
   serve(socket: Socket, others: RequestsOf): void {
     this.#connections.serve(socket, (connection) => {
       const calls = new Calls(connection, this.#server, others(connection), (one, kind) =>
-        this.#file(one, kind),
+        this.#classify(one, kind),
       );
-      this.#file(calls, 'silent');
-      if (this.#server.availability() === 'open') connection.greet();
+      this.#classify(calls, 'silent');
+      if (this.#server.availability() === 'open') connection.sendSettings();
       return calls;
     });
   }
@@ -98,7 +98,7 @@ export class GrpcServer {
     return closed;
   }
 
-  #file(calls: Calls, kind: Kind): void {
+  #classify(calls: Calls, kind: Kind): void {
     this.#silent.delete(calls);
     this.#clients.delete(calls);
     if (kind !== 'other') (kind === 'silent' ? this.#silent : this.#clients).add(calls);
@@ -134,7 +134,7 @@ class Calls implements ConnectionHandler, CallOwner {
   readonly openedAtMs = machineClock.now();
   readonly #server: CallServer;
   readonly #others: ConnectionHandler['stream'];
-  readonly #file: File;
+  readonly #classify: Classify;
   #peer: Peer | undefined = undefined;
   #orphans = 0;
 
@@ -142,13 +142,13 @@ class Calls implements ConnectionHandler, CallOwner {
     connection: Connection,
     server: CallServer,
     others: ConnectionHandler['stream'],
-    file: File,
+    classify: Classify,
   ) {
     this.connection = connection;
     this.tracked = connection.tracked;
     this.#server = server;
     this.#others = others;
-    this.#file = file;
+    this.#classify = classify;
   }
 
   get maxMessageBytes(): number {
@@ -161,16 +161,16 @@ class Calls implements ConnectionHandler, CallOwner {
    */
   admit(): Peer {
     if (this.#peer !== undefined) return this.#peer;
-    this.#file(this, 'client');
+    this.#classify(this, 'client');
     this.connection.protocol = 'grpc';
-    this.connection.greet();
-    this.#peer = this.#server.welcome(this.tracked.socket);
+    this.connection.sendSettings();
+    this.#peer = this.#server.onConnection(this.tracked.socket);
     if (this.#peer.isRejected === true) this.tracked.reject();
     return this.#peer;
   }
 
   stream(stream: Stream): StreamHandler {
-    if (this.#peer === undefined) this.#file(this, 'other');
+    if (this.#peer === undefined) this.#classify(this, 'other');
     if (!isGrpc(stream.request)) {
       if (this.#peer === undefined) this.connection.protocol = 'http';
       return this.#others(stream);
@@ -194,7 +194,7 @@ class Calls implements ConnectionHandler, CallOwner {
   }
 
   closed(): void {
-    this.#file(this, 'other');
+    this.#classify(this, 'other');
     this.#peer?.closed();
   }
 }

@@ -12,7 +12,7 @@ interface Admission {
  */
 export class LargeMessages {
   readonly #waiting = new Set<Admission>();
-  readonly #coming = new Set<Admission>();
+  readonly #receiving = new Set<Admission>();
   #bytes = 0;
 
   /**
@@ -24,16 +24,16 @@ export class LargeMessages {
     this.#next();
     return () => {
       this.#waiting.delete(admission);
-      if (this.#coming.delete(admission)) this.#bytes -= bytes;
+      if (this.#receiving.delete(admission)) this.#bytes -= bytes;
       this.#next();
     };
   }
 
   #next(): void {
     for (const admission of this.#waiting) {
-      if (this.#coming.size > 0 && this.#bytes + admission.bytes > MAX_BYTES) return;
+      if (this.#receiving.size > 0 && this.#bytes + admission.bytes > MAX_BYTES) return;
       this.#waiting.delete(admission);
-      this.#coming.add(admission);
+      this.#receiving.add(admission);
       this.#bytes += admission.bytes;
       admission.begin();
     }

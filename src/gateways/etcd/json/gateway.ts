@@ -13,13 +13,13 @@ const NO_WEBSOCKETS = 'there are no WebSockets: send POST, whose body may be a s
 
 /** Converts HTTP requests to gRPC calls. The connections belong to the HTTP server. */
 export class JsonGateway {
-  readonly #welcome: ConnectionListener;
+  readonly #onConnection: ConnectionListener;
   /** The admitted clients, by socket. */
   readonly #connections = new Map<Socket, JsonConnection>();
 
-  /** @param welcome returns a peer whose calls use JSON messages */
-  constructor(welcome: ConnectionListener) {
-    this.#welcome = welcome;
+  /** @param onConnection returns a peer whose calls use JSON messages */
+  constructor(onConnection: ConnectionListener) {
+    this.#onConnection = onConnection;
   }
 
   /**
@@ -50,7 +50,7 @@ export class JsonGateway {
     const known = this.#connections.get(socket);
     // On a replica, a connection can outlive the node that admitted it, and is then admitted again.
     if (known !== undefined && known.peer.isRejected !== true) return known;
-    const connection = new JsonConnection(this.#welcome(socket));
+    const connection = new JsonConnection(this.#onConnection(socket));
     if (connection.peer.isRejected === true) return connection;
     this.#connections.set(socket, connection);
     socket.once('close', () => {

@@ -1,6 +1,6 @@
 import type { CompareOperator, KeyRange, TxnCompare } from '../../../registry/schema/index.ts';
 import { leaseIdOf, type Message } from '../api/index.ts';
-import { demandKey, keyRange } from './key-ranges.ts';
+import { requireKey, keyRange } from './key-ranges.ts';
 
 const OPERATORS: readonly CompareOperator[] = ['equal', 'greater', 'less', 'notEqual'];
 const TARGETS = ['version', 'createRevision', 'modRevision', 'value', 'lease'] as const;
@@ -14,7 +14,7 @@ const ALWAYS = { target: 'version', operator: 'less', operand: Number.MAX_SAFE_I
  * @throws StatusError if the key is empty
  */
 export function compareOf(compare: Message<'Compare'>): TxnCompare {
-  demandKey(compare.key);
+  requireKey(compare.key);
   const range = comparedRange(compare);
   // Future clients may send other operators and targets. As in etcd, such a compare is true.
   const operator = OPERATORS[compare.result];

@@ -7,7 +7,7 @@ import { serverStreaming, unary, type Service } from '../services/index.ts';
 import { hasChanged, mayHaveUnknownLease, translateTxn, type Reading } from './operations.ts';
 import { rangeStream } from './range-stream.ts';
 import { range } from './read-range.ts';
-import { onlyRanges, readTogether } from './read-txn.ts';
+import { onlyRanges, readRanges } from './read-txn.ts';
 import { oldestKept, ofRevision } from './revisions.ts';
 
 /**
@@ -80,7 +80,7 @@ export async function transact(
   const ranges = onlyRanges(request);
   if (ranges !== undefined) {
     if (ranges.length > client.node.limits().maxTxnOps) throw etcdError('tooManyOps');
-    return readTogether(client, ranges, timeoutMs, scope);
+    return readRanges(client, ranges, timeoutMs, scope);
   }
   const encoded = await client.calls.transact(command, timeoutMs).catch((error: unknown) => {
     throw ofTxn(error);

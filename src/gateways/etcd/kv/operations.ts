@@ -12,7 +12,7 @@ import {
 import { etcdError, leaseIdOf, type Draft, type Message } from '../api/index.ts';
 import type { LeaseNames } from '../node/index.ts';
 import { compareOf } from './compares.ts';
-import { demandKey, keyRange } from './key-ranges.ts';
+import { requireKey, keyRange } from './key-ranges.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue, keyValues } from './records.ts';
 
@@ -108,7 +108,7 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
 
 function translatePut(request: Message<'PutRequest'>): Translated {
   const { value, lease, ignore_value: keepsValue, ignore_lease: keepsLease } = request;
-  demandKey(request.key);
+  requireKey(request.key);
   if (keepsValue && value.length > 0) throw etcdError('valueProvided');
   if (keepsLease && lease !== 0n) throw etcdError('leaseProvided');
   const key = bytesToByteString(request.key);
@@ -132,7 +132,7 @@ function translatePut(request: Message<'PutRequest'>): Translated {
 }
 
 function translateDeletion(request: Message<'DeleteRangeRequest'>): Translated {
-  demandKey(request.key);
+  requireKey(request.key);
   const range = keyRange(request.key, request.range_end);
   const deletion: TxnOp = { type: 'deleteRange', ...range };
   const before = { type: 'range', ...range, limit: 0, keysOnly: false, revision: 0 } as TxnOp;

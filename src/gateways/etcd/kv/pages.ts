@@ -9,7 +9,7 @@ import type { Client } from '../node/index.ts';
 import { recordsIn } from './records.ts';
 
 /** The consistency and timeout of a read. */
-export interface Moment {
+export interface ReadSettings {
   readonly consistency: 'linearizable' | 'local';
   readonly timeoutMs: number;
 }
@@ -30,7 +30,7 @@ export interface Page {
 export function readPage(
   { calls }: Client,
   query: RangeQuery,
-  { consistency, timeoutMs }: Moment,
+  { consistency, timeoutMs }: ReadSettings,
 ): Promise<Page> {
   return calls
     .query('range', query, consistency, timeoutMs)
@@ -49,7 +49,7 @@ function pageOf(query: RangeQuery, response: QueryResponse & { type: 'range' }):
 export async function countAt(
   { calls }: Client,
   query: RangeQuery,
-  { consistency, timeoutMs }: Moment,
+  { consistency, timeoutMs }: ReadSettings,
 ): Promise<{ readonly count: number; readonly latest: Revision }> {
   const first = await calls.query('count', query, consistency, timeoutMs);
   let { count, next } = first;

@@ -6,7 +6,7 @@ import type {
   SortTarget,
 } from '../../../registry/schema/index.ts';
 import { etcdError, type Message } from '../api/index.ts';
-import { demandKey, keyRange } from './key-ranges.ts';
+import { requireKey, keyRange } from './key-ranges.ts';
 
 const TARGETS: readonly SortTarget[] = ['key', 'version', 'createRevision', 'modRevision', 'value'];
 const ORDERS = 3;
@@ -14,7 +14,7 @@ const DESCENDING = 2;
 
 /** @throws StatusError */
 export function rangeQuery(request: Message<'RangeRequest'>): RangeQuery {
-  demandKey(request.key);
+  requireKey(request.key);
   const { limit, revision, keys_only: keysOnly } = request;
   const select = selection(request);
   return {

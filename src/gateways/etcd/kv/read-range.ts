@@ -4,7 +4,7 @@ import { HoldfastError } from '../../../base/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { readLargeRanges } from './large-ranges.ts';
-import { countAt, readPage, type Moment, type Page } from './pages.ts';
+import { countAt, readPage, type ReadSettings, type Page } from './pages.ts';
 import { countQuery, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue } from './records.ts';
 import { checkKept, ofRevision } from './revisions.ts';
@@ -37,11 +37,11 @@ export async function smallRange(
 ): Promise<SmallRange | undefined> {
   const query = rangeQuery(request);
   const consistency = request.serializable ? 'local' : 'linearizable';
-  const moment: Moment = { consistency, timeoutMs };
+  const settings: ReadSettings = { consistency, timeoutMs };
   try {
-    if (request.count_only) return await countOnly(client, query, moment);
+    if (request.count_only) return await countOnly(client, query, settings);
     const limit = Math.min(query.limit || FEW_RECORDS, FEW_RECORDS);
-    const page = await readPage(client, { ...query, limit }, moment).catch(unlessTooLarge);
+    const page = await readPage(client, { ...query, limit }, settings).catch(unlessTooLarge);
     if (page === undefined || !isWhole(page, query)) return undefined;
     const { records, more, revision, latest } = page;
     if (query.revision > 0) await checkKept(client, query.revision, timeoutMs);
@@ -70,8 +70,12 @@ function unlessTooLarge(error: unknown): undefined {
   throw error;
 }
 
-async function countOnly(client: Client, query: RangeQuery, moment: Moment): Promise<SmallRange> {
-  const { count, latest } = await countAt(client, countQuery(query, query.revision), moment);
-  await checkKept(client, query.revision, moment.timeoutMs);
+async function countOnly(
+  client: Client,
+  query: RangeQuery,
+  settings: ReadSettings,
+): Promise<SmallRange> {
+  const { count, latest } = await countAt(client, countQuery(query, query.revision), settings);
+  await checkKept(client, query.revision, settings.timeoutMs);
   return { header: client.headers.at(latest), count };
 }

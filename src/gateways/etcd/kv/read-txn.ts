@@ -23,7 +23,7 @@ export function onlyRanges({
   return ranges.length === success.length ? ranges : undefined;
 }
 
-export async function readTogether(
+export async function readRanges(
   client: Client,
   requests: readonly RangeRequest[],
   timeoutMs: number,

@@ -13,7 +13,7 @@ import {
   type Place,
   type Taken,
 } from './wait-queue.ts';
-import { sharePlace } from './shared-places.ts';
+import { sharePlace } from './shared-queue-entries.ts';
 
 /**
  * The TTL of the lease that the node grants if the client sent none. The node renews that lease
@@ -53,7 +53,7 @@ export async function acquire(
     return await awaitWith(client, { ...wanted, lease }, lost, gone);
   } catch (error) {
     // No client knows this lease, so revoke it. If that fails, it expires.
-    await client.tidyUp((own) => revoke(own, { ID: lease }, STEP_MS)).catch(() => undefined);
+    await client.cleanUp((own) => revoke(own, { ID: lease }, STEP_MS)).catch(() => undefined);
     throw error;
   } finally {
     stop();
@@ -89,7 +89,7 @@ async function awaitWith(
   } catch (error) {
     const last = sharing.leave();
     if (last === undefined) throw error;
-    await client.tidyUp((own) => giveUp(own, name, last)).catch(() => undefined);
+    await client.cleanUp((own) => giveUp(own, name, last)).catch(() => undefined);
     throw error;
   }
 }

@@ -22,7 +22,7 @@ export async function changed(
   revision: number,
   gone: AbortSignal,
 ): Promise<void> {
-  await firstNews(calls, keys, { ...UNFILTERED, types, previous: false }, revision, gone);
+  await firstUpdate(calls, keys, { ...UNFILTERED, types, previous: false }, revision, gone);
 }
 
 /**
@@ -36,11 +36,11 @@ export async function deletionOf(
   gone: AbortSignal,
 ): Promise<KeyEvent | undefined> {
   const filter = { ...UNFILTERED, types: 'delete', previous: true } as const;
-  const news = await firstNews(calls, [{ key }], filter, revision, gone);
-  return news?.type === 'watchEvents' ? decodeEvents(news.payload)[0]?.events[0] : undefined;
+  const update = await firstUpdate(calls, [{ key }], filter, revision, gone);
+  return update?.type === 'watchEvents' ? decodeEvents(update.payload)[0]?.events[0] : undefined;
 }
 
-function firstNews(
+function firstUpdate(
   calls: NodeCalls,
   keys: readonly Keys[],
   filter: WatchFilter,
@@ -60,12 +60,12 @@ function firstNews(
     };
     for (const { key, range_end: end = NO_END } of keys) {
       const range = { ...keyRange(key, end), from: revision + 1, filter };
-      const news = (first: WatchUpdate): void => {
+      const update = (first: WatchUpdate): void => {
         if (first.type === 'watchStarted') return;
         resolve(first);
         stop();
       };
-      watches.push(calls.watch(range, { news, failed }));
+      watches.push(calls.watch(range, { onUpdate: update, failed }));
     }
     if (gone.aborted) stop();
     else gone.addEventListener('abort', stop);

@@ -3,7 +3,7 @@ import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 20;
 /** How long after the node's start calls are held. Shorter than the 5 s timeout of `etcdctl`. */
-const PATIENCE_MS = 4_000;
+const MAX_WAIT_MS = 4_000;
 
 /**
  * Holds calls while a new cluster elects its first leader and raises its level. Scripts call right
@@ -11,7 +11,7 @@ const PATIENCE_MS = 4_000;
  */
 export class BootstrapWait {
   readonly #node: EtcdNode;
-  readonly #lateAtMs = machineClock.now() + PATIENCE_MS;
+  readonly #lateAtMs = machineClock.now() + MAX_WAIT_MS;
   #over: Promise<void> | undefined = undefined;
   #isClosed = false;
 
@@ -21,19 +21,19 @@ export class BootstrapWait {
 
   /** Returns a promise for the end of the wait; undefined if calls can proceed now. */
   wait(): Promise<void> | undefined {
-    return this.#goesOn ? (this.#over ??= this.#poll()) : undefined;
+    return this.#isWaiting ? (this.#over ??= this.#poll()) : undefined;
   }
 
   close(): void {
     this.#isClosed = true;
   }
 
-  get #goesOn(): boolean {
+  get #isWaiting(): boolean {
     const isEarly = this.#node.level() < NEEDED_LEVEL && !this.#isClosed;
     return isEarly && machineClock.now() < this.#lateAtMs;
   }
 
   async #poll(): Promise<void> {
-    while (this.#goesOn) await new Promise<void>((resolve) => alarms.set(CHECK_MS, resolve));
+    while (this.#isWaiting) await new Promise<void>((resolve) => alarms.set(CHECK_MS, resolve));
   }
 }

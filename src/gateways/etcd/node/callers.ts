@@ -108,7 +108,7 @@ export class Callers {
       ...this.#common,
       calls: newCalls(),
       software,
-      tidyUp: async (work) => {
+      cleanUp: async (work) => {
         const calls = newCalls();
         try {
           return await work({ ...client, calls });

@@ -24,5 +24,5 @@ export interface Client extends SharedByClients {
   /** The client's IP address. */
   readonly address: string;
   /** Runs cleanup with the client's permissions, even after the client has disconnected. */
-  tidyUp<T>(work: (client: Client) => Promise<T>): Promise<T>;
+  cleanUp<T>(work: (client: Client) => Promise<T>): Promise<T>;
 }

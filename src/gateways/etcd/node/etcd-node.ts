@@ -90,7 +90,7 @@ export interface EtcdLogins {
    *
    * @param host the IP address of the client
    */
-  passFor(
+  issueToken(
     user: { readonly name: string; readonly password: string },
     host: string,
   ): Promise<string | undefined>;
@@ -98,7 +98,7 @@ export interface EtcdLogins {
   byToken(token: string, host: string): Promise<number>;
   /** Whether a login was removed, or has expired. */
   hasEnded(login: number): boolean;
-  /** The ms until a token from `passFor` expires; `Infinity` for other tokens. */
+  /** The ms until a token from `issueToken` expires; `Infinity` for other tokens. */
   msLeft(token: string): number;
   /**
    * Resolves to the verifier that the cluster stores for a new password. Rejects with `overloaded`.

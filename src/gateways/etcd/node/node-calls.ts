@@ -55,7 +55,7 @@ export type WatchUpdate = Extract<
 >;
 
 export interface WatchReceiver {
-  news(news: WatchUpdate): void;
+  onUpdate(update: WatchUpdate): void;
   /** The watch was rejected, or the node is gone. Nothing follows. */
   failed(error: Error): void;
 }
@@ -64,7 +64,7 @@ export interface WatchReceiver {
 export type BackupUpdate = Extract<Response, { type: 'backupStarted' | 'backupChunk' | 'ok' }>;
 
 export interface BackupReceiver {
-  news(news: BackupUpdate): void;
+  onUpdate(update: BackupUpdate): void;
   failed(error: Error): void;
 }
 
@@ -334,7 +334,7 @@ export class NodeCalls {
     if (to === undefined) return;
     if (finishes(response)) this.#waiting.delete(response.id);
     if (response.type === 'error') to.failed(this.#errorIn(response));
-    else if ('news' in to) to.news(response as never);
+    else if ('onUpdate' in to) to.onUpdate(response as never);
     else to.response(response);
   }
 

@@ -6,12 +6,12 @@ import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
  * How long new clients wait for the node to become ready. Shorter than the 5 s timeout of
  * `etcdctl`.
  */
-const PATIENCE_MS = 4_000;
+const MAX_WAIT_MS = 4_000;
 
 /** Decides whether gRPC clients should send their calls to this node. */
 export class Readiness {
   readonly #node: EtcdNode;
-  #lateAtMs = machineClock.now() + PATIENCE_MS;
+  #lateAtMs = machineClock.now() + MAX_WAIT_MS;
   #last: Availability = 'pending';
 
   constructor(node: EtcdNode) {
@@ -28,7 +28,7 @@ export class Readiness {
   }
 
   /**
-   * Computes the availability. A node without a leader is `pending` only for `PATIENCE_MS` after
+   * Computes the availability. A node without a leader is `pending` only for `MAX_WAIT_MS` after
    * starting or catching up. Then it is `open`, so that it serves its status and serializable
    * reads.
    */
@@ -38,7 +38,7 @@ export class Readiness {
     const now = machineClock.now();
     if (condition === 'outside' || node.isQuarantined) return 'closed';
     if (condition === 'behind') {
-      this.#lateAtMs = now + PATIENCE_MS;
+      this.#lateAtMs = now + MAX_WAIT_MS;
       return 'pending';
     }
     const isReady = condition === 'current' && node.level() >= NEEDED_LEVEL;

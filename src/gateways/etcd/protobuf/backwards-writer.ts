@@ -1,4 +1,4 @@
-import { brieflyUsedBytes } from '../../../base/index.ts';
+import { allocateShortLived } from '../../../base/index.ts';
 
 const MORE = 0x80;
 const BITS = 0x7f;
@@ -17,7 +17,7 @@ export class BackwardsWriter {
 
   /** @param bytes the length of what will be written, if it is known */
   constructor(bytes: number = FIRST_BYTES) {
-    this.#bytes = bytes > FIRST_BYTES ? Buffer.allocUnsafe(bytes) : brieflyUsedBytes(bytes);
+    this.#bytes = bytes > FIRST_BYTES ? Buffer.allocUnsafe(bytes) : allocateShortLived(bytes);
     this.#start = bytes;
   }
 

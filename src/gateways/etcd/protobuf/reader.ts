@@ -73,19 +73,19 @@ export class FieldReader {
   skip(wireType: number): void {
     if (wireType === WireType.varint) this.long();
     else if (wireType === WireType.counted) this.#length();
-    else if (wireType === WireType.eightBytes) this.#pass(8);
-    else if (wireType === WireType.fourBytes) this.#pass(4);
+    else if (wireType === WireType.eightBytes) this.#advance(8);
+    else if (wireType === WireType.fourBytes) this.#advance(4);
     else throw new MalformedBytesError(`a field has the unknown wire type ${wireType}`);
   }
 
   /** Reads a length, and skips that many bytes. */
   #length(): number {
     const length = this.int();
-    this.#pass(length);
+    this.#advance(length);
     return length;
   }
 
-  #pass(length: number): void {
+  #advance(length: number): void {
     if (length < 0 || length > this.#end - this.#at) {
       throw new MalformedBytesError('a field goes beyond the end of its message');
     }
@@ -93,7 +93,7 @@ export class FieldReader {
   }
 
   #byte(): number {
-    this.#pass(1);
+    this.#advance(1);
     return this.#bytes[this.#at - 1]!;
   }
 }

@@ -125,19 +125,20 @@ export class KeyWatch implements WatchReceiver {
     this.#wasQuiet = true;
   }
 
-  news(news: WatchUpdate): void {
-    this.#takeInOrder(news);
+  onUpdate(update: WatchUpdate): void {
+    this.#takeInOrder(update);
   }
 
   failed(error: Error): void {
     this.#takeInOrder(error);
   }
 
-  #takeInOrder(news: WatchUpdate | Error): void {
+  #takeInOrder(update: WatchUpdate | Error): void {
     const done =
-      this.#work === undefined ? this.#take(news) : this.#work.then(() => this.#take(news));
+      this.#work === undefined ? this.#take(update) : this.#work.then(() => this.#take(update));
     if (done === undefined) return;
-    const bytes = news instanceof Error || news.type !== 'watchEvents' ? 0 : news.payload.length;
+    const bytes =
+      update instanceof Error || update.type !== 'watchEvents' ? 0 : update.payload.length;
     const work: Promise<void> = done.then(() => this.#finished(work, bytes));
     this.#work = work;
     this.#owner.client.connection.count('eventBytes', bytes);
@@ -152,16 +153,16 @@ export class KeyWatch implements WatchReceiver {
    * Handles one update from the node. Returns a promise only if that takes longer, as with many
    * events or a lookup. The promise never rejects.
    */
-  #take(news: WatchUpdate | Error): Promise<void> | undefined {
+  #take(update: WatchUpdate | Error): Promise<void> | undefined {
     if (this.#isOver) return undefined;
-    if (news instanceof Error) return this.#failed(news);
-    if (news.type === 'watchStarted') return this.#started(news.revision);
-    if (news.type === 'watchEvents') return this.#events(news.payload);
-    if (news.code === 'compacted') return this.#resume(news.resumeFrom);
-    if (news.code !== 'stopped') return this.#lostUpTo(news.resumeFrom);
+    if (update instanceof Error) return this.#failed(update);
+    if (update.type === 'watchStarted') return this.#started(update.revision);
+    if (update.type === 'watchEvents') return this.#events(update.payload);
+    if (update.code === 'compacted') return this.#resume(update.resumeFrom);
+    if (update.code !== 'stopped') return this.#lostUpTo(update.resumeFrom);
     // `stopped` also follows a revoked permission. `unavailable` makes clients reopen the watch,
     // after a new login if needed.
-    return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${news.message}`));
+    return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${update.message}`));
   }
 
   /**

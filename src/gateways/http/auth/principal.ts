@@ -85,9 +85,9 @@ export class Principals {
       const secret = secretIn(request, await logins.tokenInCookie(cookie, hostOf(request)));
       if (secret === undefined) return undefined;
       // Ignore a password that is not required: it may be meant for a proxy in front of the node.
-      if (!isNeeded && secret.way === 'password') return undefined;
+      if (!isNeeded && secret.method === 'password') return undefined;
       const login = await loginBy(secret, logins, hostOf(request));
-      return secret.way === 'token' ? { login, token: secret.text } : { login };
+      return secret.method === 'token' ? { login, token: secret.text } : { login };
     } catch (error) {
       if (!isNeeded) return undefined;
       const isDamaged = error instanceof HoldfastError && error.code === 'invalid-argument';
@@ -120,7 +120,7 @@ export class Principals {
     if (spare !== undefined) throw spareError();
     if (logins === undefined) throw new HttpError(404, 'this node has no users');
     const host = hostOf(request);
-    const login = await logins.bySecret({ way: 'password', name, password }, host);
+    const login = await logins.bySecret({ method: 'password', name, password }, host);
     const token = await this.#tokens
       .find(
         `${login} ${host}`,

@@ -66,7 +66,7 @@ function secretOf(authorization: string): SentSecret {
 
 function passwordSecret(text: string): Secret {
   const colon = text.indexOf(':');
-  return { way: 'password', name: text.slice(0, colon), password: text.slice(colon + 1) };
+  return { method: 'password', name: text.slice(0, colon), password: text.slice(colon + 1) };
 }
 
 /** Resolves to the login of a request's secret. Rejects as `HttpLogins.bySecret` does. */
@@ -87,5 +87,5 @@ export async function loginBy(
 /** @throws HoldfastError `invalid-argument` */
 function tokenSecret(text: string): Secret {
   const { id, secret } = readLoginToken(text);
-  return { way: 'token', name: id, secret, text };
+  return { method: 'token', name: id, secret, text };
 }

@@ -165,7 +165,7 @@ export interface PulsePoint {
 }
 
 /** A revision and when it was made. */
-export interface Moment {
+export interface DatedRevision {
   readonly revision: number;
   readonly at: number;
 }
@@ -173,8 +173,8 @@ export interface Moment {
 /** `GET /ui/timeline`: the oldest and newest revisions of the retained history. */
 export interface TimelineView {
   readonly now: number;
-  readonly oldest: Moment;
-  readonly newest: Moment;
+  readonly oldest: DatedRevision;
+  readonly newest: DatedRevision;
 }
 
 /**

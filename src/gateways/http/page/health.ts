@@ -2,10 +2,10 @@
 import type { ClusterView, NodeView, SessionUse } from './data.ts';
 import { countText, lineText, plural } from './text.ts';
 
-export type Lamp = 'good' | 'warn' | 'bad';
+export type Severity = 'good' | 'warn' | 'bad';
 
 export interface Headline {
-  readonly lamp: Lamp;
+  readonly severity: Severity;
   readonly title: string;
   readonly sentence: string;
 }
@@ -22,25 +22,30 @@ export function headlineOf(view: ClusterView): Headline {
   const node = lineText(view.node);
   if (otherCluster !== '') {
     const harm = 'The two share neither data nor locks: stop all replicas of one of them.';
-    return { lamp: 'bad', title: 'Two clusters', sentence: `${lineText(otherCluster)}. ${harm}` };
+    return {
+      severity: 'bad',
+      title: 'Two clusters',
+      sentence: `${lineText(otherCluster)}. ${harm}`,
+    };
   }
   if (waitsFor !== '') {
     return {
-      lamp: 'warn',
+      severity: 'warn',
       title: `${node} is not ready`,
       sentence: `It waits: ${lineText(waitsFor)}.`,
     };
   }
   if (view.isSpare === true) {
     const sentence = 'It holds no data. The page of a voter shows keys, locks and sessions.';
-    if (view.leader !== undefined) return { lamp: 'good', title: `${node} is a spare`, sentence };
-    return { lamp: 'bad', title: `${node} is a spare, and knows no leader`, sentence };
+    if (view.leader !== undefined)
+      return { severity: 'good', title: `${node} is a spare`, sentence };
+    return { severity: 'bad', title: `${node} is a spare, and knows no leader`, sentence };
   }
   const headline = nodesHeadline(view);
   const voters = all.filter(({ role }) => role === 'voter').length;
-  if (headline.lamp !== 'good' || voters >= wantedVoters) return headline;
+  if (headline.severity !== 'good' || voters >= wantedVoters) return headline;
   const title = `Only ${voters} of ${wantedVoters} voters`;
-  return { lamp: 'warn', title, sentence: `${headline.sentence} Start more replicas.` };
+  return { severity: 'warn', title, sentence: `${headline.sentence} Start more replicas.` };
 }
 
 function nodesHeadline(view: ClusterView): Headline {
@@ -51,14 +56,18 @@ function nodesHeadline(view: ClusterView): Headline {
   const leader = view.nodes.find(({ id }) => id === view.leader);
   if (view.removed === true) {
     const sentence = 'Its cluster goes on without it. Open the page of another node.';
-    return { lamp: 'warn', title: `${lineText(view.node)} was removed from the cluster`, sentence };
+    return {
+      severity: 'warn',
+      title: `${lineText(view.node)} was removed from the cluster`,
+      sentence,
+    };
   }
   if (leader === undefined) {
     const why =
       responding < majority
         ? `Of ${plural(voters.length, 'node')} ${responding} can be reached; it takes ${majority}.`
         : 'An election is under way.';
-    return { lamp: 'bad', title: 'No leader', sentence: `Nothing can be written. ${why}` };
+    return { severity: 'bad', title: 'No leader', sentence: `Nothing can be written. ${why}` };
   }
   const leads = `${lineText(leader.id)} leads in term ${countText(leader.term)}.`;
   if (lost.length > 0) {
@@ -68,21 +77,21 @@ function nodesHeadline(view: ClusterView): Headline {
       spare > 0
         ? `${plural(spare, 'more node')} may fail.`
         : 'If one more node fails, nothing can be written.';
-    return { lamp: 'warn', title, sentence: `${leads} The cluster still works. ${rest}` };
+    return { severity: 'warn', title, sentence: `${leads} The cluster still works. ${rest}` };
   }
   const ill = view.nodes.filter((node) => problemOf(node, view.nodes) !== '');
   if (ill.length > 0) {
     const title = `${namesOf(ill)} ${ill.length === 1 ? 'needs' : 'need'} attention`;
-    return { lamp: 'warn', title, sentence: leads };
+    return { severity: 'warn', title, sentence: leads };
   }
   if (view.sessionUse !== undefined) return sessionsHeadline(view.sessionUse);
   const { nearLimits = [] } = view;
   if (nearLimits.length > 0) {
     const sentence = `${nearLimits.map(lineText).join(', ')}.`;
-    return { lamp: 'warn', title: 'Some limits are nearly reached', sentence };
+    return { severity: 'warn', title: 'Some limits are nearly reached', sentence };
   }
   const title = view.nodes.length === 1 ? 'The node works' : `All ${view.nodes.length} nodes work`;
-  return { lamp: 'good', title, sentence: leads };
+  return { severity: 'good', title, sentence: leads };
 }
 
 function sessionsHeadline({ open, limit, most }: SessionUse): Headline {
@@ -93,7 +102,7 @@ function sessionsHeadline({ open, limit, most }: SessionUse): Headline {
       : `, ${countText(most.sessions)} of them by ${lineText(most.name)} on ${lineText(most.host)}`;
   const next = isFull ? 'No client can take a lock.' : 'Once all are, no client can take a lock.';
   return {
-    lamp: isFull ? 'bad' : 'warn',
+    severity: isFull ? 'bad' : 'warn',
     title: isFull ? 'All sessions are in use' : 'Sessions are nearly used up',
     sentence: `${countText(open)} of ${countText(limit)} sessions are open${owner}. ${next}`,
   };

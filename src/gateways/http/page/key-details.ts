@@ -18,8 +18,8 @@ import {
 } from './text.ts';
 import { button, h, type Child } from './tree.ts';
 
-const LEAST_ROWS = 4;
-const MOST_ROWS = 20;
+const MIN_ROWS = 4;
+const MAX_ROWS = 20;
 /** Characters that fit into a line of the editor. */
 const ROW_LENGTH = 44;
 
@@ -91,7 +91,7 @@ export class KeyDetails implements Details {
     const isPast = route.at !== undefined;
     const record = this.#record;
     this.#editor.readOnly = isPast || !this.#isLoaded;
-    this.#editor.rows = Math.min(MOST_ROWS, Math.max(LEAST_ROWS, rowsOf(this.#editor.value)));
+    this.#editor.rows = Math.min(MAX_ROWS, Math.max(MIN_ROWS, rowsOf(this.#editor.value)));
     const missing = isPast ? 'There was no such key at that time.' : 'There is no such key.';
     const isHex = this.#form === 'hex';
     const about = record === undefined ? (this.#isLoaded ? missing : '') : isHex ? HEX : '';
@@ -128,11 +128,11 @@ export class KeyDetails implements Details {
     const record = this.#record;
     const mine = button('Keep my text', () => {
       this.#base = this.#record?.modRevision ?? 0;
-      this.#say('Saving now replaces the value that you have seen here.');
+      this.#showMessage('Saving now replaces the value that you have seen here.');
     });
     const theirs = button('Take the new value', () => {
       this.#take();
-      this.#say('');
+      this.#showMessage('');
     });
     const by = record?.client === undefined ? '' : ` by ${clientText(record.client)}`;
     const what =
@@ -156,7 +156,7 @@ export class KeyDetails implements Details {
     const remove = button('Delete …', () => this.#confirm(), { disabled: isOff });
     const undo = button('Undo', () => {
       this.#editor.value = this.#original;
-      this.#say('');
+      this.#showMessage('');
     });
     return [save, ...(this.#isEdited && exists ? [undo] : []), ...(exists ? [remove] : [])];
   }
@@ -164,7 +164,7 @@ export class KeyDetails implements Details {
   async save(): Promise<void> {
     const value = valueOf({ text: this.#editor.value, form: this.#form });
     if (value === undefined) {
-      this.#say('This is no hexadecimal: it takes pairs of the digits 0 to 9 and a to f.');
+      this.#showMessage('This is no hexadecimal: it takes pairs of the digits 0 to 9 and a to f.');
       return;
     }
     const write: KeyWrite = { key: this.#key, value, modRevision: this.#base };
@@ -189,7 +189,7 @@ export class KeyDetails implements Details {
 
   async #change(work: () => Promise<string>): Promise<void> {
     this.#isBusy = true;
-    this.#say('');
+    this.#showMessage('');
     let notice = '';
     try {
       notice = await work();
@@ -202,10 +202,10 @@ export class KeyDetails implements Details {
     } catch (error) {
       notice ||= rejectionText(error);
     }
-    this.#say(notice);
+    this.#showMessage(notice);
   }
 
-  #say(notice: string): void {
+  #showMessage(notice: string): void {
     this.#notice = notice;
     this.#model.changed();
   }
@@ -215,7 +215,7 @@ export class KeyDetails implements Details {
  * Returns the editor rows that a text needs. Measures only its start, since it may be very long.
  */
 function rowsOf(text: string): number {
-  const lines = text.slice(0, MOST_ROWS * ROW_LENGTH).split('\n');
+  const lines = text.slice(0, MAX_ROWS * ROW_LENGTH).split('\n');
   return lines.reduce((rows, line) => rows + 1 + Math.floor(line.length / ROW_LENGTH), 0);
 }
 

@@ -30,18 +30,18 @@ export class Login {
   async #enter(): Promise<void> {
     const body: LoginBody = { user: this.#user.value, password: this.#password.value };
     this.#submit.disabled = true;
-    this.#say('');
+    this.#showMessage('');
     const problem = await problemOf(post('login', body));
     this.#submit.disabled = false;
     if (problem === '') {
-      startAnew();
+      reloadPage();
       return;
     }
-    this.#say(problem);
+    this.#showMessage(problem);
     this.#password.select();
   }
 
-  #say(text: string): void {
+  #showMessage(text: string): void {
     find('login-hint').textContent = text;
   }
 }
@@ -58,12 +58,12 @@ function seesText(names: readonly Text[]): string {
 
 async function logOut(): Promise<void> {
   const problem = await problemOf(post('logout', {}));
-  if (problem === '') startAnew();
+  if (problem === '') reloadPage();
   else find('sees').textContent = `You are still logged in: ${problem}`;
 }
 
 /** Reloads the page, so that nothing from the previous user stays on it. */
-function startAnew(): void {
+function reloadPage(): void {
   location.reload();
 }
 

@@ -14,11 +14,11 @@ import { ask, DENIED_MS, NoResponse, Rejection } from './server.ts';
 
 const PULSE_MS = 10 * 60_000;
 /** The maximum number of contended locks that are checked for holders that may be dead. */
-const MOST_QUEUES = 100;
+const MAX_QUEUES = 100;
 /** The upper limit of the polling backoff after a slow request. */
-const MOST_PAUSE_MS = 10_000;
+const MAX_PAUSE_MS = 10_000;
 /** The maximum number of changes shown beside the list. */
-const MOST_CHANGES = 30;
+const MAX_CHANGES = 30;
 
 export class Model {
   route: Route = readAddress(location.hash);
@@ -37,9 +37,9 @@ export class Model {
   /** Why the node does not show its cluster; undefined when it does. */
   #rejected: Rejection | undefined;
   #aheadMs = 0;
-  readonly #askQueues = patient(queuesOf);
-  readonly #askChanges = patient((at: number | undefined) =>
-    ask<ChangesView>('changes', { at, limit: MOST_CHANGES }),
+  readonly #askQueues = withDenialBackoff(queuesOf);
+  readonly #askChanges = withDenialBackoff((at: number | undefined) =>
+    ask<ChangesView>('changes', { at, limit: MAX_CHANGES }),
   );
   readonly #listeners: ((before: Route) => void)[] = [];
   #onChanged = (): void => undefined;
@@ -131,7 +131,7 @@ export class Model {
     const rejected = await this.#watched(async () => {
       const { at } = this.route;
       const { changes } = await this.#askChanges(at);
-      if (at === this.route.at) this.changes = changes.slice(0, MOST_CHANGES);
+      if (at === this.route.at) this.changes = changes.slice(0, MAX_CHANGES);
     });
     this.deniedChanges = rejected?.isDenied === true ? rejected.message : '';
     if (this.deniedChanges !== '') this.changes = [];
@@ -162,7 +162,7 @@ export class Model {
  * Wraps `work` to back off after a permission error, since the node logs each denial. During the
  * backoff the wrapper throws the cached error.
  */
-function patient<Args extends readonly unknown[], T>(
+function withDenialBackoff<Args extends readonly unknown[], T>(
   work: (...args: Args) => Promise<T>,
 ): (...args: Args) => Promise<T> {
   let waitsUntil = 0;
@@ -187,10 +187,10 @@ async function queuesOf(): Promise<readonly LockView[]> {
   const queues: LockView[] = [];
   let after: string | undefined;
   do {
-    const page: LocksView = await ask('locks', { waited: 1, after, limit: MOST_QUEUES });
+    const page: LocksView = await ask('locks', { waited: 1, after, limit: MAX_QUEUES });
     queues.push(...page.locks);
     after = page.next;
-  } while (after !== undefined && queues.length < MOST_QUEUES);
+  } while (after !== undefined && queues.length < MAX_QUEUES);
   return queues;
 }
 
@@ -212,7 +212,7 @@ export function repeat(work: () => Promise<void>, pauseMs: () => number): () => 
       await work();
     } finally {
       isBusy = false;
-      const slowMs = Math.min(MOST_PAUSE_MS, 4 * (Date.now() - startedAt));
+      const slowMs = Math.min(MAX_PAUSE_MS, 4 * (Date.now() - startedAt));
       timer = setTimeout(start, isWanted ? 0 : Math.max(pauseMs(), slowMs));
     }
   };

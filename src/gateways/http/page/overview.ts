@@ -18,7 +18,7 @@ import {
 import { draw, find, h, type Child, type Tree } from './tree.ts';
 
 const SPAN_MS = 10 * 60_000;
-const MOST_NOTES = 4;
+const MAX_NOTES = 4;
 const ROLES: Readonly<Record<NodeView['role'], string>> = {
   leader: 'leader',
   follower: 'follower',
@@ -31,9 +31,9 @@ const ROLES: Readonly<Record<NodeView['role'], string>> = {
 
 export function drawOverview(model: Model): void {
   const { cluster } = model;
-  const { lamp, title, sentence } = currentHeadline(model);
+  const { severity, title, sentence } = currentHeadline(model);
   document.title = `${title}${cluster === undefined ? '' : ` · ${lineText(cluster.clusterName)}`}`;
-  find('lamp').className = `lamp ${lamp}`;
+  find('lamp').className = `lamp ${severity}`;
   draw(find('title'), title);
   draw(find('sentence'), sentence, ...otherPages(model));
   document.body.classList.toggle('cut', model.isCut);
@@ -60,13 +60,13 @@ function currentHeadline(model: Model): Headline {
     const stale =
       respondedAt === undefined ? '' : ` You see its last answers, of ${clockText(respondedAt)}.`;
     const sentence = `This page tries again every few seconds.${stale}`;
-    return { lamp: 'bad', title: `${node} does not answer`, sentence };
+    return { severity: 'bad', title: `${node} does not answer`, sentence };
   }
-  if (model.needsLogin) return { lamp: 'warn', title: 'Log in', sentence: rejection };
+  if (model.needsLogin) return { severity: 'warn', title: 'Log in', sentence: rejection };
   if (rejection !== '') {
-    return { lamp: 'bad', title: 'This cluster may not be shown here', sentence: rejection };
+    return { severity: 'bad', title: 'This cluster may not be shown here', sentence: rejection };
   }
-  if (cluster === undefined) return { lamp: 'warn', title: 'Connecting …', sentence: '' };
+  if (cluster === undefined) return { severity: 'warn', title: 'Connecting …', sentence: '' };
   return headlineOf(cluster);
 }
 
@@ -92,7 +92,7 @@ function notesOf({ cluster, queues }: Model): Tree[] {
     return [h('li', {}, lineText(`${subject}${problem}`))];
   });
   const blocked = queues.filter(({ holders }) => holders.some(isLate));
-  const shown = blocked.slice(0, MOST_NOTES).map((lock) => {
+  const shown = blocked.slice(0, MAX_NOTES).map((lock) => {
     const address = addressOfEntry('locks', lock.name, undefined);
     return h('li', {}, h('a', { href: address }, nameText(lock.name)), `: ${blockedText(lock)}`);
   });

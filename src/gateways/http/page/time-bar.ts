@@ -1,6 +1,6 @@
 /** The slider over the retained history, and the field for jumping to a time. */
 import type { Model } from './model.ts';
-import { readMoment } from './moment.ts';
+import { parseTime } from './parse-time.ts';
 import { plot } from './plot.ts';
 import { agoText, clockText, momentText } from './text.ts';
 import { draw, find, findAs } from './tree.ts';
@@ -45,7 +45,7 @@ export class TimeBar {
   }
 
   #go(at: number | undefined): void {
-    this.#say('');
+    this.#showMessage('');
     this.#model.go(
       { at: at === undefined ? undefined : Math.floor(at / STEP_MS) * STEP_MS },
       'slide',
@@ -54,18 +54,18 @@ export class TimeBar {
 
   #read(): void {
     const { now, timeline } = this.#model;
-    const at = readMoment(this.#field.value, now);
+    const at = parseTime(this.#field.value, now);
     if (at === undefined) {
-      this.#say('Type a time such as 03:12, 03:12:07 or 5 min ago.');
+      this.#showMessage('Type a time such as 03:12, 03:12:07 or 5 min ago.');
     } else if (at === 'live' || at > now - PRESENT_MS) {
       this.#go(undefined);
     } else if (timeline !== undefined && at < timeline.oldest.at) {
       const oldest = momentText(timeline.oldest.at, now);
-      this.#say(`History goes back to ${oldest}, and no further.`);
+      this.#showMessage(`History goes back to ${oldest}, and no further.`);
     } else this.#go(at);
   }
 
-  #say(text: string): void {
+  #showMessage(text: string): void {
     this.#hint.textContent = text;
     this.#field.setAttribute('aria-invalid', String(text !== ''));
   }

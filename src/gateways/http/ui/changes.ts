@@ -9,7 +9,7 @@ import type { KeyRange } from '../http-node.ts';
 import type { ChangesView, ChangeView } from '../page/data.ts';
 import { foldersOf, type Part } from './readable-ranges.ts';
 import { namesOf } from './known-sessions.ts';
-import { LOCAL, momentIn } from './moment.ts';
+import { LOCAL, pointInTimeIn } from './point-in-time.ts';
 import { limitIn, numberIn, plainText, textOf } from './parameters.ts';
 
 const PREVIEW_CHARS = 120;
@@ -19,7 +19,7 @@ export async function changesView(
   query: URLSearchParams,
   reads: readonly KeyRange[],
 ): Promise<ChangesView> {
-  const moment = query.has('at') ? await momentIn(query, registry) : undefined;
+  const moment = query.has('at') ? await pointInTimeIn(query, registry) : undefined;
   const before = moment?.revision === undefined ? numberIn(query, 'before') : moment.revision + 1;
   const after = numberIn(query, 'after');
   const options = {

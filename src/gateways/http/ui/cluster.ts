@@ -9,7 +9,7 @@ import type { StatusReport } from '../../../protocol/index.ts';
 import type { ClusterView, MachineView, NodeRole, NodeView, ReplicasView } from '../page/data.ts';
 
 /** The page names at most this many of the prefixes that a user may read. */
-const MOST_PARTS = 5;
+const MAX_PARTS = 5;
 
 /** Caches the last status of each member, which the page shows while the member is unreachable. */
 export class ClusterWatch {
@@ -134,7 +134,7 @@ function replicasOf(
 function userOf({ user, reads, hasCookie }: Principal): Pick<ClusterView, 'user'> {
   if (user === undefined) return {};
   const isAll = reads.some(({ start, end }) => start === '' && end === undefined);
-  const sees = isAll || reads.length === 0 ? undefined : partsOf(reads).slice(0, MOST_PARTS);
+  const sees = isAll || reads.length === 0 ? undefined : partsOf(reads).slice(0, MAX_PARTS);
   const names = sees?.map(({ name }) => textOf(name));
   return { user: { name: user, canLogOut: hasCookie, ...(names && { sees: names }) } };
 }

@@ -4,7 +4,7 @@ import type { KeyResponse, WriteResponse } from '../page/data.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { HttpError } from '../reply.ts';
 import { keyViewOf } from './keys.ts';
-import { LOCAL, readAt, type Moment } from './moment.ts';
+import { LOCAL, readAt, type PointInTime } from './point-in-time.ts';
 import { bytesOf, keyIn, numberIn, textOf } from './parameters.ts';
 
 /** How long a change may wait for the cluster before the page gets an error. */
@@ -12,11 +12,11 @@ const TIMEOUT = '5s';
 
 export async function keyResponse(
   registry: Registry,
-  moment: Moment,
+  moment: PointInTime,
   query: URLSearchParams,
   { seesSessions }: Pick<LoginAccess, 'seesSessions'>,
 ): Promise<KeyResponse> {
-  const key = demandKey(query);
+  const key = requireKey(query);
   const revision = moment.revision ?? moment.timeline.newest.revision;
   // No key existed at revision 0. Do not query, since the registry reads 0 as the latest revision.
   if (revision === 0) return { revision };
@@ -42,7 +42,7 @@ export async function putKey(registry: Registry, body: unknown): Promise<WriteRe
 }
 
 export function deleteKey(registry: Registry, query: URLSearchParams): Promise<WriteResponse> {
-  const key = demandKey(query);
+  const key = requireKey(query);
   return change(registry, key, op.delete(key), numberIn(query, 'modRevision'));
 }
 
@@ -64,7 +64,7 @@ async function change(
   throw new HttpError(409, 'the key has changed since you read it: look at it again');
 }
 
-function demandKey(query: URLSearchParams): Uint8Array {
+function requireKey(query: URLSearchParams): Uint8Array {
   const key = keyIn(query, 'key');
   if (key === undefined) throw new HttpError(400, 'key is missing');
   return key;

@@ -3,7 +3,7 @@ import type { ListPage, Registry, RegistryRecord } from '../../../client/index.t
 import type { FolderView, KeysView, KeyView } from '../page/data.ts';
 import type { KeyRange } from '../http-node.ts';
 import { endOf, partsOf, readParts, type Part } from './readable-ranges.ts';
-import { dateIn, readAt, type Moment } from './moment.ts';
+import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
 import { keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.ts';
 
 const PREVIEW_CHARS = 200;
@@ -14,7 +14,7 @@ const MAX_SEARCHED = 20_000;
 
 export async function keysView(
   registry: Registry,
-  moment: Moment,
+  moment: PointInTime,
   query: URLSearchParams,
   reads: readonly KeyRange[],
 ): Promise<KeysView> {
@@ -53,7 +53,7 @@ function joined(folders: readonly FolderView[]): FolderView[] {
   return [...counts.values()];
 }
 
-export function keyViewOf(record: RegistryRecord, moment: Moment): KeyView {
+export function keyViewOf(record: RegistryRecord, moment: PointInTime): KeyView {
   const { value, createRevision, modRevision, version, time, expiresAt, session, node } = record;
   const text = plainText(value);
   return {
@@ -77,7 +77,7 @@ function hexOf(bytes: Uint8Array): string {
 
 interface ReaderOptions {
   readonly registry: Registry;
-  readonly moment: Moment;
+  readonly moment: PointInTime;
   /** The folder that is listed; undefined for all keys. */
   readonly folder: Uint8Array | undefined;
   /** The readable part of the folder that this reader lists. */
@@ -87,7 +87,7 @@ interface ReaderOptions {
 
 class KeyReader {
   readonly #registry: Registry;
-  readonly #moment: Moment;
+  readonly #moment: PointInTime;
   readonly #folder: Uint8Array;
   readonly #prefix: Uint8Array;
   readonly #limit: number;

@@ -1,16 +1,16 @@
 import type { Registry, SessionDetails } from '../../../client/index.ts';
 import type { ClientView } from '../page/data.ts';
-import { readAt, type Moment } from './moment.ts';
+import { readAt, type PointInTime } from './point-in-time.ts';
 
 /** Looks up the sessions that one response names, each only once. */
 export class KnownSessions {
   readonly #registry: Registry;
-  readonly #moment: Moment;
+  readonly #moment: PointInTime;
   readonly #isAllowed: boolean;
   readonly #asked = new Map<number, Promise<SessionDetails | undefined>>();
 
   /** @param isAllowed if false, only the ids of sessions are shown */
-  constructor(registry: Registry, moment: Moment, isAllowed = true) {
+  constructor(registry: Registry, moment: PointInTime, isAllowed = true) {
     this.#registry = registry;
     this.#moment = moment;
     this.#isAllowed = isAllowed;

@@ -4,7 +4,7 @@ import { Principals, type Principal } from '../auth/principal.ts';
 import { HttpError } from '../reply.ts';
 import { spareError } from '../rights.ts';
 import { ClusterWatch } from './cluster.ts';
-import { momentIn, type Moment } from './moment.ts';
+import { pointInTimeIn, type PointInTime } from './point-in-time.ts';
 import { RateHistory } from './rate-history.ts';
 import { SharedReplies } from './shared-replies.ts';
 
@@ -43,15 +43,15 @@ export class LiveData {
   async ask<T>(
     principal: Principal,
     query: URLSearchParams,
-    read: (registry: Registry, moment: Moment) => Promise<T>,
+    read: (registry: Registry, moment: PointInTime) => Promise<T>,
   ): Promise<T> {
     const registry = this.registryOf(principal);
     const leader = query.has('at') ? registry : (this.#node.throughLeader?.(principal) ?? registry);
     try {
-      return await read(leader, await momentIn(query, leader));
+      return await read(leader, await pointInTimeIn(query, leader));
     } catch (error) {
       if (leader === registry || error instanceof HttpError) throw error;
-      return read(registry, await momentIn(query, registry));
+      return read(registry, await pointInTimeIn(query, registry));
     }
   }
 

@@ -3,7 +3,7 @@ import type { LocksView, LockView, PlaceView } from '../page/data.ts';
 import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { foldersOf, readParts, type Part } from './readable-ranges.ts';
-import { dateIn, readAt, type Moment } from './moment.ts';
+import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
 import { keyAt, keyIn, limitIn, markOf, numberIn, textOf } from './parameters.ts';
 
 /** The maximum number of waiting sessions listed for each lock. */
@@ -13,7 +13,7 @@ const MAX_SEARCHED = 2_000;
 
 export async function locksView(
   registry: Registry,
-  moment: Moment,
+  moment: PointInTime,
   query: URLSearchParams,
   { seesLocks, seesSessions }: LoginAccess,
 ): Promise<LocksView> {
@@ -87,7 +87,7 @@ function wantedIn(query: URLSearchParams): (lock: LockDetails, view: LockView) =
 
 interface Source {
   readonly registry: Registry;
-  readonly moment: Moment;
+  readonly moment: PointInTime;
   readonly sessions: KnownSessions;
 }
 

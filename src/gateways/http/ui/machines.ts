@@ -4,7 +4,7 @@ import { inspectorOf, type MachineInspector } from '../../../client/machines/ins
 import type { PageRegistry } from '../http-node.ts';
 import type { MachineItem, MachineItemsView, SettledView } from '../page/machine-data.ts';
 import { HttpError } from '../reply.ts';
-import { LOCAL } from './moment.ts';
+import { LOCAL } from './point-in-time.ts';
 import { limitIn } from './parameters.ts';
 
 /** Longer values are truncated to this many characters. */

@@ -9,7 +9,7 @@ export function valueOf(metrics: Metrics, name: string): number {
 }
 
 /** The observations of a histogram between two readings. */
-export class Gained {
+export class HistogramDelta {
   readonly count: number;
   /** Upper bounds in seconds, each with the number of observations up to it. */
   readonly #buckets: readonly (readonly [bound: number, count: number])[];

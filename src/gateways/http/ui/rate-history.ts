@@ -1,6 +1,6 @@
 import type { Metric } from '../../../metrics/index.ts';
 import type { PulsePoint, PulseView } from '../page/data.ts';
-import { Gained, valueOf, type Metrics } from './quantile.ts';
+import { HistogramDelta, valueOf, type Metrics } from './quantile.ts';
 
 const EVERY_MS = 1_000;
 const KEPT_POINTS = 600;
@@ -48,7 +48,8 @@ interface Reading {
 
 function pointOf(before: Reading, now: Reading): PulsePoint {
   const seconds = Math.max(1, now.at - before.at) / 1000;
-  const gained = (name: string): Gained => new Gained(name, before.metrics, now.metrics);
+  const gained = (name: string): HistogramDelta =>
+    new HistogramDelta(name, before.metrics, now.metrics);
   const gauge = (name: string): number => valueOf(now.metrics, name);
   const writes = gained('holdfast_write_seconds');
   const reads = gained('holdfast_read_seconds');

@@ -9,7 +9,7 @@ import { keysView } from './keys.ts';
 import type { LiveData } from './live-data.ts';
 import { locksView } from './locks.ts';
 import { machineView, settle } from './machines.ts';
-import { momentIn } from './moment.ts';
+import { pointInTimeIn } from './point-in-time.ts';
 import { numberIn } from './parameters.ts';
 import { sessionsView } from './sessions.ts';
 import { timelineView } from './timeline.ts';
@@ -49,14 +49,14 @@ export const UI_ROUTES: readonly (readonly [string, Route])[] = [
     'GET /ui/keys',
     view(async (data, { query, principal }) => {
       const registry = data.registryOf(principal);
-      return keysView(registry, await momentIn(query, registry), query, principal.reads);
+      return keysView(registry, await pointInTimeIn(query, registry), query, principal.reads);
     }),
   ],
   [
     'GET /ui/key',
     view(async (data, { query, principal }) => {
       const registry = data.registryOf(principal);
-      return keyResponse(registry, await momentIn(query, registry), query, principal);
+      return keyResponse(registry, await pointInTimeIn(query, registry), query, principal);
     }),
   ],
   [

@@ -1,7 +1,7 @@
 /** Warns that the session limit is nearly reached, and names the client with the most sessions. */
 import type { HttpNode } from '../http-node.ts';
 import type { SessionUse } from '../page/data.ts';
-import { LOCAL } from './moment.ts';
+import { LOCAL } from './point-in-time.ts';
 import { valueOf } from './quantile.ts';
 
 const NEARLY = 0.8;

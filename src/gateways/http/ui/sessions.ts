@@ -1,7 +1,7 @@
 import type { Registry, SessionDetails } from '../../../client/index.ts';
 import type { SessionsView, SessionView } from '../page/data.ts';
 import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
-import { dateIn, readAt, type Moment } from './moment.ts';
+import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
 import { limitIn, numberIn } from './parameters.ts';
 
 /** The number of sessions read per query. */
@@ -11,7 +11,7 @@ const MAX_SEARCHED = 20_000;
 
 export async function sessionsView(
   registry: Registry,
-  moment: Moment,
+  moment: PointInTime,
   query: URLSearchParams,
 ): Promise<SessionsView> {
   const search = (query.get('search') ?? '').toLowerCase();
@@ -37,7 +37,7 @@ export async function sessionsView(
   return { revision, sessions, next: String(after) };
 }
 
-function viewOf(session: SessionDetails, moment: Moment): SessionView {
+function viewOf(session: SessionDetails, moment: PointInTime): SessionView {
   const { id, label, openedAt, ttlMs, keys } = session;
   return { id, label, openedAt: dateIn(moment, openedAt), ttlMs, keys, ...clientOf(session) };
 }

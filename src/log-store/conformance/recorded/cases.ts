@@ -20,7 +20,7 @@ import type { Task } from './recording.ts';
 import { survivesRestarts } from './restarts.ts';
 import { inBatches, sample } from './sampling.ts';
 import { scripts } from './scripts.ts';
-import { goesOn, STORE_ID } from './steps.ts';
+import { continueAfterCrash, STORE_ID } from './steps.ts';
 
 /** How many disk images each case tries in addition to the required ones; `long` in a long run. */
 const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
@@ -50,7 +50,7 @@ async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
     if (!crashes.some(({ isAfterCall }) => isAfterCall)) {
       stage = 'the store recovers, but fails after further writes: ';
       // What the crash has left behind, such as a torn end, must not harm later calls.
-      const expected = await goesOn(store, content, ['emptyEntry', 'vote', 'snapshot']);
+      const expected = await continueAfterCrash(store, content, ['emptyEntry', 'vote', 'snapshot']);
       await store.close();
       await store.open({ newStoreId: 'again' });
       const found = difference(await contentOf(store), expected);

@@ -14,7 +14,7 @@ import { History } from './history.ts';
 import type { Begun, Mark } from './history.ts';
 import { FAULT_TARGETS, rarePaths, scripts } from './scripts.ts';
 import type { Line } from './scripts.ts';
-import { goesOn, STORE_ID } from './steps.ts';
+import { continueAfterCrash, STORE_ID } from './steps.ts';
 import type { Step } from './steps.ts';
 
 const FAULTS: readonly Fault[] = ['short', 'torn', 'error'];
@@ -181,7 +181,11 @@ export async function restart(create: CreateStore, home: string): Promise<void> 
     try {
       const store = create(directory);
       await store.open({ newStoreId: STORE_ID });
-      const written = await goesOn(store, await holds('open()', () => contentOf(store)), ['vote']);
+      const written = await continueAfterCrash(
+        store,
+        await holds('open()', () => contentOf(store)),
+        ['vote'],
+      );
       await holds('a later storeMetadata()', async () => written);
       await store.close();
     } catch (error) {

@@ -18,7 +18,7 @@ export function startChild(options: DurableStoreOptions, task: Task, home: strin
 
 /** Waits for the end of the child, and returns the events of each of its stores. */
 export async function traceOf(child: Child, home: string): Promise<TraceEvent[][]> {
-  await child.said('never said');
+  await child.waitForLine('never said');
   await child.ended('killed');
   const runs = parseTrace(readFileSync(join(home, 'trace')));
   assert.ok(runs.length > 0, 'Node.js did not preload the library: set systemCalls to false');

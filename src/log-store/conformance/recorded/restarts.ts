@@ -9,7 +9,7 @@ import { messageOf } from '../../../base/index.ts';
 import { DiskModel } from '../disk/disk-model.ts';
 import { keyOf, writeImage } from '../disk/image.ts';
 import type { Image } from '../disk/image.ts';
-import { continuation } from '../disk/second-life.ts';
+import { joinTraces } from '../disk/join-traces.ts';
 import type { TraceEvent } from '../disk/trace.ts';
 import { contentOf, difference } from '../model.ts';
 import type { Model } from '../model.ts';
@@ -59,7 +59,7 @@ function diskAt({ crash, run }: Kill, later: readonly TraceEvent[] = []): DiskMo
 /** Returns a power cut for each moment at which the restarted store has reported its content. */
 function powerCutsAfter(kill: Kill, restarted: readonly TraceEvent[]): PowerCut[] {
   const { crash, run } = kill;
-  const later = continuation(run.events.slice(0, crash.position), restarted);
+  const later = joinTraces(run.events.slice(0, crash.position), restarted);
   const disk = diskAt(kill, later);
   const killed = crashText({ ...crash, type: 'kill', image: { ...crash.image, lost: [] } });
   const cuts: PowerCut[] = [];

@@ -180,7 +180,7 @@ export const STEPS: Readonly<Record<Step, (model: Model, random: Random) => Call
 };
 
 /** Makes further calls after a crash, and returns the content that the store must have then. */
-export async function goesOn(
+export async function continueAfterCrash(
   store: LogStore,
   content: Model,
   steps: readonly Step[],

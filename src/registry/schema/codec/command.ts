@@ -1,5 +1,5 @@
 import {
-  brieflyUsedBytes,
+  allocateShortLived,
   ByteWriter,
   FIRST_LEVEL,
   MalformedBytesError,
@@ -247,7 +247,7 @@ export function encodeCommand(header: CommandHeader, command: RegistryCommand): 
   const form: CommandForm<RegistryCommand> = forms[command.type];
   const { node } = header;
   const capacity = FIXED_BYTES + node.length + contentBytes(command);
-  const writer = new ByteWriter(capacity, brieflyUsedBytes(capacity));
+  const writer = new ByteWriter(capacity, allocateShortLived(capacity));
   writeVersion(writer, versionOf(form, command));
   writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
   writer.byteString(node).u8(form.number);

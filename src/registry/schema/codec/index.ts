@@ -49,4 +49,4 @@ export {
   type SentCommand,
 } from './result.ts';
 export { TAKEOVER_LEVEL } from './compact.ts';
-export { USER_WAYS_LEVEL } from './rights.ts';
+export { USER_LOGINS_LEVEL } from './rights.ts';

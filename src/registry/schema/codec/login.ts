@@ -2,7 +2,7 @@
  * The login prefix of a command. The node that serves the client adds it, so that `apply` knows the
  * caller. A client cannot set it itself, and forwarding preserves it.
  */
-import { brieflyUsedBytes, MalformedBytesError } from '../../../base/index.ts';
+import { allocateShortLived, MalformedBytesError } from '../../../base/index.ts';
 import { versionOfLevel } from './format.ts';
 import { RIGHTS_LEVEL } from './rights.ts';
 
@@ -17,7 +17,7 @@ export function withLogin(login: number, command: Uint8Array): Uint8Array {
   let start = HEADER.length + 1;
   for (let rest = login; rest >= 0x80; rest /= 0x80) start++;
   // Encoded without a `ByteWriter` for speed, since every authenticated write passes here.
-  const bytes = brieflyUsedBytes(start + command.length);
+  const bytes = allocateShortLived(start + command.length);
   for (let at = 0; at < HEADER.length; at++) bytes[at] = HEADER[at]!;
   let rest = login;
   for (let at = HEADER.length; at < start - 1; at++) {

@@ -1,5 +1,5 @@
 import {
-  brieflyUsedBytes,
+  allocateShortLived,
   ByteWriter,
   MalformedBytesError,
   unreachable,
@@ -42,7 +42,7 @@ const USUAL_BYTES = 64;
 /** Encodes a query for the state machine. */
 export function encodeQuery(query: RegistryQuery): Uint8Array {
   const capacity = USUAL_BYTES + (query.type === 'get' ? query.key.length : 0);
-  const writer = new ByteWriter(capacity, brieflyUsedBytes(capacity));
+  const writer = new ByteWriter(capacity, allocateShortLived(capacity));
   writeVersion(writer);
   const selects = query.type === 'range' && query.select !== undefined;
   writer.u8(selects ? Tag.selection : Tag[query.type]);

@@ -23,7 +23,7 @@ export const RIGHTS_LEVEL = 3;
 /** The first level at which logins have an end date and a parent. */
 export const LOGIN_TERMS_LEVEL = 4;
 /** The first level at which one command can add a user with its logins. */
-export const USER_WAYS_LEVEL = 4;
+export const USER_LOGINS_LEVEL = 4;
 /** This number goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
 /** The type number of the query and of its response. */
@@ -35,7 +35,7 @@ const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 const AUDITED = 1 << POWERS.length;
-const WAYS: readonly LoginMethod['type'][] = ['password', 'token', 'certificate'];
+const LOGIN_METHODS: readonly LoginMethod['type'][] = ['password', 'token', 'certificate'];
 
 type FormOf<Type extends RightsCommand['type']> = CommandForm<
   Extract<RightsCommand, { readonly type: Type }>
@@ -54,17 +54,17 @@ export const rightsForms: CommandForms<RightsCommand> = {
   putUser: {
     ...common,
     number: 34,
-    levelOf: ({ ways }) => (ways === undefined ? RIGHTS_LEVEL : USER_WAYS_LEVEL),
-    write(writer, { at, user, ways }) {
+    levelOf: ({ methods }) => (methods === undefined ? RIGHTS_LEVEL : USER_LOGINS_LEVEL),
+    write(writer, { at, user, methods }) {
       writeUser(writer.varint(at), user);
-      if (ways !== undefined) writer.varint(ways.length);
-      for (const way of ways ?? []) writeWay(writer, way);
+      if (methods !== undefined) writer.varint(methods.length);
+      for (const method of methods ?? []) writeLoginMethod(writer, method);
     },
     read(reader, level) {
       const command = { type: 'putUser', at: readAt(reader), user: readUser(reader) } as const;
-      if (level < USER_WAYS_LEVEL || reader.remaining === 0) return command;
-      const ways = Array.from({ length: readCount(reader, 2) }, () => readWay(reader));
-      return { ...command, ways };
+      if (level < USER_LOGINS_LEVEL || reader.remaining === 0) return command;
+      const methods = Array.from({ length: readCount(reader, 2) }, () => readLoginMethod(reader));
+      return { ...command, methods };
     },
   },
   dropUser: dropForm(35, 'dropUser'),
@@ -151,31 +151,31 @@ function readUser(reader: ByteReader): User {
   return { id, name, roles, maxSessions: reader.varint(), writesPerSecond: reader.varint() };
 }
 
-function writeLogin(writer: ByteWriter, { id, user, endsAt, way }: Login): void {
-  writeWay(writer.varint(id).varint(user).varint(endsAt), way);
+function writeLogin(writer: ByteWriter, { id, user, endsAt, method }: Login): void {
+  writeLoginMethod(writer.varint(id).varint(user).varint(endsAt), method);
 }
 
-function writeWay(writer: ByteWriter, way: LoginMethod): void {
-  writer.u8(WAYS.indexOf(way.type));
-  if (way.type === 'certificate') {
-    writer.byteString(way.name);
+function writeLoginMethod(writer: ByteWriter, method: LoginMethod): void {
+  writer.u8(LOGIN_METHODS.indexOf(method.type));
+  if (method.type === 'certificate') {
+    writer.byteString(method.name);
     return;
   }
-  if (way.type === 'password') {
-    writer.bytes(way.salt).u8(way.log2N).u8(way.blockSize).u8(way.parallelism);
+  if (method.type === 'password') {
+    writer.bytes(method.salt).u8(method.log2N).u8(method.blockSize).u8(method.parallelism);
   }
-  writer.bytes(way.stored).bytes(way.server);
+  writer.bytes(method.stored).bytes(method.server);
 }
 
 function readLogin(reader: ByteReader): Login {
   const id = reader.varint();
   const user = reader.varint();
   const endsAt = reader.varint();
-  return { id, user, endsAt, way: readWay(reader) };
+  return { id, user, endsAt, method: readLoginMethod(reader) };
 }
 
-function readWay(reader: ByteReader): LoginMethod {
-  const type = oneOf(WAYS, reader.u8());
+function readLoginMethod(reader: ByteReader): LoginMethod {
+  const type = oneOf(LOGIN_METHODS, reader.u8());
   if (type === 'certificate') return { type, name: reader.byteString() };
   if (type === 'token') return { type, stored: readCopy(reader), server: readCopy(reader) };
   const salt = readCopy(reader);

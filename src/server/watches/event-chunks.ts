@@ -10,7 +10,7 @@ import {
 } from '../../registry/index.ts';
 
 /** Whole revisions that are sent in one message. */
-export interface EventPiece {
+export interface EventChunk {
   readonly revisions: readonly RevisionEvents[];
   /** The last revision in it. */
   readonly through: number;
@@ -34,30 +34,30 @@ const EVENT_OVERHEAD_BYTES = 64;
  * Splits revisions into pieces. A piece ends with the revision that brings it to `pieceBytes`, so a
  * revision is never split.
  */
-export function splitPieces(
+export function splitChunks(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
   pieceBytes: number,
-): EventPiece[] {
-  const pieces: EventPiece[] = [];
+): EventChunk[] {
+  const chunks: EventChunk[] = [];
   let from = 0;
   let bytes = 0;
   revisions.forEach((revision, i) => {
     bytes += revisionBytes(revision, withPrevious);
     if (bytes < pieceBytes && i < revisions.length - 1) return;
-    pieces.push(pieceOf(revisions.slice(from, i + 1), withPrevious, bytes));
+    chunks.push(chunkOf(revisions.slice(from, i + 1), withPrevious, bytes));
     from = i + 1;
     bytes = 0;
   });
-  return pieces;
+  return chunks;
 }
 
 /** @param bytes the sum of `revisionBytes` */
-export function pieceOf(
+export function chunkOf(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
   bytes: number,
-): EventPiece {
+): EventChunk {
   const through = revisions.at(-1)!.revision;
   const unencoded = { payload: undefined, encoding: undefined, isEncoded: false };
   return { revisions, through, withPrevious, bytes, ...unencoded };
@@ -69,19 +69,19 @@ export function pieceOf(
  * payload. Only a single revision with very many changes can be that large, such as the end of a
  * session.
  */
-export function encodePiece(piece: EventPiece, maxBytes: number): boolean {
-  if (piece.isEncoded) return true;
-  piece.encoding ??= encodingOf(piece, maxBytes);
-  const step = piece.encoding.next();
+export function encodeChunk(chunk: EventChunk, maxBytes: number): boolean {
+  if (chunk.isEncoded) return true;
+  chunk.encoding ??= encodingOf(chunk, maxBytes);
+  const step = chunk.encoding.next();
   if (step.done !== true) return false;
-  piece.payload = step.value;
-  piece.encoding = undefined;
-  piece.isEncoded = true;
+  chunk.payload = step.value;
+  chunk.encoding = undefined;
+  chunk.isEncoded = true;
   return true;
 }
 
 function* encodingOf(
-  { revisions, withPrevious }: EventPiece,
+  { revisions, withPrevious }: EventChunk,
   maxBytes: number,
 ): Generator<undefined, Uint8Array | undefined, undefined> {
   let payload = yield* encodeEventsInSteps(revisions, withPrevious);

@@ -20,7 +20,7 @@ const FULL_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
  * The interval that a time given with `--at` covers: "03:12" lasts a minute, and "03:12:05" a
  * second.
  */
-export interface Moment {
+export interface TimeSpan {
   readonly from: Date;
   readonly to: Date;
 }
@@ -29,7 +29,7 @@ export interface Moment {
  * Parses the value of `--at`. A time of day means its latest occurrence up to `now`. Throws a usage
  * error for invalid text or a future time.
  */
-export function parseMoment(text: string, now: Date): Moment {
+export function parseTimeSpan(text: string, now: Date): TimeSpan {
   const from = timeIn(text, now);
   if (from === undefined) {
     const forms =
@@ -73,7 +73,7 @@ export function dateText(date: Date, now: Date = new Date()): string {
 }
 
 /** A past interval whose revision has not been compacted yet. */
-export interface FoundMoment extends Moment {
+export interface PointInTime extends TimeSpan {
   /** The latest revision at the end of the interval. */
   readonly revision: number;
   readonly timeline: Timeline;
@@ -83,12 +83,12 @@ export interface FoundMoment extends Moment {
  * Finds the revision for `--at`; undefined without the option. "03:12" means the end of that
  * minute, as on the live page, so that every command includes what changed in it.
  */
-export async function findMoment(
+export async function findPointInTime(
   registry: Registry,
   text: string | undefined,
-): Promise<FoundMoment | undefined> {
+): Promise<PointInTime | undefined> {
   if (text === undefined) return undefined;
-  const moment = parseMoment(text, new Date());
+  const moment = parseTimeSpan(text, new Date());
   const timeline = await registry.timeline();
   try {
     return { ...moment, timeline, revision: await timeline.revisionAt(moment.to) };
@@ -107,7 +107,7 @@ export async function findMoment(
  * Warns on stderr if the node started after `moment`, since it does not know the clients of
  * sessions that ended before its start.
  */
-export function noteUnknown(moment: FoundMoment | undefined): void {
+export function noteUnknown(moment: PointInTime | undefined): void {
   if (moment === undefined || moment.revision > moment.timeline.knownAfter) return;
   const { knownAfter } = moment.timeline;
   const rule = `The node that answered started later, at revision ${knownAfter}`;

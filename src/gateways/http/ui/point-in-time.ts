@@ -5,14 +5,17 @@ import { numberIn } from './parameters.ts';
 /** The node that serves the page reads its local state, so the page works without a quorum. */
 export const LOCAL = { consistency: 'local' } as const;
 
-export interface Moment {
+export interface PointInTime {
   /** The revision to read; undefined for the present. */
   readonly revision: number | undefined;
   readonly timeline: Timeline;
 }
 
 /** Determines the moment from the query parameter `revision`, or else from `at`. */
-export async function momentIn(query: URLSearchParams, registry: Registry): Promise<Moment> {
+export async function pointInTimeIn(
+  query: URLSearchParams,
+  registry: Registry,
+): Promise<PointInTime> {
   const at = numberIn(query, 'at');
   const timeline = await registry.timeline(LOCAL);
   const revision =
@@ -21,11 +24,14 @@ export async function momentIn(query: URLSearchParams, registry: Registry): Prom
 }
 
 /** Options of a read at this moment. */
-export function readAt({ revision }: Moment): { readonly consistency: 'local'; revision?: number } {
+export function readAt({ revision }: PointInTime): {
+  readonly consistency: 'local';
+  revision?: number;
+} {
   return revision === undefined ? LOCAL : { ...LOCAL, revision };
 }
 
 /** Converts cluster time to ms since 1970. */
-export function dateIn({ timeline }: Moment, clusterTime: number): number {
+export function dateIn({ timeline }: PointInTime, clusterTime: number): number {
   return timeline.dateOf(clusterTime).getTime();
 }

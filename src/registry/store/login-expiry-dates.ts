@@ -14,7 +14,7 @@ interface DatedRights {
   readonly dates: LeaderDates;
 }
 
-export interface LoginEnd {
+export interface LoginExpiryDate {
   readonly id: number;
   /** The expiry date in ms since 1970; `Infinity` while the log has no dates. */
   readonly date: number;
@@ -25,7 +25,7 @@ export interface LoginEnd {
 interface SortedEnds {
   readonly rights: Rights;
   readonly spans: readonly DatedSpan[];
-  readonly ends: readonly LoginEnd[];
+  readonly ends: readonly LoginExpiryDate[];
 }
 
 /**
@@ -48,7 +48,7 @@ export function endDateOf(
  * must never depend on it. Level 3 cannot store end dates, so there a replica knows a login's exact
  * date only if it applied the login's creation.
  */
-export class LoginEnds {
+export class LoginExpiryDates {
   readonly #state: DatedRights;
   /** End dates that the state lacks, by the ids of logins. */
   readonly #unstored = new Map<number, number>();
@@ -71,7 +71,7 @@ export class LoginEnds {
   }
 
   /** The logins that have an end, the earliest first. */
-  get sorted(): readonly LoginEnd[] {
+  get sorted(): readonly LoginExpiryDate[] {
     const { rights, dates } = this.#state;
     const { spans } = dates;
     if (this.#sorted?.rights === rights && this.#sorted.spans === spans) return this.#sorted.ends;
@@ -107,7 +107,7 @@ export class LoginEnds {
    * Keeps the dates that were known before a snapshot restore, where they are earlier, so that a
    * restore never extends a login.
    */
-  inherit(before: LoginEnds): void {
+  inherit(before: LoginExpiryDates): void {
     for (const [id, date] of this.#unstored) {
       this.#unstored.set(id, Math.min(date, before.dateOf(id)));
     }

@@ -2,7 +2,7 @@ import { uptime } from 'node:os';
 import { dateNow } from './timers.ts';
 
 /** A moment as all clocks of this machine show it, in ms. Its processes share these clocks. */
-export interface MachineMoment {
+export interface ClockReading {
   readonly monotonicMs: number;
   readonly wallMs: number;
   readonly uptimeMs: number;
@@ -22,7 +22,7 @@ export function readUptimeMs(monotonicMs: number): number {
   }
 }
 
-export function machineMoment(): MachineMoment {
+export function readClocks(): ClockReading {
   const monotonicMs = Number(process.hrtime.bigint()) / 1e6;
   return { monotonicMs, wallMs: dateNow(), uptimeMs: readUptimeMs(monotonicMs) };
 }
@@ -31,7 +31,7 @@ export function machineMoment(): MachineMoment {
  * Returns the ms that have passed since a moment, which another process may have recorded. As in
  * `MachineClock`, only a jump of both uptime and wall clock counts as suspended time.
  */
-export function elapsedMs(since: MachineMoment, now: MachineMoment = machineMoment()): number {
+export function elapsedMs(since: ClockReading, now: ClockReading = readClocks()): number {
   const awakeMs = now.monotonicMs - since.monotonicMs;
   return Math.max(awakeMs, Math.min(now.wallMs - since.wallMs, now.uptimeMs - since.uptimeMs));
 }

@@ -7,7 +7,7 @@
 import type { Operation } from '../history/operation.ts';
 import { byCall, fieldOf, numberOf } from './values.ts';
 
-export interface SessionLife {
+export interface SessionLifetime {
   readonly id: number;
   readonly ttlNs: number;
   readonly opened: Operation;
@@ -30,7 +30,9 @@ export interface SessionLife {
 
 const NS_PER_MS = 1e6;
 
-export function sessionLives(history: readonly Operation[]): ReadonlyMap<number, SessionLife> {
+export function sessionLifetimes(
+  history: readonly Operation[],
+): ReadonlyMap<number, SessionLifetime> {
   const ordered = byCall(history);
   const bySession = new Map<number, Operation[]>();
   for (const operation of ordered) {
@@ -42,7 +44,7 @@ export function sessionLives(history: readonly Operation[]): ReadonlyMap<number,
   }
   const linked = new Set(ordered.filter(sendsExits).map(({ value: to }) => numberOf(to, 'peer')));
   const lists = ordered.filter(({ f, type }) => f === 'sessions' && type === 'ok');
-  const lives = new Map<number, SessionLife>();
+  const lives = new Map<number, SessionLifetime>();
   for (const opened of ordered) {
     const { f, type, output, value } = opened;
     if (f !== 'open-session' || type !== 'ok' || typeof output !== 'number') continue;

@@ -1,13 +1,13 @@
 /** Finds short paths through the dependencies, breadth first. */
 import type { Edges } from './graph.ts';
-import { follow, nodeOf, type State, type Ways } from './strong-parts.ts';
+import { follow, nodeOf, type State, type EdgeFilter } from './strong-components.ts';
 
 /** After following this many edges, the search settles for a path that it has already found. */
 const MANY_FOLLOWED = 2e7;
 
-export class WaySearch {
+export class PathSearch {
   readonly #edges: Edges;
-  readonly #ways: Ways;
+  readonly #filter: EdgeFilter;
   /** By which edge, and from which state, the present search came to each state. */
   readonly #cameBy: Int32Array;
   readonly #cameFrom: Int32Array;
@@ -16,9 +16,9 @@ export class WaySearch {
   #searches = 0;
   #followed = 0;
 
-  constructor(edges: Edges, ways: Ways) {
+  constructor(edges: Edges, filter: EdgeFilter) {
     this.#edges = edges;
-    this.#ways = ways;
+    this.#filter = filter;
     this.#cameBy = new Int32Array(2 * edges.nodes);
     this.#cameFrom = new Int32Array(2 * edges.nodes);
     this.#metIn = new Int32Array(2 * edges.nodes);
@@ -46,12 +46,12 @@ export class WaySearch {
         const end = first[nodeOf(state) + 1]!;
         this.#followed += end - first[nodeOf(state)]!;
         for (let edge = first[nodeOf(state)]!; edge < end; edge++) {
-          const to = follow(this.#edges, this.#ways, state, edge);
+          const to = follow(this.#edges, this.#filter, state, edge);
           if (to === -1 || this.#metIn[to] === search) continue;
           this.#metIn[to] = search;
           this.#cameBy[to] = edge;
           this.#cameFrom[to] = state;
-          if (isGoal(to)) return this.#wayFrom(start, to);
+          if (isGoal(to)) return this.#pathFrom(start, to);
           next.push(to);
         }
       }
@@ -60,13 +60,13 @@ export class WaySearch {
     return undefined;
   }
 
-  #wayFrom(start: State, end: State): readonly number[] {
-    const way: number[] = [];
+  #pathFrom(start: State, end: State): readonly number[] {
+    const path: number[] = [];
     let state = end;
     do {
-      way.push(this.#cameBy[state]!);
+      path.push(this.#cameBy[state]!);
       state = this.#cameFrom[state]!;
     } while (state !== start);
-    return way.toReversed();
+    return path.toReversed();
   }
 }

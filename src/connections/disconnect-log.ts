@@ -9,7 +9,7 @@ const MAX_KINDS = 64;
 const OTHER_KINDS = '';
 const MAX_LINE_CHARS = 1_000;
 
-export interface CutEntry {
+export interface DisconnectEntry {
   readonly level: 'info' | 'warn';
   /** Entries of one kind are summarized together. */
   readonly kind: string;
@@ -21,7 +21,7 @@ export interface CutEntry {
 interface Repeats {
   logged: number;
   omitted: number;
-  last: CutEntry;
+  last: DisconnectEntry;
 }
 
 /**
@@ -29,7 +29,7 @@ interface Repeats {
  * once. The rest are counted in one line every 10 s, so that a flood neither fills the log nor is
  * missed.
  */
-export class CutLog {
+export class DisconnectLog {
   readonly #log: Log;
   readonly #kinds = new Map<string, Repeats>();
   #timer: NodeJS.Timeout | undefined = undefined;
@@ -38,7 +38,7 @@ export class CutLog {
     this.#log = log;
   }
 
-  write(entry: CutEntry): void {
+  write(entry: DisconnectEntry): void {
     this.#timer ??= setTimeout(() => this.#endInterval(), INTERVAL_MS).unref();
     const fits = this.#kinds.size < MAX_KINDS || this.#kinds.has(entry.kind);
     const kind = fits ? entry.kind : OTHER_KINDS;

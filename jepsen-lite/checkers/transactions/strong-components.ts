@@ -2,7 +2,7 @@
 import { RW, RW_ON, type Edges } from './graph.ts';
 
 /** The edges that count for a kind of anomaly. */
-export interface Ways {
+export interface EdgeFilter {
   readonly kinds: number;
   /** Whether two consecutive `RW` edges are forbidden. */
   readonly apart: boolean;
@@ -18,20 +18,29 @@ export function nodeOf(state: State): number {
 }
 
 /** Where an edge leads from a state; -1 if it does not count there. */
-export function follow({ to, kinds }: Edges, ways: Ways, state: State, edge: number): State {
+export function follow(
+  { to, kinds }: Edges,
+  filter: EdgeFilter,
+  state: State,
+  edge: number,
+): State {
   const kind = kinds[edge]!;
-  if ((kind & ways.kinds) === 0) return -1;
+  if ((kind & filter.kinds) === 0) return -1;
   const next = 2 * to[edge]!;
-  if (!ways.apart || (kind !== RW && kind !== RW_ON)) return next;
+  if (!filter.apart || (kind !== RW && kind !== RW_ON)) return next;
   return kind === RW && (state & 1) === 1 ? -1 : next + 1;
 }
 
 /** The groups of more than one state, among the given nodes. */
-export function strongParts(edges: Edges, ways: Ways, nodes: Iterable<number>): State[][] {
-  const search = new Search(edges, ways);
+export function strongComponents(
+  edges: Edges,
+  filter: EdgeFilter,
+  nodes: Iterable<number>,
+): State[][] {
+  const search = new Search(edges, filter);
   for (const node of nodes) {
     search.from(2 * node);
-    if (ways.apart) search.from(2 * node + 1);
+    if (filter.apart) search.from(2 * node + 1);
   }
   return search.parts;
 }
@@ -39,7 +48,7 @@ export function strongParts(edges: Edges, ways: Ways, nodes: Iterable<number>): 
 class Search {
   readonly parts: State[][] = [];
   readonly #edges: Edges;
-  readonly #ways: Ways;
+  readonly #filter: EdgeFilter;
   /** The discovery index of each state, from 1. */
   readonly #met: Int32Array;
   /** The earliest state that each one reaches; 0 once its group is known. */
@@ -48,9 +57,9 @@ class Search {
   readonly #open: State[] = [];
   #count = 0;
 
-  constructor(edges: Edges, ways: Ways) {
+  constructor(edges: Edges, filter: EdgeFilter) {
     this.#edges = edges;
-    this.#ways = ways;
+    this.#filter = filter;
     this.#met = new Int32Array(2 * edges.nodes);
     this.#low = new Int32Array(2 * edges.nodes);
     this.#nextEdge = new Int32Array(2 * edges.nodes);
@@ -58,19 +67,19 @@ class Search {
 
   from(start: State): void {
     if (this.#met[start] !== 0) return;
-    const way = [start];
+    const path = [start];
     this.#enter(start);
-    while (way.length > 0) {
-      const state = way.at(-1)!;
+    while (path.length > 0) {
+      const state = path.at(-1)!;
       const next = this.#advance(state);
       if (next !== undefined) {
         this.#enter(next);
-        way.push(next);
+        path.push(next);
         continue;
       }
-      way.pop();
+      path.pop();
       if (this.#low[state] === this.#met[state]) this.#close(state);
-      else this.#lower(way.at(-1)!, this.#low[state]!);
+      else this.#lower(path.at(-1)!, this.#low[state]!);
     }
   }
 
@@ -84,7 +93,7 @@ class Search {
   #advance(state: State): State | undefined {
     const end = this.#edges.first[nodeOf(state) + 1]!;
     while (this.#nextEdge[state]! < end) {
-      const next = follow(this.#edges, this.#ways, state, this.#nextEdge[state]!++);
+      const next = follow(this.#edges, this.#filter, state, this.#nextEdge[state]!++);
       if (next === -1) continue;
       if (this.#met[next] === 0) return next;
       if (this.#low[next] !== 0) this.#lower(state, this.#met[next]!);

@@ -16,7 +16,7 @@ function listings(events: readonly TraceEvent[]): Map<number, readonly Directory
  * Returns the events of the second process, with file ids renumbered to match the first trace.
  * @param second the second trace. Its events before the first mark list the copied files.
  */
-export function continuation(
+export function joinTraces(
   first: readonly TraceEvent[],
   second: readonly TraceEvent[],
 ): TraceEvent[] {

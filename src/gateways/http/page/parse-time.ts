@@ -10,7 +10,7 @@ export type Typed = number | 'live';
  * Parses a typed time; undefined if it is invalid. A time without a date is its last occurrence
  * before `now`. `03:12` means the end of that minute, so that changes made "at 03:12" are included.
  */
-export function readMoment(text: string, now: number): Typed | undefined {
+export function parseTime(text: string, now: number): Typed | undefined {
   const typed = text.trim().toLowerCase();
   if (typed === '' || typed === 'now' || typed === 'live') return 'live';
   return readAgo(typed, now) ?? readClock(typed, now) ?? readDate(text.trim());
