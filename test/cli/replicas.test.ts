@@ -204,7 +204,8 @@ cases.set(
   },
 );
 
-void describe('replicas', { concurrency: true, timeout: 120_000 }, () => {
+// The nodes of all cases share one event loop. With more at once, calls time out on a busy machine.
+void describe('replicas', { concurrency: 2, timeout: 240_000 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });
 
