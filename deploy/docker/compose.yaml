@@ -1,7 +1,7 @@
-# A cluster of three nodes on one machine, to try Holdfast and to develop against it. Run this beside the file:
+# A three-node cluster on one machine, for trying Holdfast and for development. Run in this directory:
 #   docker compose up --build --wait
 #   docker compose exec a holdfast status
-# In production each node has a machine of its own. docs/deployment.md tells more.
+# In production, run each node on its own machine: see docs/deployment.md.
 name: holdfast
 
 x-node: &node
@@ -10,20 +10,20 @@ x-node: &node
     context: ../..
     dockerfile: deploy/docker/Dockerfile
   restart: on-failure
-  # The same as HOLDFAST_STOP_TIMEOUT_MS below.
+  # Keep this equal to HOLDFAST_STOP_TIMEOUT_MS below.
   stop_grace_period: 30s
   read_only: true
   cap_drop: [ALL]
   security_opt: ['no-new-privileges:true']
   ulimits:
     nofile: 65536
-  # `--wait` waits until the node serves clients. The image's own check only asks whether the process works.
+  # Checks readiness, so that `--wait` waits until the node serves clients. The image's own check covers only liveness.
   healthcheck:
     test:
       - CMD
       - node
       - -e
-      # Between quotes, since a colon would begin a value.
+      # Quoted, because YAML would read the colon as the start of a mapping value.
       - "fetch('http://127.0.0.1:7401/readyz').then((r) => process.exit(r.ok ? 0 : 1), () => process.exit(1))"
     interval: 5s
     timeout: 5s
@@ -31,9 +31,9 @@ x-node: &node
 
 x-environment: &environment
   HOLDFAST_PEERS: a=a:7400,b=b:7400,c=c:7400
-  # A node may use `stop_grace_period` to save its state, so that it starts quickly.
+  # Lets a stopping node use `stop_grace_period` to save a snapshot, which speeds up its next start.
   HOLDFAST_STOP_TIMEOUT_MS: '30000'
-  # For commands inside of the containers.
+  # For `holdfast` commands run inside the containers.
   HOLDFAST_ENDPOINTS: a:7400,b:7400,c:7400
 
 services:
@@ -65,7 +65,7 @@ services:
     profiles: [monitoring]
     image: grafana/grafana:12.1.0
     ports: ['127.0.0.1:3000:3000']
-    # Everybody on this machine may look at the dashboard.
+    # Any user of this machine can view the dashboard without logging in.
     environment:
       GF_AUTH_ANONYMOUS_ENABLED: 'true'
     configs:

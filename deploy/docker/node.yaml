@@ -1,5 +1,5 @@
-# The settings of the image. Variables such as HOLDFAST_ID=a come before them. A file of yours in this place, which is
-# /etc/holdfast/node.yaml, replaces them all.
+# The image's default settings. Environment variables such as HOLDFAST_ID=a override them. To replace them all, mount your
+# own file at /etc/holdfast/node.yaml.
 listen: 0.0.0.0:7400
 data: /data/node
 http: http://0.0.0.0:7401

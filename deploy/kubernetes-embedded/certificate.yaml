@@ -1,5 +1,5 @@
-# One certificate for all replicas, made by cert-manager. Only a certificate with the same names joins the cluster. The issuer
-# has to be an authority of your own: every certificate that it signs lets a client in.
+# One certificate for all replicas, issued by cert-manager. A replica can join the cluster only if its certificate has the
+# same names. The issuer must be your own private CA, because every certificate that it signs grants client access.
 apiVersion: cert-manager.io/v1
 kind: Certificate
 metadata:

@@ -5,7 +5,7 @@ metadata:
   labels: { app.kubernetes.io/name: app }
 spec:
   replicas: 5
-  # Old pods stop only once new ones are ready, and so hold the data. `Recreate` would lose them.
+  # Old pods stop only after new pods are ready, and so hold the data. The `Recreate` strategy would lose the data.
   strategy:
     type: RollingUpdate
     rollingUpdate: { maxSurge: 25%, maxUnavailable: 0 }
@@ -18,7 +18,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # Longer than the pause of `preStop`, your own shutdown, `handOver` (20 s) and `stopTimeoutMs` (10 s).
+      # Must exceed the sum of the `preStop` sleep, your own shutdown, `handOver` (20 s) and `stopTimeoutMs` (10 s).
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -44,13 +44,14 @@ spec:
       containers:
         - name: app
           image: app
-          # The program passes these on as options. `holdfast serve` and the other commands read them by themselves.
+          # Your program must pass these variables to Holdfast as options. The `holdfast` commands read them directly.
           env:
             - { name: HOLDFAST_DISCOVER, value: 'dns:app-replicas:7400' }
-            # For data that matter, give a date shortly after the first deploy, such as 2030-01-31T18:00Z.
+            # Allows creating a new cluster. For important data, set a deadline shortly after the first deploy instead, such
+            # as 2030-01-31T18:00Z.
             - { name: HOLDFAST_CREATE, value: 'true' }
-            # The voters run on different machines. If your pods have the label of their zone, take
-            # `metadata.labels['topology.kubernetes.io/zone']`.
+            # Spreads the voters over different machines. If your pods have a zone label, use
+            # `metadata.labels['topology.kubernetes.io/zone']` instead.
             - name: HOLDFAST_ZONE
               valueFrom:
                 fieldRef: { fieldPath: spec.nodeName }
@@ -62,7 +63,8 @@ spec:
             - { name: web, containerPort: 8080 }
             - { name: holdfast, containerPort: 7400 }
             - { name: probes, containerPort: 7401 }
-          # `/livez` responds while `start` waits. A probe of the web port would restart a replica that waits for its data.
+          # `/livez` responds while `Holdfast.start` is pending. Probing the web port would restart a replica that is still
+          # waiting for its data.
           startupProbe:
             httpGet: { path: /livez, port: probes }
             periodSeconds: 2
@@ -77,12 +79,12 @@ spec:
             tcpSocket: { port: web }
             periodSeconds: 2
           lifecycle:
-            # Load balancers get this time to stop sending requests. It takes Kubernetes 1.30.
+            # Gives load balancers time to stop sending requests. `sleep` requires Kubernetes 1.30.
             preStop:
               sleep: { seconds: 5 }
           resources:
             requests: { cpu: 500m, memory: 1Gi }
-            # No limit for the CPU: a throttled leader misses heartbeats.
+            # No CPU limit: a throttled leader misses heartbeats.
             limits: { memory: 1Gi }
           securityContext:
             allowPrivilegeEscalation: false
@@ -92,7 +94,7 @@ spec:
             - { name: data, mountPath: /data }
             - { name: tls, mountPath: /etc/holdfast-tls, readOnly: true }
       volumes:
-        # It outlives a restart of the container, and ends with the pod.
+        # This volume survives a container restart, and is deleted with the pod.
         - name: data
           emptyDir: {}
         - name: tls

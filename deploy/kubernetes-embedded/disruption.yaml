@@ -1,4 +1,4 @@
-# Drains of machines evict one pod at a time, and wait until its successor is ready.
+# Makes `kubectl drain` evict one pod at a time, and wait until its replacement is ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

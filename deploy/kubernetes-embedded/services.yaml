@@ -1,4 +1,4 @@
-# For your users: the pods that are ready.
+# Routes your users' requests to the pods that are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -8,7 +8,7 @@ spec:
   ports:
     - { name: web, port: 80, targetPort: web }
 ---
-# For `discover`: the name resolves to the addresses of all pods.
+# Headless service for the `discover` option: its name resolves to the addresses of all pods.
 apiVersion: v1
 kind: Service
 metadata:

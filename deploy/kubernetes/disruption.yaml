@@ -1,4 +1,4 @@
-# Drains of machines wait until the other two nodes are ready.
+# Makes `kubectl drain` evict a Holdfast pod only while the other two are ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

@@ -1,7 +1,7 @@
-# Three nodes of Holdfast: `kubectl apply -k deploy/kubernetes`. docs/deployment.md tells what to change before.
+# A three-node Holdfast cluster: `kubectl apply -k deploy/kubernetes`. docs/deployment.md lists what to change first.
 apiVersion: kustomize.config.k8s.io/v1beta1
 kind: Kustomization
-# node.yaml and tls/ name it too.
+# If you change the namespace, also change the host names in node.yaml, statefulset.yaml, backup/ and tls/.
 namespace: holdfast
 resources:
   - namespace.yaml
@@ -10,16 +10,16 @@ resources:
   - disruption.yaml
   - network.yaml
 components:
-  # A backup each night.
+  # Nightly backups.
   # - backup
-  # Certificates for nodes and clients, from a secret. Use it for everything but a try. It has to come last.
+  # TLS certificates for nodes and clients, from a secret. Enable this for anything but a trial. It must be listed last.
   # - tls
 images:
   - name: holdfast
-    # The registry that you push the image to.
+    # The image's name in the container registry that you push it to.
     newName: holdfast
     newTag: 0.4.0
-# A change of this file restarts the pods one after the other.
+# Applying a change to node.yaml triggers a rolling restart of the pods.
 configMapGenerator:
   - name: holdfast
     files: [node.yaml]

@@ -1,4 +1,4 @@
-# Who may connect. Without certificates, everybody who reaches port 7400 can read and change everything.
+# Restricts which pods may connect. Without certificates, any client that reaches port 7400 can read and change all data.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:
@@ -12,9 +12,9 @@ spec:
       from:
         - podSelector:
             matchLabels: { app.kubernetes.io/name: holdfast }
-        # Pods of any namespace with the label `holdfast-client: "true"`.
+        # Pods with the label `holdfast-client: "true"`, in any namespace.
         - namespaceSelector: {}
           podSelector:
             matchLabels: { holdfast-client: 'true' }
-    # Probes and metrics show no keys.
+    # Open to all sources, since probes and metrics expose no keys.
     - ports: [{ port: http }]

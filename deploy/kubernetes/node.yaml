@@ -1,4 +1,4 @@
-# The settings of all nodes. The id comes from the name of the pod.
+# Settings shared by all nodes. Each node's id is its pod name.
 listen: 0.0.0.0:7400
 data: /data/node
 http: http://0.0.0.0:7401

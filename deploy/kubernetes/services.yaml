@@ -1,4 +1,4 @@
-# For clients: `holdfast.holdfast.svc:7400` is any node that can serve.
+# For clients: `holdfast.holdfast.svc:7400` routes to any node that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -9,7 +9,7 @@ spec:
   ports:
     - { name: node, port: 7400, targetPort: node }
 ---
-# Gives each pod a name that stays when its address changes.
+# Headless service: gives each pod a stable DNS name, even when its address changes.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,7 +17,7 @@ metadata:
   labels: { app.kubernetes.io/name: holdfast }
 spec:
   clusterIP: None
-  # Nodes have to find each other before they are ready: a new cluster is founded by all of them together.
+  # Nodes have to find each other before they are ready, because bootstrapping a new cluster requires all of them.
   publishNotReadyAddresses: true
   selector: { app.kubernetes.io/name: holdfast }
   ports:

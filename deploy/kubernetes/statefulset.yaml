@@ -6,9 +6,9 @@ metadata:
 spec:
   serviceName: holdfast-nodes
   replicas: 3
-  # All pods start at once, because a new cluster needs all of them. Updates still replace one pod at a time.
+  # All pods start at once, because bootstrapping requires all of them. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
-  # A node that was just restarted gets this time to fetch what it missed before the next one stops.
+  # Gives a restarted node time to catch up before a rolling update stops the next one.
   minReadySeconds: 10
   selector:
     matchLabels: { app.kubernetes.io/name: holdfast }
@@ -19,7 +19,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # The same as HOLDFAST_STOP_TIMEOUT_MS below.
+      # Keep this equal to HOLDFAST_STOP_TIMEOUT_MS below.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false
@@ -33,7 +33,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       affinity:
         podAntiAffinity:
-          # Two nodes on one machine would fail together, and the third has no majority.
+          # Two nodes on one machine would fail together, and leave the third without a quorum.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -51,24 +51,24 @@ spec:
             - name: HOLDFAST_ID
               valueFrom:
                 fieldRef: { fieldPath: metadata.name }
-            # A node may use `terminationGracePeriodSeconds` to save its state, so that it starts quickly.
+            # Lets a stopping node use `terminationGracePeriodSeconds` to save a snapshot, which speeds up its next start.
             - name: HOLDFAST_STOP_TIMEOUT_MS
               value: '60000'
-            # For commands inside of the pods, such as `holdfast status`.
+            # For commands run inside the pods, such as `holdfast status`.
             - name: HOLDFAST_ENDPOINTS
               value: holdfast-0.holdfast-nodes.holdfast.svc:7400,holdfast-1.holdfast-nodes.holdfast.svc:7400,holdfast-2.holdfast-nodes.holdfast.svc:7400
-            # The registry may take a little less than half of it.
+            # The heap limit. The registry's state may use a little less than half of it.
             - name: NODE_OPTIONS
               value: --max-old-space-size=1024
           ports:
             - { name: node, containerPort: 7400 }
             - { name: http, containerPort: 7401 }
-          # A node with much data takes a while to start. This allows five minutes.
+          # A node with a large state takes a while to start. This allows five minutes.
           startupProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 5
             failureThreshold: 60
-          # A busy node may answer late. Only one that stands still for a minute is restarted.
+          # A busy node may respond late, so a node is restarted only after a minute without a response.
           livenessProbe:
             httpGet: { path: /livez, port: http }
             periodSeconds: 10
@@ -80,7 +80,7 @@ spec:
             timeoutSeconds: 5
           resources:
             requests: { cpu: 500m, memory: 2Gi }
-            # No limit for the CPU: a throttled leader misses heartbeats.
+            # No CPU limit: a throttled leader misses heartbeats.
             limits: { memory: 2Gi }
           securityContext:
             allowPrivilegeEscalation: false

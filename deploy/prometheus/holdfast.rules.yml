@@ -1,9 +1,10 @@
-# Alerts for clusters of Holdfast. docs/reference/metrics.md explains the metrics.
+# Alerts for Holdfast clusters. docs/reference/metrics.md explains the metrics.
 #
-# The rules tell clusters apart by the label `job`, as in prometheus.yml beside this file. `critical` means that
-# writes fail now, or soon will. `warning` means that the cluster works, but will not survive the next fault, or is slow.
+# The rules distinguish clusters by the label `job`, as in prometheus.yml in this directory. `critical` means that writes
+# fail now, or soon will. `warning` means that the cluster works, but will not survive the next fault, or is slow.
 #
-# A job with `holdfast_replica_ready` is one of replicas (docs/replicas.md). Its targets come and go, and most do not vote.
+# A job that exports `holdfast_replica_ready` consists of auto-joining replicas (docs/replicas.md). Its targets change over
+# time, and most of them do not vote.
 groups:
   - name: holdfast
     rules:
@@ -16,9 +17,9 @@ groups:
           runbook: docs/runbooks.md#holdfastnoleader
           summary: '{{ $labels.instance }} has had no leader for 30 seconds'
           description: >-
-            Writes and linearizable reads at this node fail. If all nodes say so, a majority of the voters is down or
-            cannot reach each other: start the missing nodes, or repair the network between them. If one node says so, only
-            this node is cut off: its log names the members that it cannot reach.
+            Writes and linearizable reads fail at this node. If the alert fires for all nodes, a majority of the voters is
+            down or partitioned: start the missing nodes, or repair the network between them. If it fires for one node, only
+            that node is partitioned: its log lists the members that it cannot reach.
 
       - alert: HoldfastNoQuorum
         expr: >-
@@ -34,10 +35,10 @@ groups:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfastnoquorum
-          summary: '{{ $value }} nodes of {{ $labels.job }} answer, and they are no majority of the voters'
+          summary: 'Only {{ $value }} nodes of {{ $labels.job }} respond, which is not a quorum of the voters'
           description: >-
-            Nothing can be written. Start the missing nodes, or repair the network between them and Prometheus. Their data
-            are safe as long as a majority of the disks is.
+            All writes fail. Start the missing nodes, or repair the network between them and Prometheus. The data is safe as
+            long as a majority of the disks is intact.
 
       - alert: HoldfastRestarts
         expr: >-
@@ -47,10 +48,10 @@ groups:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfastrestarts
-          summary: '{{ $labels.instance }} ends again and again'
+          summary: '{{ $labels.instance }} keeps restarting'
           description: >-
-            Its supervisor starts it, and it ends soon afterwards. The last lines of its log name the reason. While that lasts,
-            the cluster may lose its majority with the next fault.
+            The process exits soon after each start. The last lines of its log give the reason. Until this is fixed, one
+            more fault may cost the cluster its quorum.
 
       - alert: HoldfastNodeDown
         expr: up{job=~"holdfast.*"} == 0 unless on (job) max_over_time(holdfast_replica_ready[1h])
@@ -59,10 +60,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastnodedown
-          summary: '{{ $labels.instance }} does not answer'
+          summary: '{{ $labels.instance }} does not respond'
           description: >-
-            The process is down, stands still, or cannot be reached. Look at its service and at the last lines of its log,
-            and start it again. The cluster goes on as long as a majority of the voters runs.
+            The process is down, hung or unreachable. Check its service status and the last lines of its log, and restart
+            it. The cluster stays available as long as a majority of the voters is running.
 
       - alert: HoldfastMemberUnreachable
         expr: min by (job, peer) (holdfast_peer_connected) == 0
@@ -73,8 +74,8 @@ groups:
           runbook: docs/runbooks.md#holdfastmemberunreachable
           summary: 'Member {{ $labels.peer }} is not connected to every other node'
           description: >-
-            Run `holdfast status` to see which nodes miss it. If all do, start the member again, or remove it from the cluster
-            if it is gone for good. If only some do, repair the network between them.
+            Run `holdfast status` to see which nodes cannot reach the member. If none can reach it, restart the member, or
+            remove it from the cluster if it is permanently lost. Otherwise, repair the network between the affected nodes.
 
       - alert: HoldfastMemberLagging
         expr: holdfast_follower_lag_entries > 10000
@@ -85,8 +86,8 @@ groups:
           runbook: docs/runbooks.md#holdfastmemberlagging
           summary: 'Member {{ $labels.peer }} is {{ $value }} log entries behind'
           description: >-
-            It cannot take over at once if the leader fails. Compare the disk latency and the CPU time of that machine with
-            the others. A member that was away for long receives a snapshot first and then catches up by itself.
+            The member cannot take over at once if the leader fails. Compare its disk latency and CPU usage with those of
+            the other nodes. After a long absence, a member first receives a snapshot and then catches up automatically.
 
       - alert: HoldfastTwoClusters
         expr: max by (job) (holdfast_replica_other_cluster) == 1
@@ -96,8 +97,8 @@ groups:
           runbook: docs/runbooks.md#holdfasttwoclusters
           summary: 'The replicas of {{ $labels.job }} have found another cluster'
           description: >-
-            The two share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows the cluster
-            of each replica. Stop all replicas of one cluster, and delete their stores.
+            The two clusters share neither data nor locks, so a lock can have two holders. `holdfast status -w json` shows
+            the cluster of each replica. Stop all replicas of one cluster, and delete their stores.
 
       - alert: HoldfastFewVoters
         expr: max by (job) (holdfast_replicas{role="voter"}) < max by (job) (holdfast_replica_wanted_voters)
@@ -106,9 +107,9 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastfewvoters
-          summary: 'Only {{ $value }} replicas of {{ $labels.job }} vote, which is fewer than wanted'
+          summary: 'Only {{ $value }} replicas of {{ $labels.job }} are voters, which is fewer than configured'
           description: >-
-            The cluster survives fewer faults than it should. Start more replicas: they take the free seats by themselves.
+            The cluster tolerates fewer faults than it should. Start more replicas: they become voters automatically.
 
       - alert: HoldfastReplicaNotReady
         expr: holdfast_replica_ready == 0
@@ -119,7 +120,7 @@ groups:
           runbook: docs/runbooks.md#holdfastreplicanotready
           summary: '{{ $labels.instance }} has not become ready for 5 minutes'
           description: >-
-            Its deploy stands still. Its log, its `/readyz` and `holdfast status` name what it waits for.
+            The rollout is stalled. The replica's log, its `/readyz` and `holdfast status` show what it is waiting for.
 
       - alert: HoldfastSlowDisk
         expr: >-
@@ -131,9 +132,9 @@ groups:
           runbook: docs/runbooks.md#holdfastslowdisk
           summary: 'Durable writes of {{ $labels.instance }} take up to {{ $value | humanizeDuration }}'
           description: >-
-            Every write of the cluster waits for the disk of the leader, and for a majority of the disks. If this node leads, hand
-            leadership over with `holdfast transfer`. Look for another process that uses this disk, and for errors of the disk in
-            the kernel's log. Move the data to a disk that syncs faster if this stays.
+            Every write waits for the leader's disk, and for a majority of the disks. If this node is the leader, transfer
+            leadership with `holdfast transfer`. Look for another process that uses this disk, and for disk errors in the
+            kernel log. If the problem persists, move the data to a disk with faster syncs.
 
       - alert: HoldfastDiskFails
         expr: increase(holdfast_disk_write_failures_total[5m]) > 0
@@ -143,8 +144,8 @@ groups:
           runbook: docs/runbooks.md#holdfastdiskfails
           summary: '{{ $labels.instance }} cannot write to its log store'
           description: >-
-            The log of the node names the error. Make room if the disk is full: the node then goes on by itself. Replace the
-            disk if it is broken, and start the node with an empty one.
+            The node's log shows the error. If the disk is full, free some space: the node then resumes automatically. If
+            the disk is broken, replace it, and start the node with the empty disk.
 
       - alert: HoldfastUnhealthy
         expr: holdfast_healthy == 0
@@ -153,10 +154,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastunhealthy
-          summary: '{{ $labels.instance }} does not take part in elections'
+          summary: '{{ $labels.instance }} does not campaign in elections'
           description: >-
-            `holdfast status` shows the reason. It is a slow or failing disk, or an operator has told the node to sit out.
-            Until it is healthy, the cluster survives one fault less.
+            `holdfast status` shows the reason: a slow or failing disk, or an operator has disabled campaigning on this
+            node. Until the node is healthy, the cluster tolerates one fault fewer.
 
       - alert: HoldfastStateNearLimit
         expr: max by (job) (holdfast_state_bytes / holdfast_state_limit_bytes) > 0.8
@@ -165,10 +166,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfaststatenearlimit
-          summary: 'The state takes {{ $value | humanizePercentage }} of the memory that it may take'
+          summary: 'The state uses {{ $value | humanizePercentage }} of its memory limit'
           description: >-
-            At 100% writes are refused with `state-full`, while reads and deletes go on. Delete keys or give them a TTL, or
-            restart all nodes one after the other with more memory.
+            At 100%, writes are rejected with `state-full`, while reads and deletes still work. Delete keys or give them a
+            TTL, or restart the nodes one at a time with more memory.
 
       - alert: HoldfastStateFull
         expr: max by (job) (holdfast_state_bytes / holdfast_state_limit_bytes) >= 1
@@ -176,9 +177,9 @@ groups:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfaststatefull
-          summary: 'The state is full: writes are refused with `state-full`'
+          summary: 'The state is full: writes are rejected with `state-full`'
           description: >-
-            Reads, deletes and unlocks go on. Delete keys, or restart all nodes one after the other with more memory.
+            Reads, deletes and unlocks still work. Delete keys, or restart the nodes one at a time with more memory.
 
       - alert: HoldfastSessionsNearLimit
         expr: max by (job) (holdfast_sessions / holdfast_sessions_limit) > 0.8
@@ -187,10 +188,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastsessionsnearlimit
-          summary: '{{ $value | humanizePercentage }} of the sessions that may be open are open'
+          summary: 'Open sessions have reached {{ $value | humanizePercentage }} of the limit'
           description: >-
-            At 100% no client can take a lock. Often one program opens sessions and closes none: the live page and
-            `holdfast session list` name it.
+            At 100%, no client can acquire a lock. A common cause is a program that opens sessions and never closes them:
+            the live page and `holdfast session list` identify it.
 
       - alert: HoldfastSessionsRefused
         expr: increase(holdfast_limit_refusals_total{limit="maxSessions"}[5m]) > 0
@@ -198,9 +199,9 @@ groups:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfastsessionsrefused
-          summary: '{{ $labels.instance }} refuses sessions, and so all new locks'
+          summary: '{{ $labels.instance }} rejects new sessions, and therefore all new locks'
           description: >-
-            Find the client that has most of them with `holdfast session list`, and end them with
+            Find the client with the most sessions with `holdfast session list`, and close its sessions with
             `holdfast session close --client NAME`.
 
       - alert: HoldfastQuotaNearLimit
@@ -210,9 +211,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastquotanearlimit
-          summary: '{{ $value }} quotas or users have taken 90% of their {{ $labels.limit }}'
+          summary: '{{ $value }} quotas or users have reached 90% of their limit on {{ $labels.limit }}'
           description: >-
-            `holdfast status`, with the login of an operator, names them. At 100% their writes or sessions are refused.
+            `holdfast status` lists them when run with an operator's credentials. At 100%, their writes or new sessions are
+            rejected.
 
       - alert: HoldfastQuotaRefusals
         expr: >-
@@ -221,7 +223,7 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastquotarefusals
-          summary: 'Calls are refused because of the limit {{ $labels.limit }}'
+          summary: 'Calls are rejected because of the limit {{ $labels.limit }}'
           description: >-
             Find the prefix with `holdfast quota list`, or the user with `holdfast user list`. Delete keys or close sessions,
             or raise the limit with `holdfast quota set` or `holdfast user limit`.
@@ -233,7 +235,7 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastdeadletters
-          summary: '{{ $value }} timers or effects of machine {{ $labels.machine }} have failed for good'
+          summary: '{{ $value }} timers or effects of state machine {{ $labels.machine }} have failed permanently'
           description: >-
             `holdfast machine dead-letters {{ $labels.machine }}` shows their errors. Remove the cause, then retry or discard them.
 
@@ -244,7 +246,7 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfasteffectold
-          summary: 'An effect of machine {{ $labels.machine }} has waited for {{ $value | humanizeDuration }}'
+          summary: 'An effect of state machine {{ $labels.machine }} has been pending for {{ $value | humanizeDuration }}'
           description: >-
             Its handler fails, hangs, is too slow, or is missing on the leader. `holdfast machine effects {{ $labels.machine }}`
             shows the attempts and the last error.
@@ -255,10 +257,10 @@ groups:
           severity: critical
         annotations:
           runbook: docs/runbooks.md#holdfastmachinediverged
-          summary: '{{ $labels.instance }} does not serve machine {{ $labels.machine }}, whose results differ'
+          summary: '{{ $labels.instance }} has stopped serving state machine {{ $labels.machine }}, whose results diverged'
           description: >-
             `apply` was changed without a new version, or is not deterministic. Restart the node with the earlier code soon,
-            while it has the log to replay.
+            while it still has the log entries to replay.
 
       - alert: HoldfastBackupOld
         expr: time() - max by (job) (max_over_time(holdfast_backup_time_seconds[14d])) > 36 * 3600
@@ -268,8 +270,8 @@ groups:
           runbook: docs/runbooks.md#holdfastbackupold
           summary: 'The last backup is {{ $value | humanizeDuration }} old'
           description: >-
-            It looks at clusters of which a backup was ever taken. See why the timer or the job that runs
-            `holdfast snapshot save` no longer does.
+            This alert covers only clusters that have been backed up before. Check why the timer or job that runs
+            `holdfast snapshot save` has stopped or fails.
 
       - alert: HoldfastSnapshotFails
         expr: increase(holdfast_snapshots_failed_total[1h]) > 0
@@ -279,11 +281,11 @@ groups:
           runbook: docs/runbooks.md#holdfastsnapshotfails
           summary: '{{ $labels.instance }} could not save a snapshot'
           description: >-
-            Its log is kept and grows until a snapshot is saved. The node's log names the error: often the disk is full, or a
-            state machine of your own threw an error in `snapshot`.
+            The Raft log cannot be compacted, and grows until a snapshot is saved. The node's log shows the error: often the
+            disk is full, or one of your state machines threw an error in `snapshot`.
 
       - alert: HoldfastManyElections
-        # A deploy of replicas passes leadership on several times.
+        # Suppressed for 20 minutes after a replica starts, because a rolling deploy transfers leadership several times.
         expr: >-
           max by (job) (increase(holdfast_leader_changes_total[15m])) > 3
           unless on (job) (holdfast_replica_ready and time() - holdfast_process_start_time_seconds < 20 * 60)
@@ -293,8 +295,8 @@ groups:
           runbook: docs/runbooks.md#holdfastmanyelections
           summary: 'The leader has changed {{ $value | humanize }} times in 15 minutes'
           description: >-
-            Each change stops writes for a moment. Look for a slow disk, a blocked event loop or an unreliable network first. If
-            the network is slow as a rule, raise `electionTimeoutMs` on all nodes.
+            Each leader change briefly pauses writes. First look for a slow disk, a blocked event loop or an unreliable
+            network. If the network is always slow, raise `electionTimeoutMs` on all nodes.
 
       - alert: HoldfastCertificateEnds
         expr: holdfast_certificate_expires_seconds - time() < 14 * 86400
@@ -302,10 +304,11 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastcertificateends
-          summary: 'The certificate of {{ $labels.instance }}, or its authority, ends in {{ $value | humanizeDuration }}'
+          summary: 'The certificate of {{ $labels.instance }}, or of its CA, expires in {{ $value | humanizeDuration }}'
           description: >-
-            Once one of them has ended, no node and no client can connect to this node. The column NOTE of `holdfast status`
-            tells which it is. Renew the certificate, or replace the authority on all nodes and clients.
+            Once either certificate has expired, no node or client can connect to this node. The NOTE column of
+            `holdfast status` shows which one expires. Renew the node's certificate, or replace the CA on all nodes and
+            clients.
 
       - alert: HoldfastClientsRefused
         expr: increase(holdfast_clients_refused_total[5m]) > 0
@@ -313,10 +316,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastclientsrefused
-          summary: '{{ $labels.instance }} refuses clients, because it has too many'
+          summary: '{{ $labels.instance }} rejects new clients, because it has reached a client limit'
           description: >-
-            Let each program share one client instead of connecting for each call, and spread the clients over all nodes. If
-            the clients are needed, raise `maxClients` or `maxClientsPerAddress`.
+            Have each program reuse one client instead of connecting for each call, and spread the clients over all nodes.
+            If you need this many clients, raise `maxClients` or `maxClientsPerAddress`.
 
       - alert: HoldfastCallsRefused
         expr: increase(holdfast_calls_refused_total{code=~"overloaded|state-full"}[5m]) > 0
@@ -324,10 +327,10 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfastcallsrefused
-          summary: '{{ $labels.instance }} refuses calls with {{ $labels.code }}'
+          summary: '{{ $labels.instance }} rejects calls with {{ $labels.code }}'
           description: >-
-            With `overloaded`, more calls wait than the node may hold: see whether the leader or its disk is slow, and let clients
-            send less at once. With `state-full`, delete keys or give the nodes more memory.
+            `overloaded` means that the node has reached its limit of pending calls: check whether the leader or its disk is
+            slow, and reduce the clients' concurrency. For `state-full`, delete keys or give the nodes more memory.
 
       - alert: HoldfastEventLoopBlocked
         expr: >-
@@ -337,7 +340,7 @@ groups:
           severity: warning
         annotations:
           runbook: docs/runbooks.md#holdfasteventloopblocked
-          summary: 'The event loop of {{ $labels.instance }} stood still {{ $value | humanize }} times in 5 minutes'
+          summary: 'The event loop of {{ $labels.instance }} was blocked {{ $value | humanize }} times in 5 minutes'
           description: >-
-            Each time it was for more than 250 ms. A leader that stands still for longer is replaced. Look for long synchronous
-            work in the program that the node is part of, for a machine without free CPU time, and for swapping.
+            Each stall lasted more than 250 ms. A leader that stalls for longer is replaced. Look for long synchronous work
+            in the program that embeds the node, for a host without spare CPU, and for swapping.

@@ -1,5 +1,5 @@
-# An example for a cluster of three nodes that were started with `--http`. The rules tell clusters apart by the job, so
-# give each cluster a job of its own whose name begins with `holdfast`.
+# An example for a cluster of three nodes that were started with `--http`. The alert rules distinguish clusters by job, so
+# give each cluster its own job, with a name that begins with `holdfast`.
 global:
   scrape_interval: 15s
   evaluation_interval: 15s
@@ -9,7 +9,7 @@ rule_files:
 
 scrape_configs:
   - job_name: holdfast
-    # Nodes with certificates answer over TLS. Prometheus needs a certificate of the same authority, as clients do.
+    # Nodes with certificates serve metrics over TLS. Like any client, Prometheus then needs a certificate from the same CA.
     # scheme: https
     # tls_config:
     #   ca_file: /etc/prometheus/holdfast-ca.pem

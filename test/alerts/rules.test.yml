@@ -1,5 +1,5 @@
-# What each alert of deploy/prometheus/holdfast.rules.yml does, in the format of `promtool test rules`. In every case the
-# node `sick` has the fault and the node `well` has not, and exactly the alerts named fire at the time given.
+# Unit tests for the alerts in deploy/prometheus/holdfast.rules.yml, run by `promtool test rules`. In every case the node
+# `sick` has the fault and the node `well` does not, and exactly the listed alerts must be firing at `eval_time`.
 rule_files:
   - ../../deploy/prometheus/holdfast.rules.yml
 evaluation_interval: 15s
@@ -348,7 +348,7 @@ tests:
   - name: HoldfastCertificateEnds two weeks before
     interval: 15s
     input_series:
-      # The time of these tests begins at 0.
+      # The clock of these tests starts at Unix time 0.
       - {
           series: 'holdfast_certificate_expires_seconds{job="holdfast",instance="sick"}',
           values: '1000000x20',
@@ -394,7 +394,7 @@ tests:
   - name: HoldfastEventLoopBlocked
     interval: 15s
     input_series:
-      # One tick in each 15 seconds is late.
+      # One event loop sample in every 15 seconds is delayed.
       - {
           series: 'holdfast_event_loop_delay_seconds_count{job="holdfast",instance="sick"}',
           values: '0+750x40',

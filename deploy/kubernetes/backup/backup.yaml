@@ -1,5 +1,6 @@
-# Saves the whole registry each night, and keeps the files of two weeks. Copy them to another place as well.
-# With access closed, the job logs in with the token in the secret `holdfast-backup`: see docs/deployment.md.
+# Backs up the whole registry each night, and keeps the backups for two weeks. Copy them to other storage as well.
+# If authentication is enabled (`holdfast access close`), the job logs in with the token in the secret `holdfast-backup`:
+# see docs/deployment.md.
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:

@@ -1,5 +1,5 @@
-# Nodes and clients need certificates. They come from the secret `holdfast-tls`, which `certificate.yaml` has cert-manager
-# make. Without cert-manager, take that file out and make the secret yourself, with ca.crt, tls.crt and tls.key.
+# Requires TLS certificates from nodes and clients. cert-manager creates the secret `holdfast-tls` from `certificate.yaml`.
+# Without cert-manager, remove that file from `resources` and create the secret yourself, with ca.crt, tls.crt and tls.key.
 apiVersion: kustomize.config.k8s.io/v1alpha1
 kind: Component
 resources:

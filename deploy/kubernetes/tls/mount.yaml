@@ -12,7 +12,7 @@ spec:
             - { name: HOLDFAST_TLS_CERT, value: /etc/holdfast-tls/tls.crt }
             - { name: HOLDFAST_TLS_KEY, value: /etc/holdfast-tls/tls.key }
           volumeMounts:
-            # No `subPath`: such a mount never sees a renewed certificate.
+            # Do not use `subPath`: such a mount is not updated when the certificate is renewed.
             - { name: tls, mountPath: /etc/holdfast-tls }
       volumes:
         - name: tls
