@@ -1,5 +1,5 @@
-// Command clientv3 loads one server of etcd's API with etcd's own client in Go, and prints figures
-// as JSON. Latencies are in ms.
+// Command clientv3 benchmarks one etcd-compatible server with etcd's own Go client, and prints the
+// results as JSON. Latencies are in ms.
 package main
 
 import (
@@ -28,7 +28,7 @@ var (
 	measured    = flag.Duration("time", 3*time.Second, "time of the measurement")
 )
 
-// Spreads the calls over all keys.
+// A prime step between key numbers, which spreads the calls over all keys.
 const stride = 7919
 
 func main() {
@@ -57,7 +57,7 @@ func check(err error) {
 	}
 }
 
-// window is the time of the measurement.
+// window is the measurement interval, which follows the warm-up.
 type window struct{ begin, end time.Time }
 
 func windowFromNow() window {
@@ -67,7 +67,7 @@ func windowFromNow() window {
 
 func (w window) has(at time.Time) bool { return at.After(w.begin) && at.Before(w.end) }
 
-// load keeps calls in flight, each followed by the next.
+// load runs `inFlight` workers that each make calls back to back, and returns the latencies.
 func load(clients []*clientv3.Client, window window) []time.Duration {
 	value := string(make([]byte, *valueBytes))
 	return together(*inFlight, func(worker int) (samples []time.Duration) {
@@ -92,8 +92,8 @@ func load(clients []*clientv3.Client, window window) []time.Duration {
 	})
 }
 
-// watch writes regularly once all watchers are there, and measures how long after that each of them
-// hears of it. What is written for the warm-up has no time in it.
+// watch writes at regular intervals once all watches are created, and measures the delay until each
+// watcher receives each event. Warm-up writes carry no timestamp, so they are not measured.
 func watch(clients []*clientv3.Client) []time.Duration {
 	const prefix = "watched/"
 	ctx, cancel := context.WithCancel(context.Background())
@@ -111,7 +111,7 @@ func watch(clients []*clientv3.Client) []time.Duration {
 			check(err)
 			time.Sleep(*pause)
 		}
-		// The last events are still under way.
+		// Wait for the last events, which are still in flight.
 		time.Sleep(time.Second)
 		cancel()
 	}()
@@ -136,7 +136,7 @@ func watch(clients []*clientv3.Client) []time.Duration {
 	})
 }
 
-// together runs the workers at the same time, and returns what all have measured.
+// together runs the workers concurrently, and returns all their samples.
 func together(workers int, work func(worker int) []time.Duration) []time.Duration {
 	results := make(chan []time.Duration)
 	for i := 0; i < workers; i++ {

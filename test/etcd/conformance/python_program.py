@@ -1,4 +1,4 @@
-"""What a service does with python3-etcd3. Fails at the first thing that is not as in etcd."""
+"""Uses python3-etcd3 as a service would. Exits at the first behaviour that differs from etcd."""
 
 import sys
 import time

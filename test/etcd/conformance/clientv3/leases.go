@@ -12,8 +12,8 @@ const (
 	forgottenSeconds = 2
 )
 
-// checkLeases keeps one lease alive for the whole time, and forgets others.
-func (j *judge) checkLeases() {
+// checkLeases keeps one lease alive for the whole run, and lets other leases expire.
+func (j *checker) checkLeases() {
 	kept, ok := j.lease("leases/kept", keptSeconds)
 	if !ok {
 		return
@@ -43,7 +43,7 @@ func (j *judge) checkLeases() {
 	j.figure("renewals", <-renewed)
 }
 
-func (j *judge) lease(key string, seconds int64) (clientv3.LeaseID, bool) {
+func (j *checker) lease(key string, seconds int64) (clientv3.LeaseID, bool) {
 	var lease *clientv3.LeaseGrantResponse
 	granted := j.insist("to grant a lease", func(ctx context.Context) (err error) {
 		lease, err = j.client.Grant(ctx, seconds)
@@ -58,8 +58,8 @@ func (j *judge) lease(key string, seconds int64) (clientv3.LeaseID, bool) {
 	})
 }
 
-// forgetLease waits for the end of a lease that nobody renews.
-func (j *judge) forgetLease() {
+// forgetLease grants a lease, never renews it, and checks that it expires, but not before its TTL.
+func (j *checker) forgetLease() {
 	const key = "leases/forgotten"
 	begun := time.Now()
 	if _, ok := j.lease(key, forgottenSeconds); !ok {
@@ -78,7 +78,7 @@ func (j *judge) forgetLease() {
 	}
 }
 
-func (j *judge) keys(key string) int64 {
+func (j *checker) keys(key string) int64 {
 	count := int64(0)
 	j.insist("to count keys", func(ctx context.Context) error {
 		response, err := j.client.Get(ctx, key, clientv3.WithCountOnly())

@@ -13,14 +13,14 @@ import (
 
 const (
 	rivals = 4
-	// Longer than any pause that the end of a leader makes.
+	// The session TTL, longer than any outage that a leader failure causes.
 	sessionSeconds = 30
 	counterKey     = "counter"
 )
 
-// checkLocks has several sessions count under one lock. Nobody else holds it meanwhile, and no step
-// of the counter is lost.
-func (j *judge) checkLocks() {
+// checkLocks has several sessions increment a counter under one lock. It checks that the lock never
+// has two holders, and that no increment is lost.
+func (j *checker) checkLocks() {
 	var holders, counted int32
 	j.rivals("a lock", func(session *concurrency.Session, _ string) {
 		mutex := concurrency.NewMutex(session, "locks/job")
@@ -43,8 +43,8 @@ func (j *judge) checkLocks() {
 	j.figure("locks", counted)
 }
 
-// rivals repeats the work in several sessions at the same time.
-func (j *judge) rivals(what string, work func(session *concurrency.Session, name string)) {
+// rivals calls work repeatedly in several concurrent sessions until the run ends.
+func (j *checker) rivals(what string, work func(session *concurrency.Session, name string)) {
 	checks := make([]func(), rivals)
 	for i := range checks {
 		name := fmt.Sprintf("rival %d", i)
@@ -71,8 +71,8 @@ func (j *judge) rivals(what string, work func(session *concurrency.Session, name
 	j.together(checks...)
 }
 
-// count adds one. Since the old value is compared, the transaction may be sent again.
-func (j *judge) count(mutex *concurrency.Mutex) bool {
+// count increments the counter. The transaction compares the old value, so it is safe to retry.
+func (j *checker) count(mutex *concurrency.Mutex) bool {
 	value, ok := j.counter()
 	if !ok {
 		return false
@@ -104,7 +104,7 @@ func (j *judge) count(mutex *concurrency.Mutex) bool {
 	})
 }
 
-func (j *judge) counter() (int, bool) {
+func (j *checker) counter() (int, bool) {
 	value := 0
 	ok := j.insist("the counter", func(ctx context.Context) error {
 		response, err := j.client.Get(ctx, counterKey)
@@ -116,8 +116,9 @@ func (j *judge) counter() (int, bool) {
 	return value, ok
 }
 
-// checkElections has several candidates lead one after the other. An observer hears of them.
-func (j *judge) checkElections() {
+// checkElections has several candidates campaign and resign repeatedly. It checks that only one
+// leads at a time, and that an observer sees at least one leader.
+func (j *checker) checkElections() {
 	const name = "elections/boss"
 	var leaders, terms int32
 	ctx, cancel := context.WithCancel(context.Background())
@@ -152,15 +153,15 @@ func (j *judge) checkElections() {
 	j.figure("leaders", terms)
 }
 
-// observe returns how many leaders were heard of.
-func (j *judge) observe(ctx context.Context, name string) int {
+// observe returns the number of leader notifications received until ctx is canceled.
+func (j *checker) observe(ctx context.Context, name string) int {
 	session, err := concurrency.NewSession(j.client, concurrency.WithTTL(sessionSeconds))
 	if err != nil {
 		return 0
 	}
 	defer session.Close()
 	heard := 0
-	// The package ends an observation when a call of it fails.
+	// Observe closes its channel when one of its calls fails, so restart it.
 	for ctx.Err() == nil {
 		for range concurrency.NewElection(session, name).Observe(ctx) {
 			heard++

@@ -1,5 +1,5 @@
-// Command clientv3 uses a cluster as services in Go use etcd, while members of it come and go, and
-// prints what went wrong as JSON.
+// Command clientv3 uses a cluster as a Go service uses etcd, while members stop and restart. It
+// prints the failed checks as JSON.
 package main
 
 import (
@@ -16,16 +16,16 @@ import (
 )
 
 const (
-	// How long a call may take, and how long it is tried again.
+	// The timeout of one attempt, the total time for retries, and the pause between attempts.
 	callTimeout = 5 * time.Second
 	patience    = 20 * time.Second
 	retryPause  = 20 * time.Millisecond
-	// Of many faults, the first say enough.
+	// Only this many failures are reported.
 	maxFaults = 10
 )
 
-// judge is what all checks share.
-type judge struct {
+// checker holds the client and the results that all checks share.
+type checker struct {
 	client *clientv3.Client
 	// When the checks stop making calls.
 	end time.Time
@@ -48,13 +48,13 @@ func main() {
 		os.Exit(2)
 	}
 	defer client.Close()
-	j := &judge{client: client, end: time.Now().Add(*duration), figures: map[string]interface{}{}}
+	j := &checker{client: client, end: time.Now().Add(*duration), figures: map[string]interface{}{}}
 	j.together(j.checkWrites, j.checkLocks, j.checkElections, j.checkLeases)
 	j.report()
 }
 
-// together runs the checks at the same time, and waits for all.
-func (j *judge) together(checks ...func()) {
+// together runs the checks concurrently, and waits for all of them.
+func (j *checker) together(checks ...func()) {
 	var all sync.WaitGroup
 	for _, check := range checks {
 		all.Add(1)
@@ -66,7 +66,7 @@ func (j *judge) together(checks ...func()) {
 	all.Wait()
 }
 
-func (j *judge) report() {
+func (j *checker) report() {
 	if j.faults == nil {
 		j.faults = []string{}
 	}
@@ -78,9 +78,9 @@ func (j *judge) report() {
 	}
 }
 
-func (j *judge) isOver() bool { return time.Now().After(j.end) }
+func (j *checker) isOver() bool { return time.Now().After(j.end) }
 
-func (j *judge) fault(format string, values ...interface{}) {
+func (j *checker) fault(format string, values ...interface{}) {
 	j.mutex.Lock()
 	defer j.mutex.Unlock()
 	if len(j.faults) == maxFaults {
@@ -89,14 +89,15 @@ func (j *judge) fault(format string, values ...interface{}) {
 	j.faults = append(j.faults, fmt.Sprintf(format, values...))
 }
 
-func (j *judge) figure(name string, value interface{}) {
+func (j *checker) figure(name string, value interface{}) {
 	j.mutex.Lock()
 	defer j.mutex.Unlock()
 	j.figures[name] = value
 }
 
-// insist makes a call that may be repeated, until it works. Returns false if it never does.
-func (j *judge) insist(what string, call func(ctx context.Context) error) bool {
+// insist retries an idempotent call until it succeeds. After `patience` has elapsed, it records a
+// failure and returns false.
+func (j *checker) insist(what string, call func(ctx context.Context) error) bool {
 	until := time.Now().Add(patience)
 	for {
 		ctx, cancel := context.WithTimeout(context.Background(), callTimeout)

@@ -20,9 +20,9 @@ type change struct {
 	revision int64
 }
 
-// checkWrites puts each key once. In the end every acknowledged key is there, and a watch that was
-// open all the time has seen the same keys in the same order.
-func (j *judge) checkWrites() {
+// checkWrites puts each key once. It then checks that every acknowledged key is stored, and that a
+// watch that was open throughout received the stored keys in revision order.
+func (j *checker) checkWrites() {
 	ctx, cancel := context.WithCancel(context.Background())
 	defer cancel()
 	watch := j.client.Watch(ctx, prefix, clientv3.WithPrefix(), clientv3.WithCreatedNotify())
@@ -49,7 +49,7 @@ func (j *judge) checkWrites() {
 	j.compareWatch(watch, stored)
 }
 
-func (j *judge) writeAll() []change {
+func (j *checker) writeAll() []change {
 	var all sync.WaitGroup
 	var mutex sync.Mutex
 	var acknowledged []change
@@ -80,8 +80,8 @@ func (j *judge) writeAll() []change {
 	return acknowledged
 }
 
-// putOnce returns the revision of the write. After an error nobody knows whether it happened.
-func (j *judge) putOnce(key string) (int64, error) {
+// putOnce writes without retrying, and returns the revision. After an error the outcome is unknown.
+func (j *checker) putOnce(key string) (int64, error) {
 	ctx, cancel := context.WithTimeout(context.Background(), callTimeout)
 	defer cancel()
 	response, err := j.client.Put(ctx, key, key)
@@ -92,7 +92,7 @@ func (j *judge) putOnce(key string) (int64, error) {
 }
 
 // stored returns all keys in the order in which they were written.
-func (j *judge) stored() []change {
+func (j *checker) stored() []change {
 	var all []change
 	j.insist("a range", func(ctx context.Context) error {
 		sorted := clientv3.WithSort(clientv3.SortByModRevision, clientv3.SortAscend)
@@ -112,8 +112,8 @@ func (j *judge) stored() []change {
 	return all
 }
 
-// compareWatch reads as many events as there are keys.
-func (j *judge) compareWatch(watch clientv3.WatchChan, stored []change) {
+// compareWatch checks that the watch delivers one event for each stored key, in the same order.
+func (j *checker) compareWatch(watch clientv3.WatchChan, stored []change) {
 	timeout := time.After(patience)
 	for seen := 0; seen < len(stored); {
 		select {
