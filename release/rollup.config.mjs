@@ -6,6 +6,7 @@
 import { readFileSync } from 'node:fs';
 import { basename, dirname, isAbsolute, join, relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { packageEntries } from '../dist/src/system/package-entries.js';
 
 const built = (path) => fileURLToPath(new URL(`../dist/${path}`, import.meta.url));
 const pathFrom = (folder, file) => relative(folder, file).replaceAll('\\', '/');
@@ -61,14 +62,10 @@ const bundle = (input, output, isLeftOut = () => false) => ({
   ],
 });
 
-const manifest = JSON.parse(readFileSync(new URL('../package.json', import.meta.url), 'utf8'));
-const library = Object.values(manifest.exports)
-  .filter((entry) => typeof entry !== 'string')
-  .map((entry) => [
-    basename(entry.default, '.js'),
-    built(entry.types.replace(/^\.\/dist\/(.*)\.d\.ts$/, '$1.js')),
-  ]);
-library.push(['with-gateways', built('src/with-gateways.js')]);
+const library = packageEntries(new URL('../', import.meta.url)).map(({ bundled, module }) => [
+  basename(bundled.pathname, '.js'),
+  fileURLToPath(module),
+]);
 const command = ['main', 'hang-up', 'library', 'library-hooks'].map((name) => [
   name,
   built(`src/cli/${name}.js`),

@@ -3,22 +3,15 @@
  * modules. `release/rollup.config.mjs` replaces these files when the package is packed.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { packageEntries } from '../dist/src/system/package-entries.js';
 
 const root = new URL('../', import.meta.url);
 const bundle = new URL('dist/bundle/', root);
-const manifest = JSON.parse(readFileSync(new URL('package.json', root), 'utf8'));
 
 // A bundle that `npm pack` has left behind lacks the changes of this build.
 if (existsSync(new URL('main.js', bundle))) rmSync(bundle, { recursive: true });
 mkdirSync(bundle, { recursive: true });
-for (const entry of Object.values(manifest.exports)) {
-  if (typeof entry === 'string') continue;
-  link(entry.default, entry.types.replace(/\.d\.ts$/, '.js'));
-  if (entry.require !== undefined) link(entry.require, entry.module);
-}
-
-function link(path, module) {
-  const text = `export * from '${module.replace('./dist', '..')}';\n`;
-  const file = new URL(path, root);
-  if (!existsSync(file) || readFileSync(file, 'utf8') !== text) writeFileSync(file, text);
+for (const { bundled, module } of packageEntries(root)) {
+  const text = `export * from '${module.href.replace(new URL('dist/', root).href, '../')}';\n`;
+  if (!existsSync(bundled) || readFileSync(bundled, 'utf8') !== text) writeFileSync(bundled, text);
 }

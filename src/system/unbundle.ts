@@ -3,11 +3,11 @@
  * into which mutation tests can inject bugs. A test tool that runs from the modules must make a
  * user's file import the modules too, because `instanceof` fails between the two copies.
  */
-import { existsSync, readFileSync } from 'node:fs';
+import { existsSync } from 'node:fs';
 import Module from 'node:module';
 import { fileURLToPath } from 'node:url';
+import { packageEntries } from './package-entries.ts';
 
-type Entry = string | (Record<'types' | 'module' | 'default', string> & { require?: string });
 type Resolve = (specifier: string, context: object) => { readonly url: string };
 /** The URL of the module that replaces each entry of the bundle. */
 type Redirects = Readonly<Record<string, string>>;
@@ -23,7 +23,9 @@ export function unbundleImports(): void {
   // Without a bundle no redirect is needed: the entry points already re-export the modules.
   if (isRedirected || !existsSync(new URL('dist/bundle/main.js', root))) return;
   isRedirected = true;
-  const redirects = redirectsOf(root);
+  const redirects = Object.fromEntries(
+    packageEntries(root).map(({ bundled, module }) => [bundled.href, module.href]),
+  );
   const { registerHooks } = Module as { readonly registerHooks?: (hooks: object) => unknown };
   if (registerHooks === undefined) return redirectWithoutSyncHooks(redirects);
   registerHooks({
@@ -32,19 +34,6 @@ export function unbundleImports(): void {
       return { ...found, url: redirects[found.url] ?? found.url };
     },
   });
-}
-
-function redirectsOf(root: URL): Redirects {
-  const text = readFileSync(new URL('package.json', root), 'utf8');
-  const { exports } = JSON.parse(text) as { exports: Readonly<Record<string, Entry>> };
-  const urlOf = (path: string): string => new URL(path, root).href;
-  const entries = Object.values(exports).filter((entry) => typeof entry !== 'string');
-  return Object.fromEntries(
-    entries.flatMap((entry) => [
-      [urlOf(entry.default), urlOf(entry.types.replace(/\.d\.ts$/, '.js'))],
-      ...(entry.require === undefined ? [] : [[urlOf(entry.require), urlOf(entry.module)]]),
-    ]),
-  );
 }
 
 /**
