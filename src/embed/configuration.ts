@@ -1,6 +1,6 @@
 import { RELEASE } from '../base/index.ts';
 import type { HttpOptions } from './http-options.ts';
-import { DEFAULT_SERVICE_LIMITS, type ServerOptions } from '../server/index.ts';
+import type { ServerOptions } from '../server/index.ts';
 import { resolveOptions } from '../server/lifecycle/server-options.ts';
 
 /** The options that a node runs with, defaults included. It leaves out all secrets. */
@@ -18,7 +18,6 @@ export function shownConfiguration(
     listen: options.listen,
     peers: Object.fromEntries(peers),
     routes: Object.fromEntries(routes),
-    serviceLimits: { ...DEFAULT_SERVICE_LIMITS, ...resolved.serviceLimits },
     machines: machines.map(({ name }) => name),
     http,
     etcd,

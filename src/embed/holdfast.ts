@@ -2,7 +2,7 @@ import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts'
 import type { RegistryOptions } from '../client/index.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
-import { DEFAULT_SERVICE_LIMITS, type ServerOptions, type ServiceLimits } from '../server/index.ts';
+import type { ServerOptions, ServiceLimits } from '../server/index.ts';
 import { addressSchema, nodeIdSchema } from '../protocol/index.ts';
 import { resolveOptions, type ResolvedOptions } from '../server/lifecycle/server-options.ts';
 import { startStateMachineNode, type StateMachineNode } from './state-machine-node.ts';
@@ -309,7 +309,7 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
     httpBinding(named.http, named.listen);
   }
   const { address, settings, serviceLimits } = resolved;
-  return { address, settings, serviceLimits: { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits } };
+  return { address, settings, serviceLimits };
 }
 
 /** Starts nodes in your process: see `Holdfast.start`. */

@@ -21,7 +21,6 @@ export interface ListenerOptions {
   readonly listen: string;
   readonly advertise?: string;
   readonly tls?: ServerTls;
-  readonly serviceLimits?: Partial<ServiceLimits>;
 }
 
 /** Serves HTTP from before the node's start, which may wait for other nodes, until its end. */
@@ -47,6 +46,7 @@ export interface HttpListener {
  */
 export async function openHttpListener(
   options: ListenerOptions,
+  limits: ServiceLimits,
   { write: log }: Pick<NodeLogger, 'write'>,
   mounted?: MountedApi,
 ): Promise<HttpListener> {
@@ -54,7 +54,7 @@ export async function openHttpListener(
   const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
   const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
-  const connections = trackConnections(log, options.serviceLimits);
+  const connections = trackConnections(log, limits);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
     const http = await gateways.http();

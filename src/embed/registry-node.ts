@@ -41,7 +41,9 @@ import {
   type RunningServer,
   type ServerHooks,
   type ServerOptions,
+  type ServiceLimits,
 } from '../server/index.ts';
+import { resolveOptions } from '../server/lifecycle/server-options.ts';
 
 export interface StopOptions {
   /** For a replica: overrides its option `handOver`. With 0 it stops at once and stays a member. */
@@ -111,10 +113,11 @@ export interface ServedRegistry {
 
 export async function openListeners(
   options: RegistryNodeSetup,
+  limits: ServiceLimits,
   log: NodeLogger,
 ): Promise<Listeners> {
   const etcd = await etcdServer(options.etcd);
-  const listener = await openHttpListener(options, log, etcd);
+  const listener = await openHttpListener(options, limits, log, etcd);
   return { tls: renewableTls(options.tls), log, http: listener, etcd };
 }
 
@@ -123,7 +126,7 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
   const log = new NodeLogger(given);
   const options = { ...given, ...(tls && { tls }) };
   const settings = registrySettings(options.registry ?? {});
-  const listeners = await openListeners(options, log);
+  const listeners = await openListeners(options, resolveOptions(options).serviceLimits, log);
   const { http: listener } = listeners;
   const served = await serveRegistry(options, settings, listeners).catch((error: unknown) => {
     listener.close();

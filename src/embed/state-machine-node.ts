@@ -103,7 +103,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const resolved = await resolvePort(resolveOptions(options));
   checkNotAborted(signal);
   const log = new NodeLogger(options);
-  const listener = await openHttpListener(options, log);
+  const listener = await openHttpListener(options, resolved.serviceLimits, log);
   const leaderships = new Leaderships(resolved.id);
   const around = { leaderships, tls, log, connections: listener.connections };
   let node: MachineNode;

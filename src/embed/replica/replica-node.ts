@@ -52,7 +52,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
     node = await openAtOwnAddress(given, discovery.discovery, environment, async (own) => {
       checkNotAborted(signal);
       const setup = { ...given, ...own, id, peers: {}, ...(tls && { tls }) };
-      const listeners = await openListeners(setup, log);
+      const listeners = await openListeners(setup, discovery.node.serviceLimits, log);
       const around = { discovery, environment, listeners, lock, storedClusterId: stored.clusterId };
       try {
         const process = new ReplicaProcess({ ...around, node: setup, registry });

@@ -6,12 +6,7 @@ import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../replica/index.ts';
 import type { HostedNode, NodeStart, ReplicaSettings, StoreLock } from '../../replica/index.ts';
-import {
-  DEFAULT_SERVICE_LIMITS,
-  emptyRegistry,
-  reportOf,
-  serveAsSpare,
-} from '../../server/index.ts';
+import { emptyRegistry, reportOf, serveAsSpare } from '../../server/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import { OfferClient, ReplicaPort } from '../../transport/index.ts';
@@ -61,7 +56,7 @@ export class ReplicaProcess {
     this.emptyRegistry = emptyRegistry(this.resolved);
     this.leaderships = new Leaderships(node.id);
     const { clusterName, listen, serviceLimits } = this.resolved;
-    const { maxFrameBytes } = { ...DEFAULT_SERVICE_LIMITS, ...serviceLimits };
+    const { maxFrameBytes } = serviceLimits;
     const streams = { clusterName, tls: listeners.tls, environment };
     this.#offers = new OfferClient(streams);
     this.#port = new ReplicaPort({

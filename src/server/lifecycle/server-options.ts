@@ -143,7 +143,7 @@ export interface ResolvedOptions {
   readonly clusterName: string;
   readonly settings: NodeSettings;
   readonly limits: Partial<RegistryLimits>;
-  readonly serviceLimits: Partial<ServiceLimits>;
+  readonly serviceLimits: ServiceLimits;
   readonly holdLevel: boolean;
   readonly skipEntries: readonly string[];
   readonly machines: readonly MachineSource[];
@@ -238,6 +238,7 @@ export function resolveOptions(options: ServerOptions): ResolvedOptions {
     skipEntries: [...(options.skipEntries ?? [])],
     machines: checkMachines(options.machines),
     serviceLimits: {
+      ...DEFAULT_SERVICE_LIMITS,
       maxCommandBytes: settings.maxCommandBytes,
       maxFrameBytes: Math.max(DEFAULT_SERVICE_LIMITS.maxFrameBytes, 2 * settings.maxCommandBytes),
       watchMarkRevisions: Math.max(1, Math.floor(historyRevisions / 10)),

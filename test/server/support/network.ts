@@ -56,7 +56,7 @@ export class NetworkService extends TestService {
       port: 0,
       connections: trackConnections(
         (level, line) => this.log.push(`${level}: ${line}`),
-        setup.service,
+        this.service.limits,
       ),
       environment: {
         setTimer,
