@@ -42,7 +42,13 @@ export interface BooleanSetting {
 
 export type Setting = NumberSetting | BooleanSetting;
 
-/** A table compiles only with exactly one entry for each member of `Values`, of the same type. */
+/**
+ * A setting has two places: its member of the public interface `Values`, and its entry in the
+ * table. The interface is written out, because it carries the comments that users read, and
+ * `isolatedDeclarations` derives no type from the table's expressions.
+ *
+ * A table compiles only with exactly one entry for each member of `Values`, of the same type.
+ */
 export type SettingTable<Values> = {
   readonly [Name in keyof Values]-?: Values[Name] extends boolean ? BooleanSetting : NumberSetting;
 };

@@ -115,7 +115,10 @@ export interface ServiceLimits {
   readonly slowRequestMs: number;
 }
 
-/** `resolveOptions` replaces the three defaults that are derived from other settings. */
+/**
+ * The compiler requires exactly one entry for each member of `ServiceLimits`. `resolveOptions`
+ * replaces the three defaults that are derived from other settings.
+ */
 export const SERVICE_LIMIT_TABLE: SettingTable<ServiceLimits> = {
   maxClients: { default: 10_000, range: POSITIVE },
   maxClientsPerAddress: { default: 2_500, range: POSITIVE },

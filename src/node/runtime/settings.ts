@@ -84,6 +84,7 @@ export interface NodeSettings {
   readonly checkInvariants: boolean;
 }
 
+/** The compiler requires exactly one entry for each member of `NodeSettings`. */
 export const NODE_SETTING_TABLE: SettingTable<NodeSettings> = {
   tickMs: { default: 20, range: POSITIVE },
   electionTimeoutMs: { default: 400, range: POSITIVE },

@@ -136,7 +136,10 @@ const SECOND_MS = 1000;
 const MINUTE_MS = 60 * SECOND_MS;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
-/** The order is a stored format: logs and snapshots name a limit by its index. Add at the end. */
+/**
+ * The compiler requires exactly one entry for each member of `RegistryLimits`. The order is a
+ * stored format: logs and snapshots name a limit by its index. Add at the end.
+ */
 export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterLimit>> = {
   maxKeyBytes: limit({ level: 1, initial: KIB, default: 4 * KIB, max: MAX_KEY_BYTES }),
   maxValueBytes: limit({ level: 1, initial: MIB, default: 1.5 * MIB }),
