@@ -7,189 +7,252 @@ import type { LogLevel } from '../../base/index.ts';
 import { takesPath } from '../paths.ts';
 import type { StoreKind } from '../store-choice.ts';
 
-interface Flag {
-  /** As in the help: `--listen <host:port>`. The setting's name is the flag's, without dashes. */
-  readonly flag: string;
-  readonly help: string;
+/**
+ * The value that each rule returns. The rules are in `schema.ts`, since they load zod. That file
+ * compiles only with exactly these rules and types.
+ */
+export interface RuleValues {
+  readonly text: string | undefined;
+  readonly yesOrNo: boolean | undefined;
+  readonly nodeId: string | undefined;
+  readonly address: string | undefined;
+  readonly addresses: Readonly<Record<string, string>> | undefined;
+  readonly discover: string | undefined;
+  /** Whether replicas may bootstrap a new cluster, or until which date (ISO 8601). */
+  readonly create: boolean | string | undefined;
+  readonly voters: number | undefined;
+  readonly handOver: string | undefined;
+  readonly store: StoreKind;
+  readonly http: string | undefined;
+  readonly etcdVersion: string;
+  readonly logLevel: LogLevel | undefined;
+}
+
+/** The name of a rule, or a list of the accepted words. */
+type Rule = keyof RuleValues | readonly string[];
+
+type ValueOf<Of extends Rule> = Of extends keyof RuleValues
+  ? RuleValues[Of]
+  : Extract<Of, readonly string[]>[number] | undefined;
+
+export interface Flag<Name extends string = string, Of extends Rule = Rule> {
+  readonly rule: Of;
+  /** The value if no source has one. */
+  readonly default?: NonNullable<ValueOf<Of>>;
+  /** As in the help: `--listen <host:port>`. */
+  readonly flag: `--${Name}` | `--${Name} <${string}>`;
+  /** A text that is too long for one line is a list of its parts. */
+  readonly help: string | readonly string[];
   /** Whether the value must never be printed. */
   readonly isSecret?: boolean;
 }
 
-/** The parsed and validated value of each flag. */
-export interface FlagValues {
-  /** `id` and `listen` are absent only for a replica. */
-  readonly id?: string | undefined;
-  readonly listen?: string | undefined;
-  readonly peers?: Readonly<Record<string, string>> | undefined;
-  readonly join?: boolean | undefined;
-  readonly discover?: string | undefined;
-  /** Whether replicas may bootstrap a new cluster, or until which date (ISO 8601). */
-  readonly create?: boolean | string | undefined;
-  readonly voters?: number | undefined;
-  readonly zone?: string | undefined;
-  readonly 'hand-over'?: string | undefined;
-  readonly restore?: string | undefined;
-  readonly store: StoreKind;
-  readonly data?: string | undefined;
-  readonly cluster: string;
-  readonly advertise?: string | undefined;
-  readonly route?: Readonly<Record<string, string>> | undefined;
-  readonly machines?: string | undefined;
-  readonly 'hold-level': boolean;
-  readonly 'skip-entry'?: string | undefined;
-  readonly 'tls-ca'?: string | undefined;
-  readonly 'tls-cert'?: string | undefined;
-  readonly 'tls-key'?: string | undefined;
-  readonly 'tls-server-name'?: string | undefined;
-  readonly 'peer-certificates'?: 'id' | 'address' | 'any' | undefined;
-  readonly 'client-certificates'?: 'required' | 'optional' | undefined;
-  readonly 'admin-file'?: string | undefined;
-  readonly token?: string | undefined;
-  readonly 'token-file'?: string | undefined;
-  readonly http: string;
-  readonly 'http-page': boolean;
-  readonly etcd: boolean;
-  readonly 'etcd-version': string;
-  readonly audit?: string | undefined;
-  readonly 'log-format': 'text' | 'json';
-  readonly 'log-level': LogLevel;
-  readonly verbose?: boolean | undefined;
-}
-
-export type FlagName = keyof FlagValues;
-
-/** All flags, in the order in which the help lists them. */
-const FLAGS: Readonly<Record<FlagName, Flag>> = {
-  id: { flag: '--id <id>', help: 'name of this node, unique in the cluster' },
+/**
+ * All flags, in the order in which the help lists them. The entries hold only literals, because
+ * `isolatedDeclarations` derives no type from other expressions.
+ */
+const TABLE = {
+  id: { rule: 'nodeId', flag: '--id <id>', help: 'name of this node, unique in the cluster' },
   listen: {
+    rule: 'address',
     flag: '--listen <host:port>',
     help: 'address on which this node listens for peers and clients',
   },
   peers: {
+    rule: 'addresses',
     flag: '--peers <list>',
     help: 'all initial members, including this node: a=host:port,b=host:port,...',
   },
   join: {
+    rule: 'yesOrNo',
     flag: '--join',
     help: 'wait to be added to an existing cluster (`holdfast member add`)',
   },
   discover: {
+    rule: 'discover',
     flag: '--discover <where>',
-    help:
-      'run as one of many identical replicas, discovered at dns:NAME:PORT, srv:NAME or ' +
+    help: [
+      'run as one of many identical replicas, discovered at dns:NAME:PORT, srv:NAME or',
       'host:port,...',
+    ],
   },
   create: {
+    rule: 'create',
     flag: '--create <when>',
     help: 'whether replicas may bootstrap a new cluster: true, false, or until a given date',
   },
-  voters: { flag: '--voters <count>', help: 'how many replicas vote: 3 or 5 (default: 3)' },
+  voters: {
+    rule: 'voters',
+    flag: '--voters <count>',
+    help: 'how many replicas vote: 3 or 5 (default: 3)',
+  },
   zone: {
+    rule: 'text',
     flag: '--zone <name>',
     help: 'zone or host of this replica; voters are spread across zones',
   },
   'hand-over': {
+    rule: 'handOver',
     flag: '--hand-over <duration>',
     help: 'how long a stopping replica waits for other replicas to copy its data (default: "20s")',
   },
   restore: {
+    rule: 'text',
     flag: '--restore <file>',
     help: 'backup from which a new cluster of replicas starts, instead of starting empty',
   },
-  store: { flag: '--store <kind>', help: 'sqlite, level, file or memory (default: see below)' },
+  store: {
+    rule: 'store',
+    flag: '--store <kind>',
+    help: 'sqlite, level, file or memory (default: see below)',
+  },
   data: {
+    rule: 'text',
     flag: '--data <directory>',
     help: 'data directory, used by this node only; required unless --store memory',
   },
   cluster: {
+    rule: 'text',
+    default: 'holdfast',
     flag: '--cluster <name>',
     help: 'name of the cluster, the same on every node (default: "holdfast")',
   },
   advertise: {
+    rule: 'address',
     flag: '--advertise <host:port>',
     help: 'address that peers and clients connect to, if it differs from --listen',
   },
   route: {
+    rule: 'addresses',
     flag: '--route <list>',
     help: 'addresses that this node uses for peers instead of the advertised ones: b=host:port,...',
   },
   machines: {
+    rule: 'text',
     flag: '--machines <file>',
     help: 'JavaScript module with your own state machines; see below',
   },
   'hold-level': {
+    rule: 'yesOrNo',
+    default: false,
     flag: '--hold-level',
     help: "do not raise the cluster's level automatically after an upgrade; see `level`",
   },
   'skip-entry': {
+    rule: 'text',
     flag: '--skip-entry <tokens>',
     help: 'last resort: skip a log entry that stops every node; see docs/runbooks.md',
   },
   'tls-ca': {
+    rule: 'text',
     flag: '--tls-ca <file>',
     help: 'CA certificate (PEM) that must have signed the certificates of peers and clients',
   },
   'tls-cert': {
+    rule: 'text',
     flag: '--tls-cert <file>',
     help: "this node's certificate (PEM); enables TLS for peers and clients",
   },
-  'tls-key': { flag: '--tls-key <file>', help: 'private key (PEM) of --tls-cert' },
+  'tls-key': { rule: 'text', flag: '--tls-key <file>', help: 'private key (PEM) of --tls-cert' },
   'tls-server-name': {
+    rule: 'text',
     flag: '--tls-server-name <name>',
     help: 'name to expect in the certificates of peers, instead of their host name',
   },
   'peer-certificates': {
+    rule: ['id', 'address', 'any'],
     flag: '--peer-certificates <rule>',
     help: 'which certificates may join as a node: id, address or any; see below',
   },
   'client-certificates': {
+    rule: ['required', 'optional'],
     flag: '--client-certificates <rule>',
-    help:
-      'with --tls-ca, whether clients need a certificate: required or optional (default: ' +
+    help: [
+      'with --tls-ca, whether clients need a certificate: required or optional (default:',
       '"required")',
+    ],
   },
   'admin-file': {
+    rule: 'text',
     flag: '--admin-file <file>',
-    help:
-      'to recover admin access: file with the name and password (two lines) of a user who gets ' +
+    help: [
+      'to recover admin access: file with the name and password (two lines) of a user who gets',
       'all permissions',
+    ],
   },
   token: {
+    rule: 'text',
     flag: '--token <token>',
     help: 'join token, if the certificate does not name this node',
     isSecret: true,
   },
-  'token-file': { flag: '--token-file <file>', help: 'file that holds the join token' },
+  'token-file': {
+    rule: 'text',
+    flag: '--token-file <file>',
+    help: 'file that holds the join token',
+  },
   http: {
+    rule: 'http',
+    default: 'on',
     flag: '--http <where>',
     help: 'where to serve HTTP, if not on --listen: host:port, http://host:port, or off',
   },
   'http-page': {
+    rule: 'yesOrNo',
+    default: true,
     flag: '--http-page <switch>',
     help: 'whether to serve the live status page, besides probes and metrics (default: true)',
   },
   etcd: {
+    rule: 'yesOrNo',
+    default: true,
     flag: '--etcd <switch>',
     help: "whether to serve etcd's API: on or off (default: on)",
   },
   'etcd-version': {
+    rule: 'etcdVersion',
     flag: '--etcd-version <version>',
     help: 'the version of etcd that this node reports, for clients that require a specific one',
   },
   audit: {
+    rule: 'text',
     flag: '--audit <file>',
     help: 'audit log: a JSON line (no values) for each write and failed login; - is stdout',
   },
-  'log-format': { flag: '--log-format <format>', help: 'text or json (default: "text")' },
+  'log-format': {
+    rule: ['text', 'json'],
+    default: 'text',
+    flag: '--log-format <format>',
+    help: 'text or json (default: "text")',
+  },
   'log-level': {
+    rule: 'logLevel',
+    default: 'info',
     flag: '--log-level <level>',
     help: 'the lowest level to log: debug, info, warn or error (default: "info")',
   },
   verbose: {
+    rule: 'yesOrNo',
     flag: '--verbose',
     help: 'log connections and other details; the same as --log-level debug',
   },
+} as const;
+
+type Table = typeof TABLE;
+type FlagName = keyof Table;
+
+/** The parsed and validated value of each flag. */
+export type FlagValues = {
+  readonly [Name in FlagName]: Table[Name] extends { readonly default: unknown }
+    ? NonNullable<ValueOf<Table[Name]['rule']>>
+    : ValueOf<Table[Name]['rule']>;
 };
+
+/** With this type, the compiler rejects a wrong flag name, a wrong default and an unknown field. */
+export const FLAGS: {
+  readonly [Name in FlagName]: Flag<Name, Table[Name]['rule']> &
+    Record<Exclude<keyof Table[Name], keyof Flag>, never>;
+} = TABLE;
 
 export const FLAG_NAMES: readonly FlagName[] = Object.keys(FLAGS) as FlagName[];
 
@@ -203,14 +266,14 @@ export function isSecret(name: string): boolean {
 }
 
 /**
- * Adds all flags of `serve`. None has a default, which would look like a typed flag and override
- * the environment and the file.
+ * Adds all flags of `serve`. The parser gets no defaults: they would look like typed flags, and
+ * override the environment and the file.
  */
 export function withServeFlags(command: Command): Command {
   command.option('--config <file>', 'file with settings, in YAML or JSON; or set HOLDFAST_CONFIG');
   for (const name of FLAG_NAMES) {
     const { flag, help } = FLAGS[name];
-    command.addOption(new Option(flag, help));
+    command.addOption(new Option(flag, [help].flat().join(' ')));
     if (name === 'route') {
       command.option(
         '--set <name=value...>',

@@ -23,7 +23,7 @@ import { SETTING_TABLES } from '../../setting-tables.ts';
 import { ambiguousNumberError } from '../node-settings.ts';
 import { parseDiscover } from '../peers.ts';
 import { STORE_KINDS } from '../store-choice.ts';
-import type { FlagName, FlagValues } from './flags.ts';
+import { FLAGS, type Flag, type FlagValues, type RuleValues } from './flags.ts';
 
 const text = z.string('it must be a single value, not a table');
 
@@ -89,56 +89,40 @@ const handOver = text.superRefine((typed, context) => {
   }
 });
 
-const ofFlags = {
-  id: nodeIdSchema.optional(),
-  listen: addressSchema.optional(),
-  peers: addresses.optional(),
-  join: yesOrNo.optional(),
+const http = text
+  .transform(httpBinding)
+  .refine(
+    (binding) => /^o(?:n|ff)$/.test(binding) || isAddress(binding.replace(/^http:\/\//, '')),
+    {
+      error: ({ input }) =>
+        `it must be host:port, http://host:port, on or off, not '${String(input)}'`,
+    },
+  );
+
+const etcdVersion = text.refine((version) => ETCD_VERSION_FORM.test(version), {
+  error: ({ input }) => `it must be a version such as ${ETCD_VERSION}, not '${String(input)}'`,
+});
+
+const RULES: { readonly [Name in keyof RuleValues]: z.ZodType<RuleValues[Name]> } = {
+  text: text.optional(),
+  yesOrNo: yesOrNo.optional(),
+  nodeId: nodeIdSchema.optional(),
+  address: addressSchema.optional(),
+  addresses: addresses.optional(),
   discover: discover.optional(),
   create: create.optional(),
   voters: oneOf(['1', '3', '5', '7']).transform(Number).optional(),
-  zone: text.optional(),
-  'hand-over': handOver.optional(),
-  restore: text.optional(),
+  handOver: handOver.optional(),
   store: oneOf(STORE_KINDS),
-  data: text.optional(),
-  cluster: text.default('holdfast'),
-  advertise: addressSchema.optional(),
-  route: addresses.optional(),
-  machines: text.optional(),
-  'hold-level': yesOrNo.default(false),
-  'skip-entry': text.optional(),
-  'tls-ca': text.optional(),
-  'tls-cert': text.optional(),
-  'tls-key': text.optional(),
-  'tls-server-name': text.optional(),
-  'peer-certificates': oneOf(['id', 'address', 'any']).optional(),
-  'client-certificates': oneOf(['required', 'optional']).optional(),
-  'admin-file': text.optional(),
-  token: text.optional(),
-  'token-file': text.optional(),
-  http: text
-    .transform(httpBinding)
-    .refine(
-      (binding) => /^o(?:n|ff)$/.test(binding) || isAddress(binding.replace(/^http:\/\//, '')),
-      {
-        error: ({ input }) =>
-          `it must be host:port, http://host:port, on or off, not '${String(input)}'`,
-      },
-    )
-    .default('on'),
-  'http-page': yesOrNo.default(true),
-  etcd: yesOrNo.default(true),
-  'etcd-version': text
-    .refine((version) => ETCD_VERSION_FORM.test(version), {
-      error: ({ input }) => `it must be a version such as ${ETCD_VERSION}, not '${String(input)}'`,
-    })
-    .default(ETCD_VERSION),
-  audit: text.optional(),
-  'log-format': oneOf(['text', 'json']).default('text'),
-  'log-level': oneOf(LOG_LEVELS).default('info'),
-  verbose: yesOrNo.optional(),
-} satisfies Record<FlagName, z.ZodType>;
+  http: http.optional(),
+  etcdVersion: etcdVersion.default(ETCD_VERSION),
+  logLevel: oneOf(LOG_LEVELS).optional(),
+};
+
+function ruleOf({ rule, default: value }: Flag): z.ZodType {
+  const schema: z.ZodType = typeof rule === 'string' ? RULES[rule] : oneOf(rule).optional();
+  return value === undefined ? schema : schema.default(value);
+}
 
 type ClientLimits = Omit<ServiceLimits, 'maxCommandBytes'>;
 type Optional<Values> = { readonly [Name in keyof Values]?: Values[Name] | undefined };
@@ -168,12 +152,14 @@ function rulesOf(table: Readonly<Record<string, Setting>>): Record<string, z.Zod
 // Omit the client limit `maxCommandBytes`, which is derived from the node setting of the same name.
 const { maxCommandBytes: _, ...clientLimits } = SETTING_TABLES.serviceLimits;
 
+const ofFlags = mapSettings<string, Flag, z.ZodType>(FLAGS, ruleOf);
 const ofNode = rulesOf(SETTING_TABLES.settings);
 const ofCluster = rulesOf(SETTING_TABLES.limits);
 const ofClients = rulesOf(clientLimits);
 
 const shape = { ...ofFlags, ...ofNode, ...ofCluster, ...ofClients };
-export const configSchema: z.ZodType<ConfigValues> = z.object(shape);
+/** The cast is safe because the shape and `ConfigValues` are derived from the same tables. */
+export const configSchema = z.object(shape) as z.ZodType as z.ZodType<ConfigValues>;
 
 /** The names of all settings, as flags, `--set` and files write them. */
 export const SETTING_NAMES: readonly string[] = Object.keys(shape);

@@ -76,7 +76,7 @@ function httpOf(values: ConfigValues): boolean | Partial<HttpOptions> {
 }
 
 /** Returns those of the settings in `names` that have a value. */
-function pick(values: ConfigValues, names: readonly string[]): Record<string, number> {
+function pick(values: ConfigValues, names: readonly string[]): object {
   const given = Object.entries(values).filter(
     ([name, value]) => names.includes(name) && value !== undefined,
   );
