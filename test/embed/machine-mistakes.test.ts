@@ -106,6 +106,11 @@ test('[OWN-6] a snapshot in one chunk is divided, and the node warns once', asyn
   const size = 5 * 1024 * 1024;
   const restored: number[] = [];
   class Large extends Texts {
+    /** This mistake has a warning of its own, which must not hide the other. */
+    get snapshotBytes(): number {
+      throw new Error('no size');
+    }
+
     override async *snapshot(): AsyncGenerator<Uint8Array> {
       yield Buffer.alloc(size, 'x');
     }
@@ -127,12 +132,14 @@ test('[OWN-6] a snapshot in one chunk is divided, and the node warns once', asyn
       stateMachine: new Large(),
       log: (level, line) => void log.push(`${level} ${line}`),
     });
-  const node = await start();
+  await using node = await start();
   for (const at of ['first', 'second']) {
     await node.propose(bytes(at));
     assert.equal(await node.saveSnapshot(), node.status().appliedIndex);
   }
-  assert.equal(log.filter((line) => line.includes('yield chunks of at most')).length, 1);
+  for (const warning of ['yield chunks of at most', 'snapshotBytes of the state machine threw']) {
+    assert.equal(log.filter((line) => line.includes(warning)).length, 1, warning);
+  }
   await node.stop();
   const again = await start();
   assert.deepEqual(restored, [size]);

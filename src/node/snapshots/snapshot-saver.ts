@@ -81,7 +81,8 @@ export class SnapshotSaver {
   /** The size of the state after the last applied entry; undefined before the first. */
   #bytes: number | undefined;
   #stopped = false;
-  #hasLoggedSize = false;
+  #hasLoggedSizeError = false;
+  #hasLoggedLargeChunk = false;
   /** Requests that wait for the next snapshot. */
   #requests: Request[] = [];
   /** Requests that wait for the snapshot in progress: all that came before it was taken. */
@@ -198,11 +199,11 @@ export class SnapshotSaver {
     try {
       return this.#stateMachine.snapshotBytes ?? 0;
     } catch (error) {
-      if (!this.#hasLoggedSize) {
+      if (!this.#hasLoggedSizeError) {
         const text = `snapshotBytes of the state machine threw: ${messageOf(error)}`;
         this.#runtime.environment.log('warn', `${text}. It counts as 0`);
       }
-      this.#hasLoggedSize = true;
+      this.#hasLoggedSizeError = true;
       return 0;
     }
   }
@@ -386,8 +387,8 @@ export class SnapshotSaver {
   }
 
   #divided(bytes: number): void {
-    if (this.#hasLoggedSize) return;
-    this.#hasLoggedSize = true;
+    if (this.#hasLoggedLargeChunk) return;
+    this.#hasLoggedLargeChunk = true;
     const text =
       `the state machine yielded ${bytes} bytes of its snapshot at once. Making and storing them ` +
       `holds the node: yield chunks of at most ${MAX_CHUNK_BYTES} bytes`;
