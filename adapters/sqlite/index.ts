@@ -1,6 +1,6 @@
 /// <reference types="node" preserve="true" />
 /** `SqliteLogStore`: a log store in a SQLite database. Needs the package `better-sqlite3`. */
-import { optionNames, checkKnownOptions } from '../../src/base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../../src/base/index.ts';
 import { BackedLogStore, BlockBackend, storePath } from '../../src/log-store/index.ts';
 import { SqliteMedium } from './sqlite-medium.ts';
 
@@ -29,7 +29,18 @@ const NAMES = optionNames<SqliteLogStoreOptions>({ path: true, synchronous: true
 export class SqliteLogStore extends BackedLogStore {
   constructor(options: SqliteLogStoreOptions) {
     checkKnownOptions('SqliteLogStore', options, NAMES);
-    const { path, synchronous = 'full' } = options;
-    super(new BlockBackend(new SqliteMedium({ path: storePath(path, 'sqlite'), synchronous })));
+    const path = storePath(options.path, 'sqlite');
+    const synchronous = checkSynchronous(options.synchronous);
+    super(new BlockBackend(new SqliteMedium({ path, synchronous })));
   }
+}
+
+/** Accepts the pragma's two durable values as SQLite does: in any case, or as their numbers. */
+function checkSynchronous(given: unknown = 'full'): 'full' | 'extra' {
+  const value = String(given).toLowerCase();
+  if (value === 'full' || value === '2') return 'full';
+  if (value === 'extra' || value === '3') return 'extra';
+  const rule = `synchronous is full or extra, not '${String(given)}'`;
+  const reason = 'without a sync for each write, a power cut loses acknowledged writes';
+  throw new HoldfastError('invalid-argument', `SqliteLogStore: ${rule}: ${reason}`);
 }

@@ -8,16 +8,19 @@ import { reportedEtcdVersion } from '../protocol/index.ts';
 import { clientOn, GatewayBackpressure, type RunningServer } from '../server/index.ts';
 import { gateways } from './gateways.ts';
 
+/** @throws HoldfastError `invalid-argument` unless the option `etcd` is a boolean or absent */
+export function isEtcdOn(option: unknown = false): boolean {
+  if (typeof option === 'boolean') return option;
+  throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
+}
+
 /**
  * Loads and creates the etcd server; undefined unless the option is on.
  *
  * @throws HoldfastError `invalid-argument`
  */
 export async function etcdServer(option: boolean | undefined): Promise<EtcdApiServer | undefined> {
-  if (option !== undefined && typeof option !== 'boolean') {
-    throw new HoldfastError('invalid-argument', 'etcd: true or false is expected');
-  }
-  if (option !== true) return undefined;
+  if (!isEtcdOn(option)) return undefined;
   const etcd = await gateways.etcd();
   return new etcd.EtcdApiServer();
 }

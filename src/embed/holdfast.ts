@@ -1,11 +1,17 @@
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
+import { registrySettings } from '../client/values/settings.ts';
+import { isEtcdOn } from './etcd-gateway.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
 import type { ServerOptions, ServiceLimits } from '../server/index.ts';
-import { addressSchema, nodeIdSchema } from '../protocol/index.ts';
+import { addressSchema, nodeIdSchema, reportedEtcdVersion } from '../protocol/index.ts';
 import { resolveOptions, type ResolvedOptions } from '../server/lifecycle/server-options.ts';
-import { startStateMachineNode, type StateMachineNode } from './state-machine-node.ts';
+import {
+  checkMachine,
+  startStateMachineNode,
+  type StateMachineNode,
+} from './state-machine-node.ts';
 import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
 import { serveNode } from './thread/serve-thread.ts';
@@ -305,9 +311,13 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
     resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
   } else {
     const named = namedOptions('Holdfast.check', options);
+    if (named.stateMachine !== undefined) checkMachine(named.stateMachine);
     resolved = resolveOptions(named);
     httpBinding(named.http, named.listen);
   }
+  registrySettings(options.registry ?? {});
+  isEtcdOn(options.etcd);
+  reportedEtcdVersion(options.etcdVersion);
   const { address, settings, serviceLimits } = resolved;
   return { address, settings, serviceLimits };
 }

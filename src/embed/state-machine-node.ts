@@ -84,7 +84,7 @@ const shape = z.looseObject(
 );
 
 /** @throws HoldfastError `invalid-argument` that names the missing methods */
-function checkMachine(machine: StateMachine): void {
+export function checkMachine(machine: StateMachine): void {
   const checked = shape.safeParse(machine);
   if (checked.success) return;
   const isDefinition = typeof (machine as { create?: unknown } | null)?.create === 'function';
