@@ -37,10 +37,10 @@ export class ReplicaRepair implements ReplicaCare {
   }
 
   async verify(options: VerifyOptions = {}): Promise<Verification> {
-    const { deadlineMs } = this.#deadline(options, DEFAULT_TIMEOUT_MS, 'verify');
-    const deadline = { deadlineMs, signal: options.signal };
+    knownOptions('verify', options);
     const { quick = false, maxDifferences = MAX_DIFFERENCES, onProgress } = options;
     const { values = false } = options;
+    const deadline = { ...this.#deadline(options, DEFAULT_TIMEOUT_MS), signal: options.signal };
     const calls = {
       machines: (id: string) => compareMachines(this.#members, id, values, deadline),
       hashTree: this.#registry.hashTree,
@@ -93,13 +93,12 @@ export class ReplicaRepair implements ReplicaCare {
     await this.#members.call(id, { type: 'maintain', action }, deadline);
   }
 
-  /** Checks the names of a call's options, and returns the call's deadline. */
+  /** Accepts all options of `verify`: programs may pass the same object to it and to a repair. */
   #deadline(
     options: Pick<CallOptions, 'timeout' | 'signal'> | undefined,
     defaultMs = this.#settings.requestTimeoutMs,
-    kind: 'call' | 'verify' = 'call',
   ): CallDeadline {
-    knownOptions(kind, options);
+    knownOptions('verify', options);
     const timeout = options?.timeout;
     const timeoutMs = timeout === undefined ? defaultMs : parseDuration(timeout, 'timeout');
     return { deadlineMs: this.#members.environment.now() + timeoutMs, signal: options?.signal };
