@@ -56,7 +56,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '84',
     breaks: 'a replica skips a command when it runs out of memory to apply it',
-    file: 'src/node/disk/machine-calls.js',
+    file: 'src/node/apply/machine-calls.js',
     text: 'throw applyFailure(entry.index, error, this.#skips.withPresentPart());',
     replacement: '{ }',
     extras: ['apply'],
@@ -64,7 +64,7 @@ export const clusterMutants: readonly Mutant[] = [
   {
     id: '88',
     breaks: 'reads are served while a command is only partly applied',
-    file: 'src/node/disk/applier.js',
+    file: 'src/node/apply/applier.js',
     text: 'return !this.#restoring && !this.#calls.isUnfinished;',
     replacement: 'return !this.#restoring;',
     extras: ['steps'],

@@ -57,7 +57,7 @@ export const rightsMutants: readonly Mutant[] = [
   {
     id: 'rights-empty',
     breaks: 'a node with an empty store is open to all clients until it has received the state',
-    file: 'src/node/disk/replay-target.js',
+    file: 'src/node/apply/replay-target.js',
     text: 'this.#isAdmitted ? this.#raft.inheritedIndex : Infinity',
     replacement: 'this.#raft.inheritedIndex',
     workload: RIGHTS,

@@ -1,7 +1,7 @@
 /** Detects contract violations by a user's state machine while simulated nodes run it. */
 import { finish, isBytes, messageOf } from '../../src/base/index.ts';
-import { describeResult } from '../../src/node/disk/apply-failure.ts';
-import { applyCommand, isUnfinished } from '../../src/node/disk/machine-calls.ts';
+import { describeResult } from '../../src/node/apply/apply-failure.ts';
+import { applyCommand, isUnfinished } from '../../src/node/apply/machine-calls.ts';
 import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
 import { snapshotHash, type Application } from '../simulation/application.ts';
 import type { SnapshotCheck } from './snapshot-check.ts';

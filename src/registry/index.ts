@@ -34,4 +34,4 @@ export { type EventsSince } from './store/history.ts';
 export type { LeaderDates } from './store/leader-dates.ts';
 export { valueBytes } from './store/key-version.ts';
 export { GUEST, NODE, ROOT, type Rights } from './store/rights.ts';
-export { EXCLUSIVE } from './store/lock-terms.ts';
+export { EXCLUSIVE } from './store/lock-queue-entry.ts';

@@ -10,8 +10,8 @@ import {
   type NodeId,
 } from '../../src/node/index.ts';
 import { Reads } from '../../src/node/calls/reads.ts';
-import { Applier } from '../../src/node/disk/applier.ts';
-import { EntrySkips } from '../../src/node/disk/entry-skips.ts';
+import { Applier } from '../../src/node/apply/applier.ts';
+import { EntrySkips } from '../../src/node/apply/entry-skips.ts';
 import { Instruments } from '../../src/node/runtime/instruments.ts';
 import { failure } from '../../src/node/runtime/waiter.ts';
 import { makeEntry, type LogIndex, type Raft, type Term } from '../../src/raft/index.ts';

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { RegistryCommand, Revision } from '../../src/registry/index.ts';
-import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
+import { EXCLUSIVE } from '../../src/registry/store/lock-queue-entry.ts';
 import { responseOf, resultOf, Rig, textOf } from './rig.ts';
 
 const DUE = 3000;

@@ -4,7 +4,7 @@ import { defaultLimits, type Revision, type SessionId } from '../../src/registry
 import { bytesOf, KeyVersion, Page, SlabValue } from '../../src/registry/store/key-version.ts';
 import { RegistryState } from '../../src/registry/state.ts';
 import { MAX_SLAB_VALUE, SLAB_BYTES, ValueSlabs } from '../../src/registry/store/value-slabs.ts';
-import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
+import { EXCLUSIVE } from '../../src/registry/store/lock-queue-entry.ts';
 import { rejected, Rig } from './rig.ts';
 import { applyCommand } from './apply-command.ts';
 

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { UNFILTERED } from '../../src/protocol/index.ts';
-import { EXCLUSIVE } from '../../src/registry/store/lock-terms.ts';
+import { EXCLUSIVE } from '../../src/registry/store/lock-queue-entry.ts';
 import {
   eventFilter,
   selectEvents,

@@ -14,7 +14,7 @@ import {
   storesSeen,
   type BootstrapAgreement,
 } from './bootstrap-agreement.ts';
-import { bootstrapTerms, newClusterId, shownDigest } from './bootstrap-terms.ts';
+import { bootstrapTerms, newClusterId, shownDigest } from './shared-settings.ts';
 import { EMPTY_SEED_INDEX, bootstrapIndex, type Seed } from './seed.ts';
 
 const DISAGREEMENT_MS = 1_000;

@@ -2,7 +2,7 @@
 import { HoldfastError } from '../../base/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { wasBootstrappedBy } from './bootstrap-terms.ts';
+import { wasBootstrappedBy } from './shared-settings.ts';
 
 /**
  * Compares the peer list with the members in the store. After membership changes it accepts the

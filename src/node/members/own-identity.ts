@@ -11,7 +11,7 @@ import type {
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
 import { knownVersion } from '../runtime/machine-version.ts';
-import { bootstrapTerms } from '../bootstrap/bootstrap-terms.ts';
+import { bootstrapTerms } from '../bootstrap/shared-settings.ts';
 import { promiseOf } from '../runtime/raft-options.ts';
 import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';

@@ -9,7 +9,7 @@ import {
   differingLines,
   grewFrom,
   shownDigest,
-} from '../bootstrap/bootstrap-terms.ts';
+} from '../bootstrap/shared-settings.ts';
 import { versionOf } from '../runtime/machine-version.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
 

@@ -9,7 +9,7 @@ import type {
   StateBudget,
 } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
-import { bootstrapText } from '../bootstrap/bootstrap-terms.ts';
+import { bootstrapText } from '../bootstrap/shared-settings.ts';
 import { KnownMembers } from './known-members.ts';
 import { KnownPositions } from './known-positions.ts';
 import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';

@@ -1,6 +1,6 @@
 /** Takes a snapshot of the state machine, and streams its chunks at a throttled rate. */
 import { HoldfastError, isBytes } from '../../base/index.ts';
-import { kindOf } from '../disk/apply-failure.ts';
+import { kindOf } from '../apply/apply-failure.ts';
 import type { Environment } from '../runtime/contract.ts';
 import { nextTurn, pause } from '../runtime/runtime.ts';
 import type { SnapshotContext, StateMachine } from '../runtime/state-machine.ts';

@@ -5,7 +5,7 @@ import {
   viewOf,
 } from '../execution-context.ts';
 import { conflictOf, joinQueue } from './locks.ts';
-import { EXCLUSIVE, NO_METADATA } from '../store/lock-terms.ts';
+import { EXCLUSIVE, NO_METADATA } from '../store/lock-queue-entry.ts';
 import { checkKey, checkKnownKey, checkTtl, checkValue, registryError } from '../limit-checks.ts';
 import { checkPutQuota } from './quotas.ts';
 import type { KeyVersion } from '../store/key-version.ts';

@@ -1,6 +1,6 @@
 import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
 import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
-import { storeTerms } from '../store/lock-terms.ts';
+import { storeTerms } from '../store/lock-queue-entry.ts';
 import { checkKey, checkLabel, checkTerms, registryError, show } from '../limit-checks.ts';
 import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
 import type { ByteString } from '../schema/basics.ts';

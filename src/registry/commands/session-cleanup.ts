@@ -3,7 +3,7 @@ import { unreachable } from '../../base/index.ts';
 import { ITEMS_PER_STEP, sortByKey, type Steps } from '../steps.ts';
 import type { Ending, EndingSessions } from './ending-sessions.ts';
 import type { KeyEntry } from '../store/key-version.ts';
-import { readStoredTerms } from '../store/lock-terms.ts';
+import { readStoredTerms } from '../store/lock-queue-entry.ts';
 import { openerLeft } from './maps.ts';
 import { reservedKind } from '../schema/reserved-keys.ts';
 import { peerEnded, removeTable } from './table-cleanup.ts';

@@ -1,7 +1,7 @@
 import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { Page } from './page.ts';
 import { registryError, show } from '../limit-checks.ts';
-import { readStoredTerms } from '../store/lock-terms.ts';
+import { readStoredTerms } from '../store/lock-queue-entry.ts';
 import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
 import type { RegistryState } from '../state.ts';
 import type { QueryResponse, RegistryQuery } from '../schema/query-types.ts';

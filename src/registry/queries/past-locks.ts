@@ -10,7 +10,7 @@ import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
 import { registryError } from '../limit-checks.ts';
 import { KeyEntry, type KeyVersion } from '../store/key-version.ts';
 import { LockQueue, type QueuePlace, placeOf } from '../store/lock-queue.ts';
-import { readStoredTerms } from '../store/lock-terms.ts';
+import { readStoredTerms } from '../store/lock-queue-entry.ts';
 import { sessionOfPlace } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { PastQuery } from '../schema/past-types.ts';

@@ -1,6 +1,6 @@
 import type { KeyEntry, KeyVersion } from './key-version.ts';
 import { LockQueue, type QueuePlace, placeOf } from './lock-queue.ts';
-import { readStoredTerms } from './lock-terms.ts';
+import { readStoredTerms } from './lock-queue-entry.ts';
 import { OrderedIndex } from './ordered-index.ts';
 import {
   hasQueueShape,

@@ -9,7 +9,7 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import { isSeed } from '../bootstrap/seed.ts';
 import { applyFailure } from './apply-failure.ts';
 import { EntrySkips } from './entry-skips.ts';
-import { restoreFrom, notifyVersions } from './restore.ts';
+import { restoreFrom, notifyVersions } from '../disk/restore.ts';
 
 const BATCH_BYTES = 4 * 1024 * 1024;
 
