@@ -91,7 +91,7 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
 
 const MAX_CONNECT_TIMEOUT_MS = 1_000;
 const MIN_CONNECT_TIMEOUT_MS = 100;
-/** A node that takes longer to send its status is reported as unreachable. */
+/** Timeout of a status request. A node that takes longer is reported as unreachable. */
 const STATUS_TIMEOUT_MS = 2_000;
 
 /**

@@ -49,7 +49,7 @@ export interface ActingUser {
   readonly token?: string | undefined;
 }
 
-/** The client side of an embedded node. */
+/** The client-side APIs of an embedded node: its registry, and the calls for operators. */
 export interface EmbeddedParts {
   readonly registry: RegistryClient;
   /** Compares and repairs the replicas of the cluster. */

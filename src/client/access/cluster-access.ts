@@ -44,8 +44,8 @@ import { KnownRights } from './known-rights.ts';
 import { type RoleRights, withoutRight, withRight } from './right-values.ts';
 
 /**
- * A command that changes rights, still without `at`: the revision of the rights that it is based
- * on.
+ * A command that changes users or roles, without its field `at`. That field is added on sending:
+ * the revision of the rights that the change is based on, by which the cluster detects a conflict.
  */
 type Change = WithoutAt<RightsCommand>;
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
@@ -305,7 +305,8 @@ export class ClientAccess implements ClusterAccess {
   }
 
   /**
-   * Adds a login and returns its id. It replaces no record, so concurrent changes cannot conflict.
+   * Adds a login and returns its id. A new login replaces no record, so it cannot conflict with
+   * concurrent changes, and the rights need not be read first.
    */
   async #addLogin(
     deadline: CallDeadline,
@@ -344,7 +345,8 @@ export class ClientAccess implements ClusterAccess {
   }
 
   async #send(command: RightsCommand, deadline: CallDeadline): Promise<number> {
-    // `propose` adds a sequence number, so a retry does not conflict with its own first attempt.
+    // `propose` adds a sequence number. A retry is then deduplicated, instead of failing with
+    // `rights-changed` because its own first attempt was applied.
     const { result } = await this.#calls.propose(command, undefined, deadline, false);
     return resultOf(result, 'rights').id;
   }

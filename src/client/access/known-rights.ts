@@ -25,7 +25,10 @@ import { roleDetails } from './right-values.ts';
 
 type Result = Extract<RightsResponse, { type: 'rights' }>;
 
-/** The result of one rights query: all rights, or only those of the client's own user. */
+/**
+ * The users, roles and logins that one query returned: all of them, or only those that concern the
+ * client's own user.
+ */
 export class KnownRights {
   readonly #result: Result;
 

@@ -195,15 +195,15 @@ export interface ClusterAccess {
   open(options?: CallOptions): Promise<void>;
 
   /**
-   * Returns the owners of the sessions with these ids. Requires the right `sessions`. A node only
-   * remembers ended sessions back to `Timeline.knownAfter`, and reports earlier ones as owned by
-   * guests.
+   * Returns the users who opened the sessions with these ids. Requires the right `sessions`. A node
+   * does not know sessions that ended before it started or received a snapshot (see
+   * `Timeline.knownAfter`), and reports them as owned by guests.
    */
   ownersOf(sessions: readonly number[], options?: ReadOptions): Promise<readonly SessionOwner[]>;
   /**
    * Returns the users who wrote these revisions, with or without a session. Requires the right
-   * `sessions`. A node only knows the authors of revisions after `Timeline.knownAfter`, and reports
-   * earlier ones as written by guests.
+   * `sessions`. A node does not know the authors of revisions from before it started or received a
+   * snapshot (see `Timeline.knownAfter`), and reports them as written by guests.
    */
   authorsOf(revisions: readonly number[], options?: ReadOptions): Promise<readonly SessionOwner[]>;
   /** Returns all users in the order in which they were added. */

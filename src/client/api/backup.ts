@@ -14,8 +14,9 @@ export interface SaveOptions {
 /** Options of `backup`. */
 export interface BackupOptions extends CallOptions {
   /**
-   * With `linearizable`, the default, the backup contains every write acknowledged before the call.
-   * With `local` it contains the state of the serving node, which requires no quorum.
+   * How current the backup must be. With `linearizable`, the default, it contains every write
+   * acknowledged before the call. With `local` it contains the state of the serving node, which
+   * requires no quorum.
    */
   readonly consistency?: Consistency;
 }

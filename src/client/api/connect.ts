@@ -100,7 +100,10 @@ export type Discover =
 
 /** Options of `connect` and `statusOf` for a cluster whose addresses change. */
 export interface DiscoverOptions extends Omit<ConnectOptions, 'endpoints'> {
-  /** Resolved at the start, and again whenever none of the known addresses is usable. */
+  /**
+   * How to find the nodes' addresses. Discovery runs at the start, and again whenever none of the
+   * known addresses is usable.
+   */
   readonly discover: Discover;
   readonly endpoints?: readonly string[];
 }

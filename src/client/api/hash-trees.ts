@@ -12,7 +12,7 @@ import type { SessionRef } from './sessions.ts';
  */
 export type TreePath = readonly [] | readonly [prefix: Key] | readonly [prefix: Key, sub: Key];
 
-/** Options of `lock`, `update` and `release`. */
+/** Options of `HashTree.lock`, `update` and `release`. */
 export interface TreeLockOptions extends CallOptions {
   /**
    * The session that locks the trees; the registry's own by default. The lock is released when the
@@ -27,22 +27,25 @@ export interface TreeNodeOptions extends CallOptions {
   readonly node: string;
 }
 
-/** The log position whose state the trees of all replicas describe once they are rehashed. */
+/**
+ * The revision and log index at which the hash trees were locked or updated. Each replica's tree
+ * reflects that state once it has been rehashed.
+ */
 export interface TreePoint {
-  /** Log index. */
+  /** The log index of the state that the trees describe. */
   readonly index: number;
   readonly revision: number;
 }
 
-/** The result of `lock`. `holder` is the session that holds the tree lock. */
+/** The result of `HashTree.lock`. `holder` is the session that holds the lock on the hash trees. */
 export type TreeLocked =
   ({ readonly type: 'ok' } & TreePoint) | { readonly type: 'locked'; readonly holder: number };
-/** The result of `update`. `not_allowed` when another session holds the lock. */
+/** The result of `HashTree.update`: `not_allowed` if another session has locked the hash trees. */
 export type TreeUpdated =
   | ({ readonly type: 'ok' } & TreePoint)
   | { readonly type: 'not_locked' }
   | { readonly type: 'not_allowed'; readonly holder: number };
-/** The result of `release`. `not_allowed` when another session holds the lock. */
+/** The result of `HashTree.release`: `not_allowed` if another session has locked the hash trees. */
 export type TreeReleased =
   | { readonly type: 'ok' }
   | { readonly type: 'not_locked' }
@@ -71,7 +74,7 @@ export type PrefixHash =
     } & TreePoint)
   | TreeUnready;
 
-/** The hash of a bucket, prefix, sub-prefix or key. */
+/** A named node of a hash tree (a bucket, prefix, sub-prefix or key) with its hash. */
 export interface NamedTreeHash {
   /**
    * The name as text. Bytes that are not valid UTF-8 appear as U+FFFD; `nameBytes` has the exact

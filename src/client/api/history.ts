@@ -53,7 +53,10 @@ export interface ChangesPage {
   readonly revision: number;
   /** Pass this as `before` to get the next page; undefined at the end of the history. */
   readonly next: number | undefined;
-  /** See `Timeline.knownAfter`. */
+  /**
+   * The revision at which the responding node started or received a snapshot. Changes up to it have
+   * no `session`: see `Timeline.knownAfter`.
+   */
   readonly knownAfter: number;
 }
 
@@ -103,14 +106,18 @@ export interface RegistryChange {
   readonly map?: string;
   readonly table?: string;
   /**
-   * The state machine that emitted events under the topic `key`. The value is a JSON array of them.
+   * The name of the state machine, if the change is a batch of events that it emitted. `key` is
+   * then their topic, and the value is a JSON array of the events.
    */
   readonly eventsOf?: string;
   /** The state machine that set the timer `key`. A timer that fires is reported as expired. */
   readonly timerOf?: string;
   /** The state machine that was dropped. `key` is then a description, not a real key. */
   readonly droppedMachine?: string;
-  /** The token of a command or timer that an operator skipped. `key` is then a description. */
+  /**
+   * The token that identifies a command or timer that an operator skipped with `skipEntries`. `key`
+   * is then a description, not a real key.
+   */
   readonly skippedEntry?: string;
   /** The key's record after a put. */
   readonly record: RegistryRecord | undefined;

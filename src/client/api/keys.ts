@@ -51,11 +51,11 @@ export interface CountOptions extends GetOptions {
   readonly prefix?: Key;
   /** Only keys last changed at this revision or later. */
   readonly minModRevision?: number;
-  /** The inclusive upper bound that goes with the `min` option of the same name. */
+  /** The inclusive upper bound on a key's `modRevision` or `createRevision`, as the name says. */
   readonly maxModRevision?: number;
   /** Only keys created at this revision or later. */
   readonly minCreateRevision?: number;
-  /** The inclusive upper bound that goes with the `min` option of the same name. */
+  /** The inclusive upper bound on a key's `modRevision` or `createRevision`, as the name says. */
   readonly maxCreateRevision?: number;
 }
 /** Options of `list` and `records`. */

@@ -43,7 +43,7 @@ export interface LockOptions extends CallOptions {
 /** A session's entry in a lock's queue, as holder or as waiter. */
 export interface LockPlace extends LockRef {
   readonly mode: LockMode;
-  /** Number of permits, for a semaphore; otherwise 0. */
+  /** Number of a semaphore's permits that the session holds or waits for; 0 for other locks. */
   readonly permits: number;
   /** Whether this session holds the lock; false while it waits. */
   readonly held: boolean;
@@ -56,7 +56,8 @@ export interface LockPlace extends LockRef {
    */
   readonly since: number;
   /**
-   * Time elapsed since `since`. A read at an earlier revision counts up to that revision's time.
+   * Time in ms that has elapsed since the time in `since`. In a read at an earlier revision, it is
+   * counted up to that revision's time.
    */
   readonly ageMs: number;
   /**

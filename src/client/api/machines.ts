@@ -38,7 +38,10 @@ export interface RawMachine {
   /** Proposes a command. It is retried automatically, and applied at most once. */
   propose(command: RawMachineCommand, options?: WriteOptions): Promise<MachineAnswer>;
   query(request: Uint8Array, options?: ReadOptions): Promise<MachineAnswer>;
-  /** Returns the command as an operation of a transaction. Its result is the payload. */
+  /**
+   * Wraps the command as an operation for a transaction. The operation's result is the machine's
+   * encoded result.
+   */
   operation(command: RawMachineCommand): Operation<Uint8Array>;
   watch(options?: MachineWatchOptions): MachineWatch;
   work(kind: 'timers' | 'deadLetters', options?: RawWorkOptions): AsyncIterable<RawWork>;

@@ -21,7 +21,10 @@ export interface MapOptions extends CallOptions {
    * closes in this process.
    */
   readonly session?: SessionRef;
-  /** Called for each stored value that the schema or codec rejects; see `invalid`. */
+  /**
+   * Called for each stored value that the schema or codec rejects. `RegistryMap.invalid` lists
+   * them.
+   */
   readonly onInvalid?: (entry: InvalidMapEntry) => void;
 }
 

@@ -76,7 +76,10 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    * await registry.put('users/7', { name: 'Ada', roles: ['admin'] });
    */
   put(key: Key, value: Value, options?: PutOptions): Promise<RegistryRecord>;
-  /** Deletes a key and resolves to its last record. Rejects with `locked` as `put` does. */
+  /**
+   * Deletes a key and resolves to its last record. Rejects with `locked` while another session
+   * holds the lock with the key's name.
+   */
   delete(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
   /** Removes the TTL of a key. Resolves to undefined when there is no such key. */
   persist(key: Key, options?: WriteOptions): Promise<RegistryRecord | undefined>;
@@ -164,13 +167,13 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   acquire(name: Key, options?: AcquireOptions): Promise<Lock>;
   /**
-   * Does not exclude other callers of this registry: a lock is held by a session, and they share
-   * the registry's session. To exclude them too, use `acquire` or `withLock`, or give each caller
-   * its own `session`.
+   * Acquires the lock with this name for a session. It does not exclude other callers of this
+   * registry, because by default they all share the registry's session. To exclude them too, use
+   * `acquire` or `withLock`, or give each caller its own `session`.
    *
-   * Acquires the lock with this name for a session, and waits in the lock's queue unless `try` is
-   * set. If `wait` or `signal` ends the wait, the session leaves the queue. A session that locks
-   * again gets the same lock and token, and the first `unlock` releases it.
+   * The call waits in the lock's queue unless `try` is set. If `wait` or `signal` ends the wait,
+   * the session leaves the queue. A session that locks again gets the same lock and token, and the
+   * first `unlock` releases it.
    *
    * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
    * with `lock-conflict` if the session is already in the queue in another mode, or if the name is
@@ -289,8 +292,9 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    */
   closeSession(id: number, options?: CallOptions): Promise<void>;
   /**
-   * Returns the open sessions in id order, or with `revision` those that were open then. A node
-   * only remembers ended sessions back to `Timeline.knownAfter`; earlier ones are missing.
+   * Returns the open sessions in id order, or with `revision` those that were open then. Sessions
+   * that ended before the responding node started or received a snapshot are missing: see
+   * `Timeline.knownAfter`.
    */
   sessions(options?: SessionsOptions): Promise<readonly SessionDetails[]>;
   /**

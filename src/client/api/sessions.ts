@@ -45,8 +45,8 @@ export interface SessionDetails {
   readonly ttlMs: number;
   readonly label: string;
   /**
-   * The client that opened the session. Absent for clients of release 0.1.0, and if the session's
-   * metadata left no space for it.
+   * The client that opened the session. Absent for clients of release 0.1.0, and if this
+   * description and the session's `metadata` together exceeded the size limit.
    */
   readonly client?: ClientInfo;
   /** The option `metadata` with which the session was opened; empty without it. */

@@ -26,7 +26,10 @@ export interface Comparable<Operand> {
  * An operation of a transaction, made with `op`. `Result` is the type of its result in the outcome.
  */
 export interface Operation<Result> {
-  /** Whether the operation ties a key to the session of the transaction. */
+  /**
+   * Whether the operation ties a key to the transaction's session, as an ephemeral put does. The
+   * transaction then cannot be sent without a session.
+   */
   readonly needsSession: boolean;
   encode(defaultTtlMs: number): TxnOp;
   read(result: TxnOpResult): Result;

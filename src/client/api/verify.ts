@@ -15,8 +15,9 @@ export interface VerifyProgress {
 /** Options of `verify`. */
 export interface VerifyOptions {
   /**
-   * Compare the incrementally updated trees, where members have them. By default each member
-   * rehashes all its data, which also detects data that changed without a write.
+   * Skip the full rehash, and compare the hash trees that members have updated incrementally, if
+   * they have one. By default each member rehashes all its data, which also detects data that
+   * changed without a write.
    */
   readonly quick?: boolean;
   /**
@@ -58,11 +59,15 @@ export interface ReplicaDifference {
    */
   readonly kind: 'missing' | 'extra' | 'different';
   /**
-   * The record on the `reference` member. Absent if that member lacks the key or cannot respond,
-   * for the registry's reserved keys, and after the first 100 differences.
+   * The key's record on the member that this one is compared with (`Verification.reference`).
+   * Absent if that member lacks the key or cannot respond, for the registry's reserved keys, and
+   * after the first 100 differences.
    */
   readonly expected?: ReplicaRecord;
-  /** The record on this member; absent in the same cases as `expected`. */
+  /**
+   * The key's record on the differing member. Absent if that member lacks the key or cannot
+   * respond, for reserved keys, and after the first 100 differences.
+   */
   readonly found?: ReplicaRecord;
 }
 
@@ -89,7 +94,9 @@ export interface VerifiedMember {
   readonly differing: number;
   /** Whether there are more differences than `differences` contains. */
   readonly more: boolean;
-  /** Further explanation, as text to show to users. */
+  /**
+   * Text for users that explains the member's `state`, such as why it is unreachable; may be ''.
+   */
   readonly note: string;
 }
 
@@ -121,9 +128,14 @@ export interface Verification {
    * which replica is wrong.
    */
   readonly majority: boolean;
-  /** Id of the member with which the other members are compared. */
+  /**
+   * Id of the member with which the other members are compared. It belongs to the group of equal
+   * members that has the most voters.
+   */
   readonly reference: string;
-  /** Absent unless user-defined state machines differ. */
+  /**
+   * The entries in which user-defined state machines differ between replicas; absent if none do.
+   */
   readonly machines?: MachineDifferences;
 }
 

@@ -36,7 +36,10 @@ export interface Credentials {
   rejected(): boolean;
 }
 
-/** Impersonation: a node queries another node with the permissions of this login's user. */
+/**
+ * Credentials with which a node impersonates a user: it queries another node with the permissions
+ * of the user who owns the login with the id `login`.
+ */
 export interface ActsFor {
   readonly method: 'actFor';
   readonly login: number;
@@ -54,7 +57,10 @@ export function credentialsOf(login: LoginOptions): Credentials | undefined {
   return new PasswordCredentials(user, password);
 }
 
-/** The credentials that a node presents to other nodes: see `nodeKeys` in the server's `Logins`. */
+/**
+ * Returns the credentials with which a node logs in to other nodes, if its certificate does not
+ * identify it. `keys` comes from `Logins.nodeKeys` in the server.
+ */
 export function nodeCredentials(keys: LoginKeys): Credentials {
   return {
     method: 'token',

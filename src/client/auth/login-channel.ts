@@ -68,7 +68,10 @@ class LoginChannel implements Channel, EndpointEvents {
   readonly #sent = new IdTable<Sent>();
   /** Requests and responses that are deferred until the login completes. */
   #held: (() => void)[] = [];
-  /** Requests that the node rejected because the login had ended. */
+  /**
+   * Requests that the node rejected because the login had ended. They are resent after the next
+   * login.
+   */
   #rejected: Request[] = [];
 
   constructor(
@@ -95,7 +98,8 @@ class LoginChannel implements Channel, EndpointEvents {
     this.#clusterId = clusterId;
     this.#announce = () => this.#events.opened(nodeId, localAddress, clusterId);
     this.#state = 'loggingIn';
-    // If the channel opens synchronously, the constructor starts the login.
+    // If the channel opened synchronously, `#channel` is not set yet, and the constructor starts
+    // the login instead.
     if (this.#channel !== undefined) this.#begin();
   }
 

@@ -16,8 +16,8 @@ import {
 export async function passwordLogin(password: string): Promise<LoginMethod> {
   const verifier = await newVerifier(password);
   const fault = decodingFault(password) ?? (/[\r\n]$/.test(password) && 'ends with a line break');
-  // A password that cannot be typed only causes a warning: a program that always reads it the same
-  // way can still log in.
+  // A password with signs of a wrong text encoding cannot be typed. That is only a warning, since a
+  // program that always reads the password the same way can still log in.
   if (fault !== false) {
     const remedy = 'If it comes from a file, save that as UTF-8 and `trim()` its text';
     warnOnce(

@@ -133,7 +133,7 @@ interface EmptyImage extends ReadSnapshot {
 export type BackupSource = string | AsyncIterable<Uint8Array>;
 
 /**
- * Reads a whole backup into an empty image.
+ * Reads a whole backup, and loads its snapshot into `image`, an empty in-memory state.
  * @throws HoldfastError as `inspectBackup` does
  */
 export async function loadBackup(source: BackupSource, image: EmptyImage): Promise<LoadedBackup> {

@@ -82,7 +82,10 @@ class StartedCall {
 
 /** One attempt to get a backup from one endpoint. */
 class BackupCall implements Exchange {
-  /** Resolves to the backup's origin, or to the error. Never rejects. */
+  /**
+   * Resolves once the node starts the backup, to the backup's origin (cluster, node and revision),
+   * or else to the error. Never rejects.
+   */
   readonly started: Promise<BackupOrigin | HoldfastError>;
   readonly #connection: Connection;
   readonly #source: BackupSource;

@@ -34,8 +34,8 @@ export interface ClientSessions {
   /** Whether this client opened the session, and it is still live. */
   isOpenHere(id: number): boolean;
   /**
-   * Whether the session must be left to expire on the cluster, so that its lock-delay applies: see
-   * `SessionClock.leaveToCluster`.
+   * Whether this client must not release the session's locks, because the session was lost and a
+   * release would skip their lock-delay. See `SessionClock.leaveToCluster`.
    */
   isLeftToCluster(id: number): boolean;
   /**

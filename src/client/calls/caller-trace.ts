@@ -12,7 +12,7 @@ function addCaller(error: unknown): never {
   const here: { stack?: unknown } = {};
   Error.captureStackTrace(here, addCaller);
   const { stack } = here;
-  // With `Error.prepareStackTrace`, a program can make `stack` a value of any type.
+  // Check the types, since `Error.prepareStackTrace` lets a program make `stack` any value.
   if (error instanceof Error && typeof error.stack === 'string' && typeof stack === 'string') {
     const callers = stack.split('\n').filter((line) => /^\s+at async /.test(line));
     const [head = '', ...frames] = error.stack.split(/\n(?= +at )/);

@@ -38,7 +38,7 @@ export class ClientLimits implements ClusterLimits {
   }
 }
 
-/** Returns the error for a change that was applied, when reading the new limits failed. */
+/** Returns the error to throw when a change of limits was applied, but reading them back failed. */
 function afterChange(error: unknown): unknown {
   if (!(error instanceof HoldfastError)) return error;
   const message = `the limits were changed, but cannot be read: ${error.message}`;

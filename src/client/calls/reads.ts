@@ -114,7 +114,10 @@ export async function countAll(query: RangeQuery, ask: Ask): Promise<number> {
   return count;
 }
 
-/** Returns the query for the rest of a range from `next`, at the first response's revision. */
+/**
+ * Returns the query that continues a range at the key `next`. It reads at `first`, the revision of
+ * the first response, so that all pages are consistent.
+ */
 function restOf(query: RangeQuery, next: string, first: Revision): RangeQuery {
   return { ...query, start: next, revision: query.revision === 0 ? first : query.revision };
 }

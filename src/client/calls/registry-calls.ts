@@ -244,8 +244,8 @@ export class RegistryCalls {
       return { result, sentAtMs };
     }
     const { code, message } = result;
-    // An error that the registry caches for this sequence number is also the result of all earlier
-    // attempts, so none of them was applied.
+    // If the registry caches this error for deduplication, any earlier attempt with the same
+    // sequence number got the same error, so none was applied.
     const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
     const outcome = wasInDoubt && !isKept ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
@@ -342,8 +342,8 @@ function identity<T>(value: T): T {
 
 /**
  * Returns an equal command that needs less memory. A put's value is retained until its result is
- * built, so a large value is replaced by a view into the encoded `bytes`, which avoids a second
- * copy.
+ * built, so a large value is replaced by a view into `bytes`, the encoded command, which avoids a
+ * second copy.
  */
 function withinBytes(command: RegistryCommand, bytes: Uint8Array): RegistryCommand {
   const isLong = command.type === 'put' && command.value.length >= KIB;
@@ -415,7 +415,7 @@ class ProposalCall<T> implements CallOutcome {
     try {
       this.#calls.beginSending(prepared, deadline, repeatable, this);
     } catch (error) {
-      // A sequence number that is never settled would occupy the session's window forever.
+      // Release the sequence number, or it would occupy the session's deduplication window forever.
       this.#calls.settle(prepared);
       this.#reject(error);
     }

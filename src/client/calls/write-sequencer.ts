@@ -15,7 +15,7 @@ export class Sequencer {
     this.#window = window;
   }
 
-  /** All writes up to this number have a result or were abandoned. */
+  /** The highest sequence number up to which all writes have a result or were abandoned. */
   get acknowledged(): number {
     return this.#acknowledged;
   }
@@ -26,7 +26,7 @@ export class Sequencer {
     return ++this.#last;
   }
 
-  /** Resolves when `next` may succeed again. */
+  /** Resolves when `acknowledged` has advanced, so that `next` may have a free sequence number. */
   untilCapacity(): Promise<void> {
     return new Promise((resolve) => this.#waiting.push(resolve));
   }

@@ -12,7 +12,10 @@ import type { CallOutcome, LinkResult, LinkRequest } from './link.ts';
 export interface CallEvent {
   /** The type of the command, query or request, such as `put`, `range` or `status`. */
   readonly operation: string;
-  /** The encoded write, which also identifies it in `CommandEvent`; absent for other calls. */
+  /**
+   * The encoded command of a write; absent for other calls. Match it with the command in a node's
+   * `CommandEvent` to correlate the two events.
+   */
   readonly command?: Uint8Array;
   /** Why the call failed; set before the end event is published. */
   error?: HoldfastError;

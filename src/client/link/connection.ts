@@ -22,15 +22,15 @@ export interface ConnectionEvents {
   /** Called once, before `lost` is called on the pending exchanges. */
   closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
-  /** The node has reported the addresses of the members. */
+  /** Called when the node reports the addresses of the cluster's members. */
   members?(addresses: readonly string[], connection: Connection): void;
   arrival(): void;
   /**
-   * A large value is being transferred, in either direction: for `silenceMs`, bytes have arrived
-   * but no complete response.
+   * Called when bytes have arrived for `silenceMs` without completing a response. That means that a
+   * large value is being transferred, in either direction.
    */
   slow?(connection: Connection): void;
-  /** Called repeatedly while the node does not respond to a ping. It may be frozen. */
+  /** Called repeatedly while the node does not respond to a ping, as when its process is frozen. */
   silent?(connection: Connection): void;
 }
 
@@ -40,7 +40,10 @@ export interface ConnectionEvents {
  */
 const STALLED = 1.5;
 
-/** The default `silenceMs` of network connections. */
+/**
+ * The default `silenceMs` of network connections: a node that sends nothing for twice this long
+ * while requests are pending counts as dead. See `IdleTimer`.
+ */
 export const SILENCE_MS = 1_000;
 
 export interface ConnectionOptions {
@@ -178,7 +181,10 @@ export class Connection {
     this.#closeIfDone();
   }
 
-  /** Counts a rejected request. Returns the number of consecutive rejections. */
+  /**
+   * Counts a request that this connection's node rejected. Returns the number of consecutive
+   * rejections.
+   */
   countRejection(): number {
     return ++this.#rejections;
   }
@@ -203,8 +209,8 @@ export class Connection {
     this.localAddress = localAddress;
     this.#state = 'open';
     this.#cancelConnectTimer();
-    // If the channel opened synchronously, `#channel` is not set yet, and `connect` emits the
-    // event.
+    // If the channel opened synchronously, `#channel` is not set yet, and `connect` reports
+    // `opened` instead.
     if (this.#channel !== undefined) this.#options.events.opened(this);
   }
 
@@ -245,7 +251,8 @@ export class Connection {
     this.#options.events.arrival();
     const exchanges = this.#exchanges.entries();
     this.#exchanges.clear();
-    // Report the close before `lost`, so that retried calls are not sent on this connection.
+    // Report the close before calling `lost` on the exchanges, so that their retries are not sent
+    // on this connection.
     this.#options.events.closed(this, reason, code);
     for (const [, exchange] of exchanges) exchange.lost(reason);
   }

@@ -21,24 +21,28 @@ export interface ConnectorOptions {
    */
   readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
-  /** Whether to prefer the leader. False when there is only one endpoint. */
+  /** Whether to move the main connection to the leader. False when there is only one endpoint. */
   readonly followLeader: boolean;
   readonly connectTimeoutMs: number;
   readonly silenceMs: number;
   readonly events: ConnectorEvents;
 }
 export interface ConnectorEvents {
-  /** There is a new main connection. */
+  /** Called when `connection` has become the main connection, which carries all new calls. */
   ready(connection: Connection): void;
-  /** All endpoints were tried without success. The connector keeps trying. */
+  /** Called when all endpoints were tried without success. The connector keeps trying. */
   unreachable(): void;
   arrival(): void;
-  /** A large value is occupying the connection: see `ConnectionEvents.slow`. */
+  /** Called while the transfer of a large value delays the other responses on the connection. */
   slow(connection: Connection): void;
-  /** A former main connection is unresponsive, so its calls should move to the current one. */
+  /**
+   * Called when a former main connection is unresponsive. Its pending calls should move to the
+   * current main connection.
+   */
   superseded(connection: Connection): void;
   /**
-   * The client is switching to a cluster that was restored from a backup of its previous cluster.
+   * Called when the client switches to a cluster that was restored from a backup of its previous
+   * cluster.
    */
   restored(clusterId: string): void;
 }
@@ -56,14 +60,18 @@ interface Rejection {
 export const MAX_TIMEOUT_FACTOR = 8;
 const RETRY_BACKOFF: Backoff = { firstMs: 25, maxMs: 1_000 };
 /**
- * A main connection that closes sooner than this counts as a failed attempt, so backoff continues.
+ * Minimum lifetime of a successful main connection. One that closes sooner counts as a failed
+ * attempt, so the reconnect backoff keeps growing.
  */
 const MIN_UPTIME_MS = 100;
-/** A leader that could not be reached is not tried again for this long. */
+/** Time before the client tries again to connect to a leader that it could not reach. */
 const LEADER_RETRY_MS = 2_000;
 /** Maximum number of leader redirects that the client follows within `LEADER_RETRY_MS`. */
 const MAX_LEADERS_TRIED = 8;
-/** A node that has known no leader for this long may be partitioned from the cluster. */
+/**
+ * How long the connected node may know no leader before the client tries another node. Such a node
+ * may be partitioned from the cluster.
+ */
 const LEADERLESS_MS = 3_000;
 
 /**
@@ -80,9 +88,9 @@ export class Connector {
   #mainSince = 0;
   #candidate: Connection | undefined = undefined;
   /**
-   * The endpoints not yet tried in this round; undefined between rounds. A connection resets the
-   * round only if it lasts `MIN_UPTIME_MS`. Otherwise the client would reconnect without backoff to
-   * a node that accepts and then closes.
+   * The endpoints not yet tried in the current round (one pass over all endpoints); undefined
+   * between rounds. A connection resets the round only if it lasts `MIN_UPTIME_MS`. Otherwise the
+   * client would reconnect without backoff to a node that accepts and then closes.
    */
   #round: string[] | undefined = undefined;
   #failedRounds = 0;
@@ -224,7 +232,8 @@ export class Connector {
    * Returns the code with which all endpoints rejected the client; undefined if the codes differ.
    */
   commonRejection(): RejectionCode | undefined {
-    // Replicas without data cannot check a login, so a login that the leader rejected is final.
+    // If the leader rejected the login, that is final, whatever the other endpoints said: replicas
+    // without data cannot check a login.
     if (this.#rejections.get(this.#leader)?.code === 'not-logged-in') return 'not-logged-in';
     const { named } = this.#options.endpoints;
     const codes = named.map((address) => this.#rejections.get(address)?.code);
@@ -293,8 +302,8 @@ export class Connector {
 
   #connectTo(address: string): void {
     const { open, environment, connectTimeoutMs, silenceMs } = this.#options;
-    // Extend the timeout only while there is no main connection. Otherwise a hanging attempt would
-    // block later attempts for too long.
+    // The handshake timeout grows with failed rounds, but only while there is no main connection.
+    // Otherwise a hanging attempt would block later attempts for too long.
     const rounds = this.#main === undefined ? this.#failedRounds : 0;
     const timeouts = { firstMs: connectTimeoutMs, maxMs: MAX_TIMEOUT_FACTOR * connectTimeoutMs };
     const connection = new Connection({
@@ -348,9 +357,9 @@ export class Connector {
   }
 
   /**
-   * Handles a node that does not respond to pings. Calls leave a former main connection. For the
-   * current one, only ask another node which node leads, since the silent node may be a slow
-   * leader.
+   * Handles a node that does not respond to pings. If its connection is no longer the main one, its
+   * calls move to the main one. If it is the main one, only asks another node for the leader, since
+   * the silent node may be a slow leader.
    */
   #silent(connection: Connection): void {
     if (this.#main !== connection) this.#options.events.superseded(connection);

@@ -35,8 +35,9 @@ export class Endpoints {
   }
 
   /**
-   * The addresses to try first: the members' own, once the client has reached a member at its own
-   * address. Until then `named`, since the client may be behind a proxy.
+   * The addresses to try first. Once the client has reached a member at the address that it
+   * advertises, these are the advertised addresses. Until then they are the configured and
+   * discovered ones, since the client may be behind a proxy.
    */
   get preferred(): readonly string[] {
     return this.#reachesMembers ? this.#members : this.named;

@@ -11,9 +11,9 @@ export interface IdleTimerHooks {
   ping(): void;
   /** Called at each check while the ping has no response. */
   silent(): void;
-  /** Bytes have arrived during `silenceMs`, but no complete response. */
+  /** Called when bytes have arrived for `silenceMs` without completing a response. */
   slow(): void;
-  /** Nothing has arrived for twice `silenceMs`. */
+  /** Called when nothing has arrived for twice `silenceMs`: the connection counts as dead. */
   dead(): void;
 }
 
@@ -54,7 +54,7 @@ export class IdleTimer {
     this.#checksWithoutResponse = 0;
   }
 
-  /** Called when a request is sent. */
+  /** Starts the periodic checks, unless they are running. Called when a request is sent. */
   start(): void {
     if (this.#cancel === undefined && this.#silenceMs > 0) this.#checkLater();
   }

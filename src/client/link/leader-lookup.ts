@@ -18,7 +18,10 @@ export interface LeaderLookupOptions {
  * unresponsive node.
  */
 const ENDPOINTS_AT_ONCE = 2;
-/** How long the lookup connection is kept for reuse. On a slow network, lookups are frequent. */
+/**
+ * How long the connection for leader lookups stays open for reuse. On a slow network the main
+ * connection often seems unresponsive, so lookups are frequent.
+ */
 const KEEP_MS = 5_000;
 /** Minimum time between attempts to connect. */
 const RETRY_MS = 1_000;
@@ -40,8 +43,8 @@ export class LeaderLookup {
   }
 
   /**
-   * Looks up the leader through a node other than the address `silent`. If such a connection is
-   * already open, reports the leader that its node named last.
+   * Asks for the leader through a node other than the unresponsive one at the address `silent`. If
+   * a lookup connection is already open, reports the leader that its node named last.
    */
   ask(silent: string): void {
     const { environment, named } = this.#options;

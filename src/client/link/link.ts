@@ -44,7 +44,10 @@ export interface LinkResult {
   readonly response: Extract<Response, { type: 'ok' | 'status' }>;
   /** Monotonic time at which the successful attempt was sent. */
   readonly sentAtMs: number;
-  /** Whether an earlier attempt may have been applied as well. */
+  /**
+   * Whether an earlier attempt of the call ended with an unknown outcome, and so may have been
+   * applied.
+   */
   readonly wasInDoubt: boolean;
 }
 
@@ -90,8 +93,8 @@ export interface WatchAttachment {
   /** Grants flow control credit: the node may send this many more bytes. */
   credit(bytes: number): void;
   /**
-   * Asks the current connection for a progress mark at a revision. Must be repeated when the
-   * subscriber is reattached.
+   * Asks the node to send a progress mark once the watch has reached `revision`. The request must
+   * be repeated when the subscriber is reattached.
    */
   progress(revision: number): void;
   /** Attaches the subscriber to a connection, unless it is already attached. */
@@ -142,18 +145,24 @@ export function rejectionCode(code: string): RejectionCode | undefined {
 
 /** Events of a channel that must first connect. Requests are sent only once it is open. */
 export interface EndpointEvents extends ChannelEvents {
-  /** The node's host has accepted the connection. The node itself may be busy. */
+  /**
+   * Called when the TCP connection is established. The node itself may still be too busy to
+   * respond.
+   */
   reached?(): void;
-  /** Part of a long response has arrived. */
+  /** Called when part of a long response has arrived. */
   arriving?(): void;
   /**
-   * `nodeId` is the id of the node at the other end. `localAddress` is the address of this end, if
-   * it has one.
+   * Called when the channel is ready for requests. `nodeId` is the id of the node at the other end.
+   * `localAddress` is the address of this end, if it has one.
    */
   opened(nodeId: string, localAddress?: string, clusterId?: string): void;
   closed(reason: string, code?: RejectionCode): void;
 }
-/** Starts to connect. `opened` or `closed` is called later, or before this returns. */
+/**
+ * Starts to connect to a node. `events.opened` or `events.closed` is called, possibly before this
+ * function returns.
+ */
 export type OpenEndpoint = (address: string, events: EndpointEvents) => Channel;
 
 /** Returns the request to send for one attempt. */

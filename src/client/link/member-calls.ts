@@ -13,7 +13,10 @@ import {
 } from './link.ts';
 import { NodeLink } from './node-link.ts';
 
-/** Like `OpenEndpoint`, for a member whose id is known. */
+/**
+ * Opens a channel to a member. Unlike `OpenEndpoint`, it gets the member's id as well as its
+ * address.
+ */
 export type OpenMember = (member: MemberStatus, events: EndpointEvents) => Channel;
 
 export interface MemberCallsOptions {

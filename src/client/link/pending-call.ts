@@ -17,9 +17,9 @@ export interface CallHost {
    * otherwise a backoff. The retry uses whichever connection is current by then.
    */
   again(call: PendingCall, pause: boolean, pauseMs?: number): void;
-  /** The connection's node rejected a call. The error may name the leader. */
+  /** Called when the connection's node has rejected a call. The error may name the leader. */
   rejected(connection: Connection, error: HoldfastError): void;
-  /** The connection's node has not responded to the call for `forMs`. */
+  /** Called when the connection's node has not responded to the call for `forMs`. */
   onNoResponse(connection: Connection, forMs: number): void;
   expired(call: PendingCall): void;
   settled(call: PendingCall): void;
@@ -51,7 +51,7 @@ export class PendingCall implements Exchange, Expiring {
   failures = 0;
   /**
    * Number of attempts that may have been applied. It is incremented on send, and decremented only
-   * by an error with the outcome `not-applied`, so it is accurate at whatever moment the call ends.
+   * by an error with the outcome `not-applied`, so it is accurate whenever the call ends.
    */
   #possibleAttempts = 0;
   /** The last rejection, which becomes the cause of the call's error. */

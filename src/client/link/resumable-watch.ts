@@ -9,7 +9,7 @@ import type { WatchAttachment, WatchSubscriber } from './link.ts';
 export interface ResumableWatchHost {
   /** Attaches the watch to the main connection, unless it is already attached or not `isWanted`. */
   attach(watch: ResumableWatch): void;
-  /** The node rejected the watch. The link may then choose another node. */
+  /** Called when the node has rejected the watch. The link may then choose another node. */
   rejected(connection: Connection, error: HoldfastError): void;
   closed(watch: ResumableWatch): void;
 }
@@ -26,7 +26,10 @@ export class ResumableWatch implements Exchange, WatchAttachment {
   readonly #host: ResumableWatchHost;
   #connection: Connection | undefined = undefined;
   #id = 0;
-  /** Number of rejections and lost connections since the last message. */
+  /**
+   * Number of rejections and lost connections since the watch last received a message. It
+   * determines the backoff.
+   */
   #failures = 0;
   #cancelPause: (() => void) | undefined = undefined;
 

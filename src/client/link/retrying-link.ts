@@ -31,12 +31,12 @@ import {
 export interface RetryingLinkOptions {
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
-  /** Ties the client to one cluster: see `ConnectorOptions.pin`. */
+  /** Ties the client to one cluster, and lets it follow that cluster through restores. */
   readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
   /**
-   * Whether to connect to the leader. False when the only endpoint forwards to it, as an embedded
-   * node does.
+   * Whether to connect to the leader. False when the only endpoint forwards requests to the leader,
+   * as an embedded node does.
    */
   readonly followLeader: boolean;
   /** Maximum number of calls in progress. Further calls are rejected with `overloaded`. */
@@ -56,7 +56,10 @@ const ATTEMPT_SHARE = 0.9;
 const MIN_ATTEMPT_MS = 1_000;
 const LONG_COMMAND_BYTES = 64 * 1024;
 const REJECTIONS_BEFORE_MOVING = 2;
-/** A call that times out sooner than this does not count towards failing over to another node. */
+/**
+ * Minimum wait after which a call without a response counts towards failing over to another node. A
+ * call with a shorter timeout says nothing about the node.
+ */
 const MIN_NO_RESPONSE_MS = 500;
 
 /**
@@ -386,7 +389,10 @@ export class RetryingLink implements Link {
   }
 }
 
-/** Whether a request is so large that retrying it early would be costly on a slow network. */
+/**
+ * Whether a request is a write too large to retry on another node before its full timeout. On a
+ * slow network, sending it again would be costly.
+ */
 function isLong(request: LinkCall['request']): boolean {
   return request.type === 'propose' && request.command.length > LONG_COMMAND_BYTES;
 }

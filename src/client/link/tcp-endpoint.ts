@@ -246,7 +246,7 @@ function open(target: HostAndPort, tls: TlsOptions | undefined): Socket {
   return openSocket(target, tls && { ...servernameOf(target.host), ...tls });
 }
 
-/** Returns the host name that the certificate must have; IP addresses have none. */
+/** Returns the TLS option `servername` for a host. It is omitted for an IP address. */
 function servernameOf(host: string): { servername?: string } {
   return isIP(host) === 0 ? { servername: host } : {};
 }

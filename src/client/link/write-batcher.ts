@@ -11,8 +11,8 @@ import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
 
 /**
- * Maximum size of a batch. It stays below the link's `LONG_COMMAND_BYTES`, above which a request is
- * no longer retried early on another node.
+ * Maximum size of a batch. It stays below the link's `LONG_COMMAND_BYTES`, so that a batch without
+ * a response can still be retried on another node before its full timeout.
  */
 const MAX_REQUEST_BYTES = 60 * 1024;
 /** Maximum difference between the timeouts of batched calls. The batch uses the longest one. */
@@ -64,8 +64,8 @@ class Part {
 }
 
 /**
- * Detaches all writes from their signals before the first gets its result. Handling that result may
- * abort the signal of a later write, whose result is already known.
+ * Marks all writes of a batch as finished, and returns their callbacks. This must precede the first
+ * callback, which might abort the signal of a later write whose result is already known.
  */
 function leaveAll(batch: readonly Part[]): (CallOutcome | undefined)[] {
   return batch.map((one) => one.leave());
@@ -181,7 +181,7 @@ export class WriteBatcher {
     leaveAll(batch).forEach((outcome, i) => {
       if (outcome === undefined) return;
       if (mayDiffer) this.#send(shortened(batch[i]!.call, tookMs), outcome);
-      // Copied, because each caller adds its own frames to the error's stack.
+      // Copy the error, because each caller adds its own frames to its stack.
       else outcome.failed(copyOf(error));
     });
   }

@@ -63,7 +63,8 @@ export class RegistryElection implements Election {
         throw error;
       }
     } catch (error) {
-      // When the session ends, now or after its TTL, its entry in the lock queue is removed too.
+      // Close the campaign's session. Its lock queue entry is removed when it ends, now or after
+      // its TTL.
       await own?.[Symbol.asyncDispose]();
       throw error;
     }
@@ -245,7 +246,7 @@ class LeadershipHandle implements Leadership {
     if (!this.#isLost) await resigning;
   }
 
-  /** The condition that this leader holds the lock. */
+  /** Returns the transaction condition that this leader still holds the election's lock. */
   #holds(): Comparison {
     const { name, session } = this.#lock.place;
     return compare.held({ name: byteStringToBytes(name), session, token: this.token });

@@ -2,15 +2,15 @@ import type { ByteString, FencingToken, SessionId } from '../../registry/schema/
 
 /** One caller's reference to its session's entry in a lock queue (its `Place`). */
 export interface Claim {
-  /** Records the token that the registry assigned to the queue entry. */
+  /** Records the fencing token that the registry assigned to the queue entry. */
   queued(token: FencingToken): void;
   /** Records that the queue entry now holds the lock. */
   holds(): void;
-  /** Drops the claim without changing the queue entry on the cluster. */
+  /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
   leave(): void;
   /**
-   * Drops the claim. Once no other caller has a claim to the queue entry, `undo` removes it from
-   * the cluster. New claims wait until that has finished.
+   * Drops this caller's reference to the lock queue entry. Once no other caller refers to the
+   * entry, `undo` removes it from the cluster. New callers wait until that has finished.
    */
   leaveAfter(undo: () => Promise<void>): void;
   /** Records that the queue entry no longer exists on the cluster. This drops all claims to it. */
@@ -20,8 +20,8 @@ export interface Claim {
 }
 
 /**
- * A caller with a claim. Tokens can differ between callers of one session, because a session that
- * lost its queue entry may have a new one by now.
+ * A caller that waits for or holds a lock. Tokens can differ between callers of one session,
+ * because a session that lost its queue entry may have a new one by now.
  */
 interface Claimant {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
@@ -32,12 +32,15 @@ interface Removal extends Claimant {
   readonly undo: () => Promise<void>;
 }
 
-/** The claims to one session's queue entry, and the removal that new claims must wait for. */
+/**
+ * The callers that share one session's entry in a lock queue, and any removal of the entry that new
+ * callers must wait for.
+ */
 interface ClaimedEntry {
   readonly claims: Set<Claimant>;
   isHeld: boolean;
   leaving: Promise<void> | undefined;
-  /** Removals that are deferred because other callers still had claims to the same entry. */
+  /** Removals of the lock queue entry that are deferred because other callers still used it. */
   owed: readonly Removal[];
 }
 
@@ -52,7 +55,10 @@ export class LockClaims {
   /** The claimed queue entries, by lock name and then by session. */
   readonly #entries = new Map<ByteString, Map<SessionId, ClaimedEntry>>();
 
-  /** Adds a claim. Waits while the queue entry is being removed. */
+  /**
+   * Registers a caller that uses the session's entry in the lock's queue, and returns its claim.
+   * Waits while that entry is being removed.
+   */
   async enter(name: ByteString, session: SessionId): Promise<Claim> {
     for (;;) {
       const claim = this.enterNow(name, session);
@@ -61,7 +67,9 @@ export class LockClaims {
     }
   }
 
-  /** Adds a claim, or returns undefined while the queue entry is being removed. */
+  /**
+   * Like `enter`, but returns undefined instead of waiting while the queue entry is being removed.
+   */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
     let places = this.#entries.get(name);
     let entry = places?.get(session);

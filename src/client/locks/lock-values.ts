@@ -64,7 +64,10 @@ export interface LockRequest {
   readonly metadata: Uint8Array;
   /** The maximum time to wait for the lock; undefined for no limit. */
   readonly waitMs: number | undefined;
-  /** Whether the request would deadlock if this program already held the lock. */
+  /**
+   * Whether the request would deadlock if this program already held the lock: it is exclusive, and
+   * waits without a limit.
+   */
   readonly mayBlockItself: boolean;
 }
 

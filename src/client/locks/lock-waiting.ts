@@ -20,7 +20,7 @@ interface PlaceState {
 }
 export interface Queued extends Place, PlaceState {}
 
-/** Timeout after which a query for a queue entry is retried. */
+/** Timeout of one query for the state of a lock queue entry. The query is then retried. */
 const QUERY_TIMEOUT_MS = 5_000;
 /**
  * How long to wait for the connected node to report a grant before querying the cluster. A

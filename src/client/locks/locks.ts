@@ -22,7 +22,7 @@ import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
 const CLEANUP_TIMEOUT_MS = 5_000;
 /**
- * A lock is watched for loss only after it has been held this long, so short holds need no watch.
+ * How long a lock is held before the client watches it for loss. Short holds thus need no watch.
  */
 const UNWATCHED_MS = 50;
 /**
@@ -32,7 +32,7 @@ const UNWATCHED_MS = 50;
 const REMEDY = 'to take a lock again inside itself, pass { session: lock.session }';
 const TAKEN_HERE = `another call of this client has it, or waits for it: ${REMEDY}`;
 /**
- * After waiting this long, a call checks whether its own client holds the lock (a likely deadlock).
+ * How long a call waits for a lock before it checks whether its own client holds it (a deadlock).
  */
 const SUSPICIOUS_MS = 5_000;
 /**
@@ -48,7 +48,7 @@ export class Locks {
   readonly #calls: RegistryCalls;
   readonly #claims = new LockClaims();
   readonly #closing = sharedController();
-  /** The deadlines at which to start watching newly acquired locks. */
+  /** The deadlines at which to start watching newly acquired locks for loss. */
   readonly #unwatched: Deadlines<Expiring>;
   #suspectedLeft = MAX_SUSPECTED;
   #hasWarnedOfTimeout = false;
@@ -133,8 +133,8 @@ export class Locks {
   }
 
   /**
-   * Waits until an earlier release of the same queue entry has finished. If the caller gives up
-   * first, its claim is dropped.
+   * Claims the session's entry in the lock queue, once an earlier release of it has finished. If
+   * the caller gives up first, the claim is dropped.
    */
   async #enter(name: ByteString, acting: ActingSession, end: WaitEnd): Promise<Claim> {
     const entering = this.#claims.enter(name, acting.session);
@@ -205,7 +205,9 @@ export class Locks {
     return end;
   }
 
-  /** Calls `watch` after `UNWATCHED_MS`. Returns a function that cancels the call. */
+  /**
+   * Calls `watch` once a lock has been held for `UNWATCHED_MS`. Returns a function to cancel that.
+   */
   watchLater(watch: () => void): () => void {
     const deadlineMs = this.#calls.environment.now() + UNWATCHED_MS;
     const one: Expiring = { deadlineMs, slot: -1, expire: watch };
@@ -271,7 +273,7 @@ export class Locks {
     await retryWithBackoff(work, environment, this.#closing.signal).catch(() => undefined);
   }
 
-  /** Leaves the queue. The command is idempotent, since a token is never issued twice. */
+  /** Leaves the lock's queue. The command is idempotent, since a token is never issued twice. */
   async #leave({ name, session, token }: Omit<Place, 'mode'>): Promise<void> {
     if (this.#calls.sessions.isLeftToCluster(session)) return;
     const command = { type: 'unlock', name, session, token } as const;
@@ -430,8 +432,8 @@ export class HeldLockHandle implements Lock {
   }
 
   /**
-   * Drops this handle's local claim to the queue entry, and sends no unlock. For locks that are
-   * released by the end of their session.
+   * Drops this handle's local reference to the lock queue entry, and sends no unlock. For locks
+   * that are released by the end of their session.
    */
   forget(): void {
     this.#claim.leave();

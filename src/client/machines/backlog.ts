@@ -22,8 +22,8 @@ export interface MachineTimer<C> {
   readonly cron?: string;
   readonly timeZone?: string;
   /**
-   * How often the timer was postponed. `error` is the code with which its command was last
-   * rejected.
+   * How often the timer was postponed because its command was rejected. `error` is the code of the
+   * last rejection.
    */
   readonly attempts: number;
   readonly error?: string;

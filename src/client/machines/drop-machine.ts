@@ -5,7 +5,7 @@ import type { MemberCalls } from '../link/member-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 const ASK_AGAIN_MS = 20;
-/** A member that does not respond within this time counts as unreachable. */
+/** Timeout of a status request. A member that takes longer counts as unreachable. */
 const STATUS_MS = 1_000;
 
 /** See `Registry.dropMachine`. */
@@ -28,7 +28,10 @@ export async function dropMachine(
   await Promise.allSettled(all.map(({ id }) => untilSaved(members, id, name, deadline)));
 }
 
-/** Waits until a member has a snapshot without the machine. Rejects if it does not respond. */
+/**
+ * Waits until a member has saved a snapshot without the dropped machine. Rejects if the member does
+ * not respond.
+ */
 async function untilSaved(
   members: MemberCalls,
   id: string,

@@ -34,19 +34,25 @@ export interface StateProperty {
   readonly type: 'value' | 'StateMap' | 'SortedMap';
   /** The property's approximate size as JSON, in bytes. */
   readonly bytes: number;
-  /** The number of entries of a map. */
+  /** The number of entries, if the property is a map. */
   readonly entries?: number;
   /** The property's value. Absent for a map, and for a value that is large or undefined. */
   readonly value?: unknown;
 }
 
-/** An entry of a map. A property that is not a map has one item, without a key. */
+/**
+ * One item in a listing of a state machine's property: an entry, if the property is a map, and
+ * otherwise the whole value, without a key.
+ */
 export interface StateItem {
   readonly key?: string | number | readonly (string | number)[];
   readonly value: unknown;
 }
 
-/** An unacknowledged effect. Below cluster level 4 it has no `date`, `attempts` or `error`. */
+/**
+ * An effect that no handler has completed yet. Below cluster level 4 it has no `date`, `attempts`
+ * or `error`.
+ */
 export interface EffectItem {
   readonly id: string;
   readonly effect: unknown;

@@ -31,7 +31,7 @@ import {
   type Applied,
 } from './messages.ts';
 
-/** A page of timers or dead letters ends at this size. */
+/** Maximum size in bytes of a page of timers or dead letters. The last item may exceed it. */
 const MAX_PAGE_BYTES = 1 << 20;
 
 /**
@@ -85,7 +85,8 @@ export class MachineInspector {
   }
 
   /**
-   * Proposes a command. The node applies the schema, `needs` and codec, as a typed client would.
+   * Proposes a command given as JSON. The node first validates and encodes it with the machine's
+   * definition, and determines the minimum machine version (`needs`), as a typed client would.
    */
   async propose(command: unknown): Promise<Applied<unknown> & { readonly revision: number }> {
     const { base64, needs } = await this.#inspect<EncodedCommand>(QueryKind.encode, command);
@@ -99,7 +100,7 @@ export class MachineInspector {
     { after, limit }: PageRequest,
     itemOf: (work: RawWork, command: () => Promise<unknown>) => Promise<Item>,
   ): Promise<Page<Item>> {
-    // This query also fails for a misspelled machine name, which would otherwise list as empty.
+    // `#hasCodec` also rejects a misspelled machine name, which would otherwise give an empty list.
     const hasCodec = await this.#hasCodec();
     const items: Item[] = [];
     let [bytes, next] = [0, ''];
@@ -146,8 +147,8 @@ export class MachineInspector {
     try {
       return await this.#ask(kind, request);
     } catch (error) {
-      // An older node rejects an unknown query kind with the same code as an invalid request.
-      // `#hasCodec` distinguishes the two.
+      // An older node rejects an unknown query kind with the same code as an invalid request. Call
+      // `#hasCodec`, which throws `wrong-version` only for an older node, to distinguish the two.
       if (isInvalid(error)) {
         await this.#hasCodec().catch((other: HoldfastError) => {
           if (other.code === 'wrong-version') throw other;

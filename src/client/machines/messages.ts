@@ -1,4 +1,7 @@
-/** Encodes and decodes the parts of state machine messages that need no definition. */
+/**
+ * Encodes and decodes the parts of state machine messages that do not depend on the machine's
+ * definition.
+ */
 
 /**
  * Converts commands to bytes and back. `decode` runs on every replica, and must be deterministic.

@@ -82,8 +82,8 @@ class NetworkMachine implements RawMachine {
   async accept(options?: CallOptions): Promise<void> {
     const command = { type: 'acceptMachine', machine: this.#name } as const;
     await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
-    // A linearizable read makes the connected node catch up. A follower may return the result
-    // before it has applied the command, and would then reject the next call.
+    // Make the connected node catch up, by a linearizable read. A follower may return the result of
+    // `acceptMachine` before it has applied that command, and would then reject the next call.
     await this.#calls.revision(options ?? {});
   }
 }

@@ -91,7 +91,8 @@ export class MapAccess {
 
   /**
    * Reads an entry. Rejects with `no-such-map` if the map does not exist. The entry is read before
-   * the map's marker key, so finding the marker proves that the entry belongs to this map.
+   * the map's marker key, which exists until the map is dropped. So finding the marker proves that
+   * the entry belongs to this map, and not to a later one of the same name.
    */
   async get(key: ByteString, options: ReadOptions = {}): Promise<KeyRecord | undefined> {
     const entry = await this.#get(mapEntryPrefix(this.ref.map) + key, options);
@@ -138,8 +139,8 @@ export class MapAccess {
   }
 
   /**
-   * Whether a marker or definition record belongs to this map. Both are written only once, so their
-   * create revision is the map's.
+   * Whether a map's marker or definition record belongs to this map, and not to another of the same
+   * name. Both are written only when the map is created, so their create revision identifies it.
    */
   #isThisMap({ createRevision }: KeyRecord): boolean {
     return this.ref.created === 0 || this.ref.created === createRevision;

@@ -53,8 +53,8 @@ export function recordChange<T>(
 }
 
 /**
- * Converts an event of a watch on the map's keys. Returns undefined for the map's marker key, which
- * is not an entry.
+ * Converts a watch event on the map's keys to a change of an entry. Returns undefined for the
+ * marker key, which only records that the map exists.
  */
 export function watchedChange<T>(
   map: ByteString,

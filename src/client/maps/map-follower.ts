@@ -75,7 +75,7 @@ export class MapFollower<T> {
   }
 }
 
-/** Whether another attempt may succeed. */
+/** Whether reloading the map may succeed on a retry after this error. */
 function isNotFinal(error: unknown): boolean {
   return !(error instanceof HoldfastError && FINAL.has(error.code));
 }

@@ -93,7 +93,7 @@ export class MapOpening {
       const deadline = calls.deadline({ signal });
       const acting = await calls.sessions.sessionFor(undefined, deadline, true);
       if (signal.aborted) return;
-      // Set before the open is sent, so that a concurrent `detach` uses the new session.
+      // Record the session before sending the open, so that a concurrent `detach` uses it.
       this.#acting = acting;
       await this.access.open(options, acting, deadline);
       this.#guard(acting);

@@ -5,10 +5,10 @@ import type { MapChange } from './map-changes.ts';
 import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
 
 /**
- * Maximum number of tombstones. A tombstone remembers a removal until the watch has passed its
- * revision, so that an older event cannot bring the key back. Removing an absent key causes no
- * event, so in an idle map tombstones pile up. If one is dropped early, its key may reappear
- * briefly.
+ * Maximum number of tombstones. A tombstone remembers a removal by this process until the watch has
+ * passed its revision, so that an older event cannot bring the key back. Removing an absent key
+ * causes no event, so in an idle map tombstones pile up. If a tombstone is dropped early, its key
+ * may reappear briefly.
  */
 const MAX_UNCONFIRMED = 1_024;
 
@@ -114,7 +114,7 @@ export class MapReplica<T> {
    * Applies a change and returns true, unless the copy already has it or a newer change of the key.
    */
   #applyIfNewer(change: MapChange<T>): boolean {
-    // The watch has already delivered this change, and possibly newer ones.
+    // The watch has already passed this revision, so the copy has this change or a newer one.
     if (change.revision <= this.#revision) return false;
     const known = this.#known.get(change.key);
     if (known !== undefined && known.revision >= change.revision) return false;

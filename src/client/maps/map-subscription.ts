@@ -15,7 +15,9 @@ import { sharedController } from '../time/waiting.ts';
 import type { MapEvent, MapSubscribeOptions, MapSubscription } from '../api/maps.ts';
 import type { Watch } from '../api/watches.ts';
 
-/** The start of a subscription: a snapshot, which may be empty, and the watch that follows it. */
+/**
+ * The start of a subscription: the initial entries, if requested, and the watch for later changes.
+ */
 interface Beginning<T> {
   readonly snapshot: MapChange<T>[];
   readonly watch: Watch;
@@ -27,7 +29,7 @@ interface Beginning<T> {
 interface FeedSource<T> {
   /** Aborts when the map closes. */
   readonly signal: AbortSignal;
-  /** Called before a change is yielded, so that the map already contains it. */
+  /** Applies a change to the map's local copy before the subscription yields it. */
   beforeEvent(change: MapChange<T>): void;
 }
 
@@ -111,9 +113,9 @@ export class MapFeed<T> implements MapSubscription<T> {
     const { createRevision, asOf } = await this.#access.details({
       signal: this.#controller.signal,
     });
-    // The watch starts no later than `asOf + 1`, so that it cannot miss the map being dropped. It
-    // starts no earlier than the map's creation, since older entries belong to a former map of this
-    // name.
+    // The map existed at revision `asOf`. Start the watch no later than `asOf + 1`, so that it
+    // cannot miss the map being dropped. Start it no earlier than the map's creation, since older
+    // entries belong to a former map of this name.
     const wanted = from === 0 ? asOf + 1 : Math.max(from, createRevision);
     const watch = this.#watch(Math.min(wanted, asOf + 1));
     return { snapshot: [], revision: wanted - 1, watch };
@@ -131,7 +133,7 @@ export class MapFeed<T> implements MapSubscription<T> {
         if (signal.aborted) return;
         yield this.#eventFor(change);
       }
-      // Frees the snapshot while the subscription continues.
+      // Free the initial entries, which would otherwise stay in memory while the subscription runs.
       snapshot.length = 0;
       for await (const event of watch) {
         if (this.#signal?.aborted === true) return;

@@ -27,8 +27,8 @@ function jsonCodec(undefinedIsAbsent: boolean): Codec<unknown> {
 }
 
 /**
- * The default codec. It rejects undefined properties, which would be missing when the value is
- * read.
+ * The default codec of a map without a schema or validator. It rejects undefined properties, which
+ * would be missing when the value is read.
  */
 const json = jsonCodec(false);
 /**

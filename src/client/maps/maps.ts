@@ -46,8 +46,8 @@ const SETTINGS = [
 ] as const satisfies readonly (keyof Settings)[];
 
 /**
- * Error codes that concern only the call that began to open a map. Other calls that wait for the
- * same map retry instead of failing.
+ * Error codes that concern only the call that began to open a map: its own signal or timeout. Other
+ * calls that wait for the same map retry instead of failing.
  */
 const ENDED_BY_CALLER: ReadonlySet<string> = new Set(['aborted', 'timeout']);
 

@@ -22,14 +22,17 @@ export interface OpenedSession {
   readonly trapExits: boolean;
 }
 
-/** Maximum number of pending writes per session. The registry caches twice as many results. */
+/**
+ * Maximum number of pending writes per session. The registry caches twice as many results per
+ * session for deduplication.
+ */
 const WINDOW = 4_096;
 /**
  * The fraction of the TTL by which the client expires the session early, to allow for clock drift.
  */
 const DRIFT_SHARE = 1 / 64;
 export const RENEWALS_PER_TTL = 3;
-/** The pause after a failed renewal is the TTL divided by this number. */
+/** Number of renewal retries per TTL: the pause after a failed renewal is the TTL divided by it. */
 const RETRIES_PER_TTL = 12;
 
 /**
@@ -148,7 +151,10 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#lose(new HoldfastError('session-expired', message + this.#stallNote()));
   }
 
-  /** Returns a note for the error if the event loop was blocked for a large part of the TTL. */
+  /**
+   * Returns a note to append to the `session-expired` error, if the event loop was blocked for a
+   * large part of the TTL.
+   */
   #stallNote(): string {
     const stallMs = this.#calls.environment.stallSince?.(this.#renewedAtMs) ?? 0;
     if (stallMs < this.ttlMs / RENEWALS_PER_TTL) return '';
@@ -185,7 +191,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   async verify(deadline: CallDeadline): Promise<void> {
     if (!this.isLive) return;
     try {
-      // A session that the user renews manually must not be extended by this check.
+      // Check the session by renewing it, unless the user renews it manually: then it must not be
+      // extended, so only read its remaining TTL.
       if (this.#keepsAlive) await this.#renew(deadline);
       else if ((await timeLeft(this.#calls, this.id, deadline)) === undefined) this.gone();
     } catch {

@@ -16,7 +16,10 @@ export class OwnSession {
   #current: ClientSession | undefined = undefined;
   #opening: Promise<ClientSession> | undefined = undefined;
   #closed = false;
-  /** The last session that was used for locks or ephemeral keys. */
+  /**
+   * The last own session that was used for locks or ephemeral keys. Its end must be reported to the
+   * user instead of being hidden by a new session.
+   */
   #reliedOn: ClientSession | undefined = undefined;
 
   constructor(open: () => Promise<ClientSession>, environment: ClientEnvironment) {

@@ -14,7 +14,10 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of sessions per renewal request. It keeps requests far below `maxQueryBytes`. */
 const MAX_BATCH = 512;
-/** A session is added to a batch early if its renewal is due within this fraction of its TTL. */
+/**
+ * A fraction of the TTL. A session whose renewal is due within that time is renewed early, so that
+ * it can share a request with other sessions.
+ */
 const EARLY_SHARE = 1 / 12;
 
 /** A session that is renewed in the background. */
@@ -82,7 +85,10 @@ export class RenewalRequest {
     this.#live = sessions.length;
   }
 
-  /** Called when a session of the request has ended. */
+  /**
+   * Called when one of the sessions in this request has ended. Aborts the request after the last
+   * one.
+   */
   ended(): void {
     if (--this.#live === 0) this.#controller.abort();
   }

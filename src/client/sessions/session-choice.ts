@@ -37,8 +37,8 @@ const OPENING_SHARE = 0.9;
  */
 export const MAX_LABEL_LENGTH = 256;
 /**
- * After opening a session failed with `overloaded`, writes are sent without a session for this
- * long.
+ * How long writes are sent without a session, and so without deduplication, after opening a session
+ * failed with `overloaded`.
  */
 const FULL_PAUSE_MS = 1_000;
 const NO_METADATA = new Uint8Array(0);

@@ -24,11 +24,13 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 
 /** Maximum number of notices that are read ahead. */
 const MAX_QUEUED = 256;
-/** More notices are read once the queue has shrunk to this length. */
+/** The length of the read-ahead queue at which the next page of notices is read. */
 const REFILL_AT = MAX_QUEUED / 2;
 const DONE: IteratorResult<Notice, undefined> = { done: true, value: undefined };
 
-/** Marks that the consumer ended the iteration. It is never thrown to the consumer. */
+/**
+ * The stream's end reason when the consumer stopped iterating. It is never thrown to the consumer.
+ */
 class ConsumerEnded extends HoldfastError {}
 
 /**
@@ -44,7 +46,10 @@ export class NoticeStream implements Notices {
   readonly #consumers: NoticeConsumers;
   readonly #end = new WaitEnd();
   readonly #acknowledger: NoticeAcknowledger;
-  /** Stops the final acknowledgements if the cluster does not respond in time. */
+  /**
+   * Aborts the acknowledgements that an ended stream still sends, if the cluster does not respond
+   * in time.
+   */
   readonly #giveUp = new AbortController();
   #session: SessionId | undefined = undefined;
   #queue: PendingNotice[] = [];
@@ -84,14 +89,17 @@ export class NoticeStream implements Notices {
     this.#end.end(error);
   }
 
-  /** See `NoticeConsumers.drop`. */
+  /**
+   * Discards and acknowledges the matching notices that were not consumed yet. Returns their
+   * number.
+   */
   drop(matches: (notice: TableNotice) => boolean): number {
     const dropped = this.#remove(matches);
     this.#acknowledger.add(dropped);
     return dropped.length;
   }
 
-  /** See `NoticeConsumers.forget`. */
+  /** Discards the queued notice of an edge that was disconnected, without acknowledging it. */
   forget(connection: ConnectionId): void {
     this.#unwanted?.add(connection);
     this.#remove((notice) => notice.connection === connection);
@@ -196,8 +204,8 @@ export class NoticeStream implements Notices {
     const acting = await this.#end.race(Promise.resolve(chosen));
     const unsettled = await this.#consumers.claim(acting.session, this, this.#end);
     this.#session = acting.session;
-    // Acknowledge what the previous stream delivered before reading the first page, so that those
-    // notices are not delivered again.
+    // Before reading the first page, acknowledge the notices that the session's previous stream
+    // delivered, so that they are not delivered again.
     this.#acknowledger.add(unsettled);
     if (acting instanceof ClientSession) {
       this.#end.onAbortOf(acting.signal, () => sessionEnded(acting.session, acting.signal.reason));
@@ -210,7 +218,8 @@ export class NoticeStream implements Notices {
     const calls = this.#calls;
     const { session } = acting;
     const deadline = this.#deadline(this.#end.signal);
-    // A session that another process opened has no local signal, so query whether it has ended.
+    // A session that another process opened has no local abort signal, so ask the cluster whether
+    // it has ended.
     if (!(acting instanceof ClientSession)) await checkSession(calls, session, deadline);
     // Waits for acknowledgements, so that unacknowledged notices cannot accumulate without limit.
     await this.#end.race(this.#acknowledger.settled());

@@ -157,7 +157,7 @@ export class TableHandle implements Table {
     const edge = { table: this.#table, key, peer: session, connection: id };
     const deadline = this.#calls.deadline(options);
     try {
-      // The command is idempotent, since no other edge ever has this id.
+      // Disconnecting is idempotent and safe to retry, since an edge id is never reused.
       const command = { type: 'tableDisconnect', ...edge } as const;
       await this.#calls.proposeAs(command, NO_SESSION, deadline, true);
     } catch (error) {

@@ -1,6 +1,6 @@
 import type { ClientEnvironment } from './environment.ts';
 
-/** Something that expires at a deadline. */
+/** An item that expires at a deadline, such as a pending call. */
 export interface Expiring {
   readonly deadlineMs: number;
   /**
@@ -15,8 +15,8 @@ export interface Expiring {
  * Expires items whose deadline has passed. All items share one timer, which is set for the earliest
  * deadline and checks all items when it fires. So a call that completes in time costs a list entry
  * but no timer. The timer stays set while the list is empty; otherwise a client that makes one call
- * at a time would set a timer for each. The items are in an array instead of a `Set` for the reason
- * given at `IdTable`.
+ * at a time would set a timer for each. The items are in an array instead of a `Set`, which burdens
+ * the garbage collector when items come and go quickly: see `IdTable`.
  */
 export class Deadlines<T extends Expiring> {
   readonly #environment: ClientEnvironment;

@@ -1,8 +1,8 @@
 import type { ClientEnvironment } from './environment.ts';
 
 /**
- * Maximum number of session ids that `leaveToCluster` remembers. Older sessions have long expired
- * on the cluster.
+ * Maximum number of lost sessions that `leaveToCluster` remembers, so that their locks are not
+ * released before the lock-delay. Older sessions have long expired on the cluster.
  */
 const MAX_LEFT = 1_024;
 
@@ -32,7 +32,9 @@ export class SessionClock<L extends Lease = Lease> {
   readonly #left = new Set<number>();
   /** The earliest deadline of all leases. */
   #earliestMs = Infinity;
-  /** Unsubscribes from `onWake`; undefined while there is no lease. */
+  /**
+   * Removes the listener for the host's resume from suspension; undefined while there is no lease.
+   */
   #ignoreWaking: (() => void) | undefined = undefined;
 
   constructor(environment: ClientEnvironment) {
@@ -69,7 +71,10 @@ export class SessionClock<L extends Lease = Lease> {
     if (this.#left.size > MAX_LEFT) this.#left.delete(oldest!);
   }
 
-  /** Whether this client must not release anything for the session: see `leaveToCluster`. */
+  /**
+   * Whether the session was lost and must expire on the cluster. This client must then not release
+   * its locks, which would skip their lock-delay.
+   */
   isLeftToCluster(id: number): boolean {
     this.check();
     return this.#left.has(id);

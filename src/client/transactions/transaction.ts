@@ -97,7 +97,8 @@ function checkNoAwait(operations: readonly unknown[]): void {
 function checkNoPromises(operations: readonly unknown[]): void {
   const promises = operations.filter((one) => one instanceof Promise);
   if (promises.length === 0) return;
-  // Mark the promises as handled: they are never awaited, and a rejection would end the process.
+  // Mark promises that were passed by mistake as handled: they are never awaited, and an unhandled
+  // rejection would end the process.
   for (const promise of promises) promise.catch(() => undefined);
   const text = 'an operation of the transaction is a promise: write `await machine.op(command)`';
   throw new HoldfastError('invalid-argument', text);

@@ -112,8 +112,8 @@ function checked<T>(check: () => Checked<T>): T {
   try {
     result = check();
   } catch (cause) {
-    // A check that throws means that the schema is asynchronous or converts one way only, so no
-    // value can ever pass.
+    // A check throws only if the schema is asynchronous or converts one way only. No value can ever
+    // pass such a schema.
     throw unusableSchema(cause);
   }
   if (result.type === 'value') return result.value;

@@ -214,7 +214,10 @@ const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
   saveBackup: optionNames<SaveOptions>(saveBackup),
 };
 
-/** Kinds that stand for a group of calls. They are no method names, so error messages omit them. */
+/**
+ * The `KindOfCall` values that stand for a group of methods. Error messages omit them, since no
+ * method has such a name.
+ */
 const SHARED: ReadonlySet<KindOfCall> = new Set<KindOfCall>([
   'call',
   'read',
@@ -222,7 +225,7 @@ const SHARED: ReadonlySet<KindOfCall> = new Set<KindOfCall>([
   'write',
   'swap',
 ]);
-/** The options of all calls. */
+/** Every option name that any call accepts. */
 const ALL_OPTIONS: OptionNames = new Set([
   ...Object.values(KNOWN).flatMap((names) => [...names]),
   ...Object.keys(tree),

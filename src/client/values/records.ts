@@ -140,7 +140,7 @@ class ReadRecord implements RegistryRecord {
   readonly node: string;
   readonly time: number;
 
-  /** @param value the record's value, in memory that the user may keep */
+  /** @param value the record's value, as a copy that the user may keep */
   constructor(
     record: KeyRecord,
     value: Uint8Array,
@@ -211,8 +211,8 @@ export function viewToReadRecord(view: KeyView, now?: number): RegistryRecord | 
  */
 export function putViewToReadRecord({ record, lock }: KeyView): RegistryRecord {
   if (record === undefined) throw new HoldfastError('internal', 'a put left no record');
-  // A decoded value is a view into a message, and never begins at offset 0. A value at offset 0 is
-  // the copy that `put` made, and needs no second copy.
+  // Copy the value if it is a view into a received message, which never begins at offset 0. A value
+  // at offset 0 is the copy that `put` made of its argument, and needs no second copy.
   const { value } = record;
   const own = value.byteOffset === 0 ? value : new Uint8Array(value);
   return new ReadRecord(record, own, lock, record.time);

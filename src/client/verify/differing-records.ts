@@ -6,7 +6,9 @@ import type { ReplicaDifference, ReplicaRecord } from '../api/verify.ts';
 /** Returns a key's record on one replica; undefined if the replica lacks the key. */
 export type ReadRecord = (key: ByteString) => Promise<ReplicaRecord | undefined>;
 
-/** Differences beyond this number are listed without their records. */
+/**
+ * Maximum number of differing keys whose records are read. Further ones are listed without records.
+ */
 const MAX_READ = 100;
 
 export async function withRecords(

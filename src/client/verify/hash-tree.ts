@@ -41,7 +41,7 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 /** The backoff between queries to a tree that is being hashed. */
 const POLL_BACKOFF: Backoff = { firstMs: 1, maxMs: 100 };
 
-/** The key to read, as of which revision, and whether with its value. */
+/** A read of one key on one member: the key, the revision, and whether to include the value. */
 export interface AskedRecord {
   readonly key: ByteString;
   readonly revision: number;

@@ -30,15 +30,19 @@ export async function compareMachines(
   }
 }
 
-/** Each member's tree state with its state machine hash added, and how the machines differ. */
+/**
+ * The members' tree hashes with their state machine hashes added, and the entries in which the
+ * machines differ.
+ */
 export interface WithMachines {
   readonly readings: readonly Reading[];
   readonly machines?: MachineDifferences;
 }
 
 /**
- * Adds state machine hashes to the readings, from a comparison run by the first member that
- * responds. A member without a machine hash is reported as `behind`.
+ * Adds the hashes of user-defined state machines to the members' tree hashes (`readings`). The
+ * first member that responds runs the comparison. A member without a machine hash is reported as
+ * `behind`.
  */
 export async function withMachines(
   readings: readonly Reading[],

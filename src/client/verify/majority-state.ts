@@ -27,7 +27,8 @@ export type Reading = { readonly member: MemberStatus } & Compared;
 type Read = Extract<Reading, { readonly type: 'read' }>;
 
 /**
- * The result of a verification without its log index and revision. Differences are not listed yet.
+ * The result of a verification without its log index and revision. Its lists of differing keys are
+ * still empty.
  */
 export type Verdict = Omit<Verification, 'index' | 'revision'>;
 

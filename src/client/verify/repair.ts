@@ -71,8 +71,8 @@ export class ReplicaRepair implements ReplicaCare {
   async reinstall(id: string, options?: CallOptions): Promise<void> {
     const deadline = this.#deadline(options, DEFAULT_TIMEOUT_MS);
     const before = await this.#members.status(id, deadline);
-    // The roles that count as finished. After an interrupted reinstall, a member that starts as a
-    // learner may end as a voter.
+    // The reinstall is finished once the member has its former role again, or is a voter: after an
+    // interrupted reinstall, a member that starts as a learner may end as a voter.
     const roles = [roleIn(before, id), 'voter'];
     await this.#maintain(id, 'reinstall', deadline);
     for (;;) {
@@ -93,7 +93,10 @@ export class ReplicaRepair implements ReplicaCare {
     await this.#members.call(id, { type: 'maintain', action }, deadline);
   }
 
-  /** Accepts all options of `verify`: programs may pass the same object to it and to a repair. */
+  /**
+   * Returns the deadline of a repair call. Accepts all options of `verify`, since programs may pass
+   * the same object to both.
+   */
   #deadline(
     options: Pick<CallOptions, 'timeout' | 'signal'> | undefined,
     defaultMs = this.#settings.requestTimeoutMs,

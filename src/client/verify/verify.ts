@@ -74,8 +74,8 @@ export class Verify {
     } catch (error) {
       const isOver = error instanceof HoldfastError && error.code === 'timeout';
       if (!isOver || this.#leftMs() >= 1) throw error;
-      // Replace the error, whose message shows the last call's remaining time, not the total
-      // timeout.
+      // Replace the timeout error, whose message shows only the time that was left for the last
+      // call, not the total timeout.
       const late = `the replicas were not compared within ${this.#timeoutMs} ms`;
       throw new HoldfastError('timeout', `${late}: allow more time`, { cause: error });
     }
@@ -154,8 +154,8 @@ export class Verify {
   }
 
   /**
-   * Whether the session held the tree lock the whole time. If so, locking again returns the same
-   * log index.
+   * Whether the session has held the tree lock since `point` without interruption. If so, locking
+   * again returns the same log index.
    */
   async #holds(session: Session, point: Point): Promise<boolean> {
     try {
@@ -210,8 +210,8 @@ export class Verify {
       attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
       if (applied < point.index || reply.type === 'ongoing_update') return undefined;
       if (++attempts.unbuilt < MAX_UNBUILT) return undefined;
-      // A correct replica begins to hash when it applies the lock command. This replica rejected
-      // the command, so its state differs.
+      // A correct replica begins to hash when it applies the command that locks the trees. This
+      // replica has not, so it must have rejected the command, and its state differs.
       if (reply.type === 'ok') return { type: 'unlocked', note: 'its tree did not take the lock' };
       return { type: 'behind', note: 'it has no tree for this index: history was not kept' };
     } catch (error) {
@@ -240,7 +240,8 @@ export class Verify {
     { revision }: Point,
   ): Promise<VerifiedMember> {
     const { state, id, root, note } = member;
-    // Nothing to list if `note` is set: the keys are then equal, and something else differs.
+    // A diverged member with a `note` has the same keys as the reference, and differs in something
+    // else, so there are no keys to list.
     if (state !== 'diverged' || root === undefined || note !== '' || id === reference)
       return member;
     const { hashTree } = this.#host;

@@ -25,7 +25,10 @@ export interface WatchSubject {
   readonly start: ByteString;
   readonly end: ByteString | undefined;
   readonly filter: WatchFilter;
-  /** Whether `start` is the name of a lock queue entry; see the request `watch`. */
+  /**
+   * Whether `start` names a lock queue entry, which the watch follows under whichever key it is
+   * stored.
+   */
   readonly isPlace?: boolean;
 }
 

@@ -24,7 +24,7 @@ export interface WatchStreamOptions<Item> {
 interface Batch<Item> {
   readonly items: readonly Item[];
   at: number;
-  /** The revision before the first one in the message. */
+  /** The revision up to which all changes count as consumed while this batch still has items. */
   readonly after: number;
   readonly bytes: number;
   /**
@@ -81,8 +81,8 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   readonly #batches: Batch<Item>[] = [];
   #bufferedBytes = 0;
   /**
-   * The `after` of the batch whose item the consumer is processing: all changes up to that revision
-   * are consumed. Undefined while the consumer is processing no item.
+   * While the consumer processes an item: the revision up to which all changes were consumed before
+   * that item's batch. Otherwise undefined.
    */
   #processingAfter: number | undefined = undefined;
   readonly #waiters: Waiter<Item>[] = [];
@@ -113,7 +113,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     return { type: 'watch', id, ...this.#options.subject, from: this.#next };
   }
 
-  /** Reattaches the watch if no response arrives in time. */
+  /** Starts a timer that reattaches the watch if the node does not confirm it in time. */
   #expectStart(): void {
     this.#cancelStartTimer?.();
     this.#cancelStartTimer = this.#options.calls.environment.setTimer(START_TIMEOUT_MS, () => {
@@ -217,8 +217,9 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
 
   #received(payload: Uint8Array): void {
     if (this.#end !== undefined) return;
-    // The revision that counts as consumed while this batch is pending. Progress marks at the start
-    // of the message advance it, since they leave nothing to process.
+    // The revision just before the message's first event. It counts as consumed while the batch is
+    // pending. Progress marks at the start of the message advance it, since they leave nothing to
+    // process.
     let after: number | undefined;
     const items: Item[] = [];
     for (const revision of decodeEvents(payload)) {
@@ -288,7 +289,8 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     const waiters = this.#waiters.splice(0);
     if (error === undefined) for (const waiter of waiters) waiter.resolve(DONE);
     else for (const waiter of waiters) waiter.reject(error);
-    // The error is thrown once; after that the iteration is done.
+    // The waiting calls of `next` have received the error. Clear it, so that it is thrown only
+    // once.
     if (waiters.length > 0) this.#end = { error: undefined };
   }
 
