@@ -52,7 +52,7 @@ export async function* encodeBackup(
   hash.update(head);
   yield head;
   for await (const chunk of chunks) {
-    // An empty chunk is only a pause in long work; see `StateMachine.snapshot`.
+    // Skip empty chunks: `StateMachine.snapshot` yields them only to let the event loop run.
     if (chunk.length === 0) continue;
     const bytes = frame(Kind.chunk, chunk);
     hash.update(bytes);
@@ -106,9 +106,10 @@ function decodeMetadata(bytes: Uint8Array): BackupMetadata {
 }
 
 /**
- * Reads a backup from pieces of any size, and checks everything except the snapshot inside, whose
- * chunks it passes on. Throws a `HoldfastError`: `corrupt-data` with the position,
- * `wrong-version` for another version's format, or `invalid-argument` for a snapshot of etcd.
+ * Decodes a backup whose bytes arrive in parts of any size. It passes on the chunks of the snapshot
+ * inside unchecked, and checks everything else. Throws a `HoldfastError`: `corrupt-data` with the
+ * position, `wrong-version` for another version's format, or `invalid-argument` for a snapshot of
+ * etcd.
  */
 export class BackupDecoder {
   readonly #take: (chunk: Uint8Array) => void;

@@ -4,7 +4,7 @@ import { endOfJsonString, MalformedBytesError, messageOf } from '../base/index.t
 export interface JsonBounds {
   /** The deepest nesting of arrays and objects. */
   readonly maxDepth: number;
-  /** The most array elements and object members, at all depths together. */
+  /** Maximum number of array elements and object members, summed over all depths. */
   readonly maxValues: number;
   /** Returns whole numbers of 16 digits or more as strings, since a double would round them. */
   readonly keepsLongNumbers?: boolean;
@@ -24,8 +24,8 @@ const LONG_NUMBER = /^-?[1-9]\d{15,}$/;
 const MIN_LONG_NUMBER_BYTES = 16;
 const MAX_NUMBER_BYTES = 100;
 /**
- * The most members of one object. No valid request has as many, and large objects are slow to build
- * and traverse.
+ * Maximum number of members of one object. No valid request has as many, and large objects are slow
+ * to build and traverse.
  */
 const MAX_MEMBERS = 256;
 const IN_NUMBER: ReadonlySet<number> = new Set(Buffer.from('0123456789+-.eE'));
@@ -45,7 +45,10 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
   }
 }
 
-/** Throws if the JSON exceeds the bounds. Returns the offsets at which long numbers need quotes. */
+/**
+ * Throws if the JSON exceeds the bounds. Returns the start and end offsets of long numbers, which
+ * must be quoted so that `JSON.parse` does not round them.
+ */
 function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
   const quotes: number[] = [];
   /** The member count so far of each open array or object. */
@@ -71,7 +74,8 @@ function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBoun
       const end = endOfNumber(bytes, at);
       if (keepsLongNumbers === true && isLongNumber(bytes, at, end)) quotes.push(at, end);
       at = end - 1;
-      // Count numbers too, which bounds invalid JSON that has many numbers without commas.
+      // Values are counted by commas. Count numbers too, to bound invalid JSON that has many
+      // numbers without commas.
       values = Math.max(values, ++scalars);
     }
     if (values > maxValues) throw limitError(`with over ${maxValues} values`);

@@ -2,17 +2,25 @@ import type { Request, Response } from './requests.ts';
 
 /** One client's connection to one node, over a socket or in process. */
 export interface Channel {
-  /** Never waits and never throws. A request that cannot be sent gets an error response. */
+  /**
+   * Sends a request. Never waits or throws: a request that cannot be sent gets an error response.
+   */
   send(request: Request): void;
-  /** Stops watches and waiting requests. Pending writes may still be applied. */
+  /**
+   * Closes the channel, which stops watches and waiting requests. Pending writes may still be
+   * applied.
+   */
   close(): void;
 }
 
 /** The receiving end of a channel. */
 export interface ChannelEvents {
-  /** Each request gets exactly one final response, in any order. Watches get many before it. */
+  /**
+   * Called with each response. A request gets exactly one final response, not necessarily in
+   * request order. A watch gets many others before the final one.
+   */
   response(response: Response): void;
-  /** No more responses will come. The outcome of every pending request is unknown. */
+  /** Called when the channel has closed. The outcome of every pending request is unknown. */
   closed(reason: string): void;
 }
 

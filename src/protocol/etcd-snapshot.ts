@@ -1,6 +1,6 @@
 /** Recognises etcd's snapshot files. Holdfast reads them only to restore a cluster. */
 
-/** An etcd database has this number after the header of its first page. */
+/** The magic number of etcd's database file. It follows the header of the first page. */
 const MAGIC = Buffer.from('edda0ced', 'hex');
 export const ETCD_SIGNATURE_BYTES = 20;
 

@@ -4,9 +4,9 @@ import { requestPayload, writeRequestFields } from './request-codec.ts';
 import type { Request, Response } from './requests.ts';
 import { responsePayload, writeResponseFields } from './response-codec.ts';
 
-/** The kind of a frame whose head is a request. */
+/** The frame type that carries a client's request. */
 export const REQUEST_FRAME: number = FIRST_FREE_KIND;
-/** The kind of a frame whose head is a response. */
+/** The frame type that carries a node's response. */
 export const RESPONSE_FRAME: number = FIRST_FREE_KIND + 1;
 
 /**

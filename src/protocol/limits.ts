@@ -24,10 +24,12 @@ export function maxFrameBytesIn(version: number): number {
   return isFirstVersion(version) ? FIRST_MAX_FRAME_BYTES : MAX_FRAME_BYTES;
 }
 
-/** The most bytes that a request adds to a command or query. */
+/**
+ * Maximum number of bytes that a request's own fields add to the command or query that it carries.
+ */
 export const REQUEST_OVERHEAD_BYTES = 64;
 
-/** The longest request that carries no command or query. Valid ones are far shorter. */
+/** Maximum size of a request that carries no command or query. Valid ones are far shorter. */
 export const MAX_PLAIN_REQUEST_BYTES: number = MIB;
 
 export const MAX_NODE_ID_BYTES = 64;
@@ -35,7 +37,7 @@ export const MAX_ADDRESS_BYTES = 320;
 /** The longest name of a user in a login. The registry allows no longer ones. */
 export const MAX_LOGIN_NAME_CHARS = 255;
 /**
- * The longest `start` and `end` of a watch, and the longest lock name: the longest possible key
- * plus one byte.
+ * Maximum length of a watch's `start` and `end`, and of a lock name. It is one byte more than the
+ * longest possible key, since a watch on one key ends at that key plus a zero byte.
  */
 export const MAX_WATCH_BOUND_BYTES = 65_536;

@@ -7,21 +7,33 @@ export type SecretType = 'password' | 'token';
 
 /** A client's message in the challenge-response login; see `src/wire/password-proof.ts`. */
 export type LoginStep =
-  /** The response is a challenge. `name` is the user's name, or the id of the token. */
+  /**
+   * Starts a login. The node responds with a challenge. `name` is the user's name, or the id of the
+   * token.
+   */
   | {
       readonly type: 'begin';
       readonly method: SecretType;
       readonly name: string;
       readonly nonce: Uint8Array;
     }
-  /** The response is the node's own proof, or a new challenge if permissions have changed since. */
+  /**
+   * Sends the client's proof for the challenge. The node responds with its own proof, or with a new
+   * challenge if permissions have changed since.
+   */
   | { readonly type: 'prove'; readonly proof: Uint8Array }
-  /** Sent by a node that forwards the requests of a client with this login: see `ClientLogin`. */
+  /**
+   * Sent by a node to act with the permissions of the login with this id, on behalf of one of its
+   * clients: see `ClientLogin`.
+   */
   | { readonly type: 'actFor'; readonly login: number };
 
-/** The payload of the response to a step. */
+/** The payload of a node's response to a `LoginStep`. */
 export type LoginResponse =
-  /** `hash`: how to hash the password; undefined for a token. */
+  /**
+   * A challenge to the client. `hash` has the parameters for hashing the password; undefined for a
+   * token.
+   */
   | {
       readonly type: 'challenge';
       readonly nonce: Uint8Array;

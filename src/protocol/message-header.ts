@@ -5,7 +5,10 @@ import { CLIENT_PROTOCOL_VERSION, FIRST_CLIENT_PROTOCOL_VERSION } from '../wire/
 
 export const NO_PAYLOAD: Uint8Array = new Uint8Array(0);
 
-/** The first fields of a message. The id follows. */
+/**
+ * The first two fields of a request or response: protocol version and message type. The request id
+ * follows them.
+ */
 export interface MessageHeader {
   readonly version: number;
   readonly tag: number;
@@ -32,7 +35,10 @@ export function isFirstVersion(version: number): boolean {
   return version === FIRST_CLIENT_PROTOCOL_VERSION;
 }
 
-/** Whether a message of this version may have fields that only a later release knows. */
+/**
+ * Whether messages of this protocol version are extensible: they may have extra fields that only a
+ * later release knows.
+ */
 export function mayHoldMore(version: number): boolean {
   return !isFirstVersion(version);
 }

@@ -13,8 +13,8 @@ const KINDS: Readonly<Record<string, string>> = {
 };
 
 /**
- * To be passed to a parse: `schema.safeParse(value, plainRules)`. Messages in the schema take
- * precedence.
+ * Parse options that replace zod's default error messages: `schema.safeParse(value, plainRules)`.
+ * Messages in the schema take precedence.
  */
 export const plainRules: { readonly error: (issue: z.core.$ZodRawIssue) => string } = {
   error: plainRule,

@@ -1,4 +1,4 @@
-/** The part of a status that only replicas have. */
+/** Encodes the part of a node's status that only replicas (auto-joining nodes) have. */
 import { MalformedBytesError, oneLine, REPLICA_ROLES, REPLICA_STATES } from '../base/index.ts';
 import type { ByteReader, ByteWriter, ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 

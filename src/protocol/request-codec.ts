@@ -200,7 +200,7 @@ export function encodeRequest(
   return writer.raw(payload).finish();
 }
 
-/** The request was added by a later release; its sender gets an error response. */
+/** Thrown for a request type that a later release added. The sender gets an error response. */
 export class UnknownRequestError extends MalformedBytesError {
   readonly id: number;
 
@@ -211,7 +211,10 @@ export class UnknownRequestError extends MalformedBytesError {
   }
 }
 
-/** A request is longer than any valid one of its type; its sender gets an error response. */
+/**
+ * Thrown for a request that is longer than any valid one of its type. The sender gets an error
+ * response.
+ */
 export class OversizedRequestError extends MalformedBytesError {
   readonly id: number;
 
@@ -262,8 +265,8 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       const start = reader.byteString();
       const end = reader.boolean() ? reader.byteString() : undefined;
       const filter = readFilter(reader);
-      // Release 0.1.0 sends no such flag. It watches a lock queue entry as a single key, so infer
-      // the flag from the key's form.
+      // Release 0.1.0 does not send `isPlace`, the flag for a watch on a lock queue entry. It
+      // watches such an entry as a single key, so infer the flag from the key's form.
       const isPlace = mayHoldMore(version)
         ? reader.boolean()
         : end === `${start}\0` && hasQueueShape(start);

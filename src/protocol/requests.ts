@@ -16,7 +16,7 @@ export interface WatchFilter {
   readonly previous: boolean;
 }
 
-/** Every event, with the key as it was before. */
+/** The filter that passes every event, and includes each key's previous record. */
 export const UNFILTERED: WatchFilter = { types: 'all', causes: [], previous: true };
 
 /** A change of the cluster's members, or of its level. */
@@ -31,14 +31,20 @@ export type MemberChange =
   /** Raises the cluster to the highest level that all its members support. */
   | { readonly type: 'raiseLevel' };
 
-/** `id` is chosen by the client and unique on its connection. The response carries it too. */
+/**
+ * A client's request. The client chooses `id`, which is unique on its connection and is repeated in
+ * the response.
+ */
 export type Request =
   /** Proposes an encoded registry command (header included). */
   | {
       readonly type: 'propose';
       readonly id: number;
       readonly timeoutMs: number;
-      /** Mutable, since the node may replace it with an equal copy; see `ProposeOptions`. */
+      /**
+       * The encoded command. Once a large command is in the log, the node points this field at the
+       * log's bytes, so that this copy can be freed: see `ProposeOptions`.
+       */
       command: Uint8Array;
     }
   /** Runs an encoded registry query. */
@@ -49,7 +55,10 @@ export type Request =
       readonly consistency: Consistency;
       readonly query: Uint8Array;
     }
-  /** Runs an encoded lease query, which only the leader serves. */
+  /**
+   * Runs an encoded `LeaseQuery`, which renews sessions or reads their remaining TTLs. Only the
+   * leader serves it.
+   */
   | {
       readonly type: 'leaderQuery';
       readonly id: number;
@@ -58,9 +67,9 @@ export type Request =
     }
   /**
    * Watches keys. Events come as `watchEvents` with the same id until `watchEnded`, the final
-   * response. Any node serves a watch from the entries that it has applied. It may send
-   * `WATCH_WINDOW_BYTES` of payload, and after that as much as `watchCredit` grants. A watch
-   * without credit continues from the registry's history later.
+   * response. Any node serves a watch from the entries that it has applied. The node may send
+   * `WATCH_WINDOW_BYTES` of payload, and after that as much as `watchCredit` grants. A watch that
+   * runs out of credit pauses, and later catches up from the registry's history.
    */
   | {
       readonly type: 'watch';
@@ -89,7 +98,7 @@ export type Request =
   /**
    * Waits until an entry in a lock's queue is granted or gone. The response is `ok` with the
    * registry's result for the query `lockPlace`. Any node serves it, once it has applied the log
-   * entry that created the queue entry. Counts as a watch.
+   * entry that created the queue entry. It counts towards the client's limit on watches.
    */
   | ({ readonly type: 'awaitGrant'; readonly id: number } & LockPlaceRef)
   /**
@@ -98,8 +107,8 @@ export type Request =
    */
   | { readonly type: 'watchProgress'; readonly id: number; readonly revision: number }
   /**
-   * Stops a watch, which then ends with `watchEnded` and `stopped`, or stops waiting for a
-   * response. That request gets the error `aborted`, but may still take effect. There is no
+   * Cancels the earlier request with this id. A watch then ends with `watchEnded` and the code
+   * `stopped`. Any other request gets the error `aborted`, but may still take effect. There is no
    * response to `cancel` itself.
    */
   | { readonly type: 'cancel'; readonly id: number }
@@ -134,7 +143,7 @@ export type Request =
       readonly timeoutMs: number;
       readonly to: string;
     }
-  /** Maintenance of the node that receives the request. */
+  /** Quarantines or reinstalls the node that receives the request: see `MaintainAction`. */
   | {
       readonly type: 'maintain';
       readonly id: number;
@@ -160,14 +169,14 @@ export type Diagnostic =
    */
   | { readonly type: 'log' | 'metrics' | 'configuration' }
   /**
-   * These take `durationMs`, and return JSON.
+   * Measurements that last `durationMs`, and return JSON.
    * - `process`: memory, garbage collection, and delays of the event loop.
    * - `profile`: which functions take the processor time, as a `.cpuprofile`.
    */
   | { readonly type: 'process' | 'profile'; readonly durationMs: number }
   /**
-   * Compares the state machines of users in all replicas. Returns a `StateVerification` as JSON,
-   * with the values of entries that differ if `values` is true.
+   * Compares the user-defined state machines of all replicas. Returns a `StateVerification` as
+   * JSON, with the values of entries that differ if `values` is true.
    */
   | { readonly type: 'machines'; readonly timeoutMs: number; readonly values: boolean };
 
@@ -190,7 +199,7 @@ export interface BackupOrigin {
   readonly revision: number;
   /** Log index of the last entry in the backup, or a later one. */
   readonly index: number;
-  /** Cluster time in ms. */
+  /** The cluster time of the state in the backup, in ms. */
   readonly time: number;
 }
 
@@ -199,7 +208,8 @@ export interface MemberStatus {
   readonly address: string;
   readonly role: 'voter' | 'learner';
   /**
-   * Absent while the responding node is not connected to the member, or runs release 0.1.0 itself.
+   * The release that the member runs. Absent while the responding node is not connected to the
+   * member, or if the responding node runs release 0.1.0.
    */
   readonly release?: string;
   /** The highest cluster level that the member supports; absent when `release` is. */
@@ -221,34 +231,38 @@ export interface LevelReport {
 /** How much memory the replicated state takes, and how much it may take, as one node knows it. */
 export interface StateReport {
   readonly usedBytes: number;
-  /** From this size on, writes that grow the state are rejected with `state-full`. */
+  /** The size of the state from which writes that grow it are rejected with `state-full`. */
   readonly limitBytes: number;
   /** The member that has the least memory for the state. */
   readonly smallest: string;
 }
 
-/** A state machine beside the registry, as one node knows it. */
+/** The status of a user-defined state machine, as one node knows it. */
 export interface MachineReport {
   readonly name: string;
   /** The active version; 0 while the cluster does not use the machine. */
   readonly version: number;
-  /** The highest version that any connected member has. */
+  /** The highest version of the machine that any connected member has. */
   readonly newest: number;
   /** Why `newest` is not active; '' when it is. */
   readonly waitsFor: string;
-  /** The size of its state. */
+  /** The size of the machine's state, in bytes. */
   readonly bytes: number;
   readonly timers: number;
-  /** Effects that no handler has carried out yet. */
+  /** Number of effects that no handler has executed yet. */
   readonly effects: number;
-  /** This node leads, and has no handler for the pending effects. */
+  /** Whether this node is the leader, but has no handler for the pending effects. */
   readonly lacksHandler: boolean;
-  /** Timers and effects that failed permanently. This and the next two are absent before 0.4.0. */
+  /**
+   * Number of timers and effects that failed permanently. This and the next two fields are absent
+   * from releases before 0.4.0.
+   */
   readonly deadLetters?: number;
-  /** How long the oldest effect has waited. */
+  /** How long the oldest pending effect has waited, in ms. */
   readonly oldestEffectMs?: number;
   /**
-   * The log index at which the machine diverged on this node, which stopped serving it; 0: none.
+   * The log index at which the machine's results on this node diverged from the leader's, after
+   * which the node stopped serving the machine; 0 if they have not.
    */
   readonly divergedAt?: number;
 }
@@ -282,7 +296,10 @@ export interface StatusReport {
   readonly clusterId: string;
   readonly unhealthy: string;
   readonly members: readonly MemberStatus[];
-  /** Absent while the node takes no part in a cluster, and from nodes of release 0.1.0. */
+  /**
+   * The cluster's level and the node's release. Absent while the node takes no part in a cluster,
+   * and from nodes of release 0.1.0.
+   */
   readonly level?: LevelReport;
   /**
    * A warning that joining as a node is too easy: any certificate signed by the CA suffices, or no
@@ -299,39 +316,64 @@ export interface StatusReport {
    * none, when the client may not see them, and from releases that do not report them.
    */
   readonly nearLimits?: readonly string[];
-  /** Absent when nothing limits the state, and from releases that do not report it. */
+  /**
+   * The memory use and limit of the replicated state. Absent when nothing limits the state, and
+   * from releases that do not report it.
+   */
   readonly state?: StateReport;
   /** Describes a slow disk; absent while it is fast, and from releases that do not report it. */
   readonly slowDisk?: string;
-  /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
+  /**
+   * A warning that the node's event loop was blocked for 500 ms or longer. Present for a minute
+   * afterwards.
+   */
   readonly blockedLoop?: string;
   /**
    * A warning that the node's certificate or its CA expires soon, or has expired; absent otherwise,
    * and from releases that do not report it.
    */
   readonly certificate?: string;
-  /** See `NodeStatus`. Absent from releases that do not report it. */
+  /**
+   * Whether the node knows a leader, has applied what is committed, and is a voter unless it is to
+   * stay a learner. Absent from releases that do not report it.
+   */
   readonly ready?: boolean;
   /**
-   * See `NodeStatus`. Absent when no member is missing, and from releases that do not report it.
+   * Describes the members that do not respond to this leader, or reports that no member reaches
+   * this node. Absent when neither is the case, and from releases that do not report it.
    */
   readonly missing?: string;
-  /** See `NodeStatus`. Absent unless it is true. */
+  /** True if the node was removed from the cluster, and knows it; otherwise absent. */
   readonly removed?: true;
-  /** Absent when no member hosts a machine, and from releases that do not report it. */
+  /**
+   * The user-defined state machines. Absent when no member hosts one, and from releases that do not
+   * report them.
+   */
   readonly machines?: readonly MachineReport[];
-  /** Absent when no machine was dropped, and from releases that do not report it. */
+  /**
+   * The state machines that were dropped. Absent when there are none, and from releases that do not
+   * report them.
+   */
   readonly droppedMachines?: readonly DroppedMachineReport[];
-  /** The tokens of all commands and timers that `skipEntries` has skipped. Absent: none. */
+  /**
+   * The tokens that identify the commands and timers that were skipped with the option
+   * `skipEntries`. Absent if there are none.
+   */
   readonly skippedEntries?: readonly string[];
-  /** See `Membership`. Absent below level 3. */
+  /**
+   * The election timeout that all members use, in ms. Absent below cluster level 3, where each node
+   * has its own.
+   */
   readonly electionTimeoutMs?: number;
-  /** Only from a replica that was started with `discover`. */
+  /**
+   * The node's status as a replica (auto-joining node). Present only if it was started with
+   * `discover`.
+   */
   readonly replica?: ReplicaStatus;
 }
 
 export type Response =
-  /** `payload`: the encoded result of a registry command, a query or a lease query. */
+  /** Success. `payload` is the encoded result of a registry command, a query or a `leaderQuery`. */
   | { readonly type: 'ok'; readonly id: number; readonly payload: Uint8Array }
   | {
       readonly type: 'error';
@@ -341,7 +383,7 @@ export type Response =
       readonly outcome: 'not-applied' | 'unknown';
       /** Address of the leader, or ''. */
       readonly leader: string;
-      /** Absent if the error has none, and from releases before 0.4.0. */
+      /** The error's structured details. Absent if it has none, and from releases before 0.4.0. */
       readonly fields?: ErrorFields;
     }
   | { readonly type: 'status'; readonly id: number; readonly status: StatusReport }
@@ -370,13 +412,13 @@ export type Response =
   | LeaderNotice;
 
 /**
- * Sent without a request when the leader, the members or the level change. Also sent while a large
- * request arrives, as a keepalive that clients of every release understand.
+ * A message that a node sends unrequested when the leader, the members or the level change. It is
+ * also sent while a large request arrives, as a keepalive that clients of every release understand.
  */
 export interface LeaderNotice {
   readonly type: 'leader';
   readonly id: 0;
-  /** '' when no leader is known. */
+  /** The leader's address; '' when no leader is known. */
   readonly address: string;
   /** The cluster's level; absent at level 1, and from releases before 0.3.0. */
   readonly level?: number | undefined;

@@ -1,4 +1,6 @@
-/** Encodes responses in the same way as requests: version, tag, id, fields, payload last. */
+/**
+ * Encodes and decodes responses: version, tag, id, fields, and the payload last, as in requests.
+ */
 import type { Outcome } from '../base/index.ts';
 import {
   ByteReader,

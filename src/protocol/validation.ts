@@ -13,7 +13,7 @@ import {
 } from './limits.ts';
 import type { Request } from './requests.ts';
 
-/** A node's id in options, members and the command line. */
+/** The schema of a node id, wherever a user gives one: in options, member changes and commands. */
 export const nodeIdSchema: z.ZodType<string> = z
   .string()
   .max(MAX_NODE_ID_BYTES, `a node id has at most ${MAX_NODE_ID_BYTES} characters`)
@@ -44,7 +44,7 @@ export const serverNameSchema: z.ZodType<string> = z
 
 type Pem = string | Uint8Array | undefined;
 
-/** Why these PEM texts cannot be used for TLS; undefined when they can. */
+/** Returns why these PEM texts cannot be used for TLS; undefined if they can. */
 export function tlsFault(pems: {
   readonly ca?: Pem;
   readonly cert?: Pem;
@@ -117,8 +117,8 @@ const loginSchema = z.looseObject({
 });
 
 /**
- * Returns an error when a request breaks a rule. Frequent requests are skipped: the codec checks
- * their fields, and the registry their payload.
+ * Validates a request, and returns an error if it is invalid. Frequent request types are not
+ * validated here: the codec checks their fields, and the registry their payload.
  */
 export function checkRequest(request: Request): HoldfastError | undefined {
   switch (request.type) {
@@ -154,7 +154,10 @@ function rejection(result: z.ZodSafeParseResult<unknown>): HoldfastError | undef
   return new HoldfastError('invalid-argument', describeIssues(result.error));
 }
 
-/** An object with these options and no others. The error names a misspelt option. */
+/**
+ * Returns the schema of an object with these options and no others. Its error names a misspelt
+ * option.
+ */
 export function optionsSchema<Shape extends z.ZodRawShape>(
   shape: Shape,
 ): z.ZodObject<Shape, z.core.$strict> {
@@ -166,7 +169,7 @@ export function optionsSchema<Shape extends z.ZodRawShape>(
   });
 }
 
-/** All broken rules in one line, each with the path of its option. */
+/** Formats all validation issues as one line, each with the path of its option. */
 export function describeIssues(error: z.ZodError): string {
   return error.issues
     .map((issue) =>
