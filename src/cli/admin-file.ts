@@ -54,7 +54,7 @@ export async function restoreAdmin(node: HoldfastNode, admin: Admin): Promise<vo
       return;
     } catch (error) {
       if (!(error instanceof HoldfastError)) throw error;
-      // The node has stopped.
+      // Stop retrying: `closed` means that the node has stopped.
       if (error.code === 'closed') return;
       if (error.message !== reason)
         node.log('warn', `--admin-file has to wait: ${messageOf(error)}`);

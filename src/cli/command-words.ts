@@ -79,7 +79,7 @@ export function checkDashValue(program: Command, args: readonly string[]): void 
   const suspect =
     rest.find((word, i) => isUnknown(word, rest[i - 1] ?? '', options)) ??
     (isValue && isDashed(last) ? last : undefined);
-  // Commander reports an unknown option better, since it suggests the most similar one.
+  // Leave what may be a misspelt option to Commander, whose error suggests the most similar option.
   if (suspect === undefined || (!missing.required && suspect.startsWith('--'))) return;
   const name = path.map((one) => one.name()).join(' ');
   const usage = expected.map((one) => one.name().toUpperCase()).join(' ');

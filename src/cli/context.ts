@@ -77,8 +77,8 @@ interface GlobalFlags extends TlsFlags {
 }
 
 /**
- * Where to discover replicas; undefined to use the endpoints. Flags override variables. Of the two
- * variables HOLDFAST_ENDPOINTS wins, since the other one may be meant for `serve`.
+ * Returns where to discover replicas; undefined to use the endpoints. Flags override variables.
+ * HOLDFAST_ENDPOINTS overrides HOLDFAST_DISCOVER, which may have been set only for `serve`.
  */
 function discoverOf(command: Command, { discover }: GlobalFlags): Discover | undefined {
   const hasEndpoints = command.getOptionValueSourceWithGlobals('endpoints') === 'cli';
@@ -160,9 +160,11 @@ export interface ClientContext {
 }
 
 export interface ClientSetup {
-  /** Opens a session, so that retried writes are applied once; for long jobs. */
+  /**
+   * Whether to open a session, so that retried writes are applied only once. Meant for long jobs.
+   */
   readonly exactlyOnce?: boolean;
-  /** Tries the leader first, which alone knows the sessions' remaining TTLs. */
+  /** Whether to try the leader first, which alone knows the sessions' remaining TTLs. */
   readonly leader?: boolean;
 }
 
@@ -173,7 +175,8 @@ export async function withClient<T>(
   setup: ClientSetup = {},
 ): Promise<T> {
   const { options, target } = await loginTarget(command);
-  // Loading the client takes most of the start-up time, and help or usage errors do not need it.
+  // Imported lazily: loading the client takes most of the start-up time, and help or usage errors
+  // do not need it.
   const { connect } = await import('../client/index.ts');
   const { discover } = options;
   // Pass `discover` on, so that a long-running command can find new nodes when its nodes are gone.

@@ -18,7 +18,7 @@ export const EXIT = {
   incomplete: 4,
   /** The command to run under a lock exists, but is not executable. Shells use the same code. */
   notExecutable: 126,
-  /** There is no such command to run under a lock. */
+  /** The command to run under a lock was not found. */
   notFound: 127,
 } as const;
 
@@ -94,7 +94,7 @@ const ADVICE: Partial<Record<ErrorCode, string>> = {
 const EXPIRED = 'renew the certificate, or replace the authority, that has ended';
 
 function adviceFor({ code, fields }: HoldfastError): string | undefined {
-  // The message already says to log in.
+  // Add no advice for a client that has not logged in: the error's message already says to log in.
   if (fields?.reason === 'anonymous') return undefined;
   return fields?.reason === 'certificate-expired' ? EXPIRED : ADVICE[code];
 }

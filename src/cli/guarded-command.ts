@@ -66,8 +66,9 @@ export class CommandGuard {
   }
 
   /**
-   * Abandons the session locally, since the command was killed. It is left to expire on the
-   * cluster, because a release would skip the lock-delay.
+   * Abandons the session locally, since the command was killed. The session is left to expire on
+   * the cluster: releasing the lock would skip the lock-delay, the pause before the next holder
+   * gets it.
    */
   lose(): void {
     // `expire` is not part of the public `Session`, since users have no reason to call it.
@@ -91,7 +92,8 @@ export class CommandGuard {
       this.#renewedAt = askedAt;
       this.#report();
     } catch {
-      // The next renewal may succeed. Until then the guard keeps the previous deadline.
+      // Ignore a failed renewal, since the next may succeed. Until then the watchdog process keeps
+      // the previous deadline.
     }
   }
 

@@ -13,8 +13,8 @@ const CHECK_INTERVAL_MS = 50;
 let order: GuardOrder | undefined;
 
 /**
- * How long to keep searching for a command whose pid is unknown. A process that is just starting
- * shows the marker in its environment only after a moment.
+ * How long to keep searching for a command whose pid is unknown. The search is for a marker in the
+ * environment (`HOLDFAST_LOCK_MARKS`), which a starting process shows only after a short delay.
  */
 const STARTING_MS = 1_000;
 

@@ -55,7 +55,7 @@ function send(pid: number, signal: NodeJS.Signals): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // The process has ended already, or belongs to another user.
+    // Ignore the error: the process has ended already, or belongs to another user.
   }
 }
 

@@ -47,8 +47,8 @@ export async function loadMachines(file: string): Promise<MachinesFile> {
   for (const [key, definition] of Object.entries(machines)) {
     if (typeof definition?.guest !== 'function')
       throw wrong(`machines.${key} is no definition: ${FORM}`);
-    // The node would not recognize errors from another copy of the library, and states could
-    // diverge.
+    // Reject a machine that was defined with another copy of the library: the node would not
+    // recognize that copy's errors, and states could diverge.
     if (!(definition.guest() instanceof own.constructor)) {
       const remedy = "use `import` from 'holdfast', and leave that package out of a bundle";
       throw wrong(`machines.${key} was defined by another copy of Holdfast: ${remedy}`);

@@ -39,7 +39,7 @@ async function ask(question: string): Promise<string> {
   stderr.write(question);
   const input = new Promise<string>((resolve, reject) => {
     terminal.once('line', resolve);
-    // Ctrl-C and Ctrl-D.
+    // Treat Ctrl-C (`SIGINT`) and Ctrl-D (`close`) as an interruption.
     for (const end of ['SIGINT', 'close']) {
       terminal.once(end, () => reject(new ExitError(INTERRUPTED)));
     }

@@ -1,4 +1,4 @@
-/** The option `--at` of commands that show an earlier moment. */
+/** The option `--at` of commands that show the state at an earlier point in time. */
 import { HoldfastError } from '../base/index.ts';
 import { parseDuration } from '../client/values/arguments.ts';
 import type { Registry, Timeline } from '../client/index.ts';
@@ -11,7 +11,7 @@ export const AT = [
 ] as const;
 
 const TIME_OF_DAY = /^([01]?\d|2[0-3]):([0-5]\d)(?::([0-5]\d))?$/;
-/** Match times that are given to the minute, and below to the second. */
+/** Matches a time that is given to the minute. `SECOND` matches one given to the second. */
 const MINUTE = /(^|[T ])\d+:\d\dZ?$/;
 const SECOND = /:\d\d:\d\dZ?$/;
 const FULL_TIME = /^\d{4}-\d\d-\d\d[T ]\d\d:\d\d/;
@@ -72,7 +72,7 @@ export function dateText(date: Date, now: Date = new Date()): string {
   return `${date.getFullYear()}-${two(date.getMonth() + 1)}-${two(date.getDate())} ${time}`;
 }
 
-/** A past interval whose revision has not been compacted yet. */
+/** The past interval that `--at` names, with its revision, which has not been compacted yet. */
 export interface PointInTime extends TimeSpan {
   /** The latest revision at the end of the interval. */
   readonly revision: number;
@@ -104,8 +104,8 @@ export async function findPointInTime(
 }
 
 /**
- * Warns on stderr if the node started after `moment`, since it does not know the clients of
- * sessions that ended before its start.
+ * Warns on stderr if the responding node started after the time of `--at`, since a node does not
+ * know the clients of sessions that ended before its start.
  */
 export function noteUnknown(moment: PointInTime | undefined): void {
   if (moment === undefined || moment.revision > moment.timeline.knownAfter) return;

@@ -20,7 +20,7 @@ export function isReady({ status }: EndpointStatus): boolean | undefined {
   return status === undefined || status.replica?.waitsFor ? false : status.ready;
 }
 
-/** An unreachable spare does not count as a missing member. */
+/** Whether the row is an unreachable spare, which does not count as a missing member. */
 function isLostSpare({ status, listed }: StatusRow): boolean {
   return status === undefined && listed?.role === 'spare';
 }
@@ -84,7 +84,10 @@ export function missingIn(rows: readonly StatusRow[]): string[] {
   return [...reported, ...silent];
 }
 
-/** All nodes responded, and none has ever seen a committed entry: the first election is pending. */
+/**
+ * Whether the first election is pending: all nodes responded, and none has ever seen a committed
+ * entry.
+ */
 function isStarting(rows: readonly StatusRow[]): boolean {
   return rows.every(({ status }) => status?.leader === '' && status.commitIndex === 0);
 }

@@ -13,7 +13,10 @@ export interface StopRequest {
   readonly asked: Promise<string>;
   /** Aborted when `asked` resolves. */
   readonly signal: AbortSignal;
-  /** Resolves at a second signal. Unless this is called, that signal kills the process. */
+  /**
+   * Resolves when a second stop signal arrives. If this is never called, a second signal kills the
+   * process.
+   */
   askedAgain(): Promise<NodeJS.Signals>;
   /** Restores the default handling of signals. */
   end(): void;

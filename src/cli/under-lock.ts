@@ -110,15 +110,15 @@ export function runUnderLock(
     const stopListening = forwardSignals(held, guard, onTerminal, signalCommand);
     const finish = (): void => {
       stopListening();
-      // Processes that the command left running would continue without the lock.
+      // Kill the processes that the command left running, which would continue without the lock.
       signalCommand('SIGKILL');
     };
     const [program = '', ...rest] = ignoresHangUp()
       ? [...IGNORING, file, ...args]
       : [file, ...args];
     const env = lockEnvironment(held, mark);
-    // Send the marker to the guard before the spawn, so that it can find the command even if this
-    // process dies right afterwards.
+    // Send the marker that identifies the command's processes to the watchdog before the spawn, so
+    // that it can find them even if this process dies right afterwards.
     guard.protect(target);
     const child = spawn(program, rest, { stdio: 'inherit', detached: !onTerminal, env });
     target = { ...target, pid: child.pid };
@@ -176,7 +176,8 @@ function forwardSignals(
     signalCommand(signal);
   };
   const stop = (): void => {
-    // Not SIGTSTP, which has no effect on a process group without a terminal.
+    // Suspend the command with SIGSTOP: SIGTSTP has no effect on a process group without a
+    // terminal.
     signalCommand('SIGSTOP');
     process.kill(process.pid, 'SIGSTOP');
   };

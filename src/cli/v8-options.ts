@@ -1,7 +1,10 @@
 /** Sets options of V8 for a process that only runs a node. */
 import { setFlagsFromString } from 'node:v8';
 
-/** Later versions lack the option, and its successor gained nothing on Node.js 24. */
+/**
+ * The only major version of Node.js on which `tuneCompiler` acts. Later versions lack V8's
+ * `--interrupt-budget`, and its successor gained nothing on Node.js 24.
+ */
 const TUNED_NODE_VERSION = 20;
 
 /**

@@ -72,8 +72,8 @@ async function changeLocked(
   to: DurableKind,
   stillLocked: StillLocked,
 ): Promise<DurableKind> {
-  // An interrupted run may have left a partly deleted old store. Its new store was complete by
-  // then.
+  // Remove the partly deleted old store that an interrupted run may have left. That is safe, since
+  // a run deletes the old store only once the new one is complete.
   await rm(join(data, FORMER), { recursive: true, force: true });
   const kinds = storeKindsIn(data);
   const from = kinds.find((kind) => kind !== to);
@@ -117,7 +117,8 @@ async function copyStore(
   await rm(temporary, { recursive: true, force: true });
   try {
     await copyWhileOpen(old, await createStore(to, temporary), async () => {
-      // The file that identifies the kind of store is moved last.
+      // Move the file that identifies the kind of store last, so that a partly moved store is never
+      // taken for a complete one.
       const names = readdirSync(temporary).filter((name) => name !== STORE_NAMES[to]);
       stillLocked();
       for (const name of names) renameSync(join(temporary, name), join(data, name));

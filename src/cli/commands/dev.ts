@@ -100,7 +100,8 @@ async function runCluster(
       id,
       args: [...args, ...nodeFlags],
       print: (line) => {
-        // Until all nodes listen, failed connections between them are expected.
+        // Hide log lines about failed connections to peers until the cluster is ready: they are
+        // expected until all nodes listen.
         if (isReady || !isAboutClosedPeer(line)) screen.log({ id, number }, line);
       },
       gaveUp: (reason) => end(reason),

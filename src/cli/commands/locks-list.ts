@@ -12,7 +12,7 @@ import { printList, type ListLayout } from '../print-list.ts';
 import { clientJson, clientText } from '../session-text.ts';
 import { withUsers, type OfUser } from '../session-users.ts';
 
-/** Locks in each page of the list; the server may return fewer. */
+/** The number of locks requested for each page of the list. The node may return fewer. */
 const PAGE = 500;
 
 /** A lock, with the details of its sessions where they are available. */

@@ -20,7 +20,7 @@ import { interruptible } from '../under-lock.ts';
 
 /** Reads the JSON of an argument, or of stdin for `-`. */
 async function jsonArgument(what: string, argument: string): Promise<unknown> {
-  // The decoder drops a byte order mark.
+  // `TextDecoder` drops a byte order mark, which is not valid JSON.
   const text = argument === '-' ? new TextDecoder().decode(await readStdin()) : argument;
   try {
     return JSON.parse(text, (_, value: unknown) => {
@@ -35,7 +35,7 @@ async function jsonArgument(what: string, argument: string): Promise<unknown> {
 
 /**
  * Prints what a state machine returned. The simple format prints only `result`, for use in pipes,
- * or the text `none` if there is no result.
+ * or the argument `none` if there is no result.
  */
 function printReturned(
   format: Format,

@@ -97,11 +97,15 @@ function addList(machine: Command): void {
     });
 }
 
-/** Prints what will be lost, and asks for confirmation. */
+/**
+ * Prints the state, timers and effects that dropping the machine would delete, and asks for
+ * confirmation.
+ */
 async function agreesToLose(target: ConnectOptions, name: string): Promise<boolean> {
   const { machines = [] } = (await statusesOf(target))[0]!;
   const machine = machines.find((one) => one.name === name && one.version > 0);
-  // There is nothing to confirm: the cluster will reject the drop, and report why.
+  // The machine is not active, so skip the confirmation: the cluster will reject the drop, and
+  // report why.
   if (machine === undefined) return true;
   const { bytes, timers, effects } = machine;
   const held = [

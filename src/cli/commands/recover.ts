@@ -158,9 +158,9 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
 }
 
 /**
- * Replaces the data directory by a restore of its backup, and returns where the old directory was
- * moved. It is moved only when the new one is complete, so that a supervisor that restarts the node
- * finds a complete directory.
+ * Replaces the data directory by one restored from the survivor's backup, and returns where the old
+ * directory was moved. The old one is moved only once the new one is complete, so that a node
+ * restarted by a supervisor finds a complete directory.
  */
 async function replaceData(
   flags: RecoverFlags,

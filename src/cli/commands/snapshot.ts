@@ -59,8 +59,8 @@ ${examples(
         const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
           client.backup({ signal, consistency: flags.local === true ? 'local' : 'linearizable' }),
         );
-        // A result line on stdout would corrupt the backup. The progress on stderr has shown the
-        // size.
+        // Print no result line: on stdout it would corrupt the backup, and the progress line on
+        // stderr has already shown the size.
         if (toStdout) return;
         printResult(format, { file, bytes }, `${file}: ${bytes} bytes`);
       });

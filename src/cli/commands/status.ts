@@ -159,7 +159,10 @@ function machinesText(machines: readonly MachineReport[] = []): string | null {
     : used.map(({ name, version }) => `${name} ${version}`).join(', ');
 }
 
-/** Columns that the table omits for replicas, where they have up to 16 digits. JSON keeps them. */
+/**
+ * Columns that the table omits for a cluster of replicas, where their values have up to 16 digits.
+ * The JSON output keeps them.
+ */
 const WIDE: ReadonlySet<string> = new Set(['term', 'commit', 'snapshot', 'revision']);
 
 function statusTable(endpoints: readonly StatusRow[]): string {
@@ -265,7 +268,8 @@ ${examples('holdfast status --all -w table', 'holdfast status --wait 10m')}`,
           'no node of --endpoints knows a leader now: a majority has to run',
         );
       }
-      // Health checks of one node omit --all: a node is not unhealthy because another one is down.
+      // Fail for a missing member only with --all. A health check of one node omits that flag, and
+      // must not fail because another node is down.
       if (all) checkNoneMissing(missingIn(statuses));
     });
 }

@@ -1,4 +1,7 @@
-/** The command table: entries that edges tie to sessions, and the notices when those edges end. */
+/**
+ * The command table: manages table entries, their edges (links to sessions), and the notices that
+ * sessions get when an edge ends.
+ */
 import type { Command } from 'commander';
 import type { Connection, EdgeType, Registry, Table, TableDetails } from '../../client/index.ts';
 import { numberOption, type SessionFlag, sessionFlag, withClient } from '../context.ts';

@@ -113,7 +113,8 @@ async function quarantineAndRepair(
     if (format !== 'json') printLine(line);
   };
   const wrong = found.members.filter(({ state }) => state === 'diverged').map(({ id }) => id);
-  // Quarantine all diverged nodes first, so that none of them can lead and refill another.
+  // Quarantine all diverged nodes before any repair, so that none of them can become leader and
+  // send its wrong state to a reinstalled node.
   for (const id of wrong) {
     await client.quarantine(id);
     quarantined.push(id);
@@ -142,7 +143,8 @@ async function verifyWithProgress(
     });
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'timeout') throw error;
-    // The replicas' state is unknown, so exit with the same code as when a node was not compared.
+    // After a timeout it is unknown whether the states are equal, so exit with the same code as
+    // when a node could not be compared.
     throw new ExitError(EXIT.unknown, `${error.message}, for example with --wait 5m`, error.code);
   } finally {
     progress.clear();

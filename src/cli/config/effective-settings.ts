@@ -12,10 +12,12 @@ const REPLICA_DEFAULTS = { voters: 3, 'hand-over': '20s' } as const;
 
 export interface EffectiveSetting {
   readonly name: string;
-  /** Null for a setting that is not in use. */
+  /** The effective value; null for a setting that is not in use. */
   readonly value: Value | null;
   readonly source: Source;
-  /** The flag, the variable, or the line of the file; null for a default. */
+  /**
+   * Where the value was set: the flag, the variable, or the line of the file; null for a default.
+   */
   readonly place: string | null;
 }
 

@@ -8,8 +8,9 @@ import { takesPath } from '../paths.ts';
 import type { StoreKind } from '../store-choice.ts';
 
 /**
- * The value that each rule returns. The rules are in `schema.ts`, since they load zod. That file
- * compiles only with exactly these rules and types.
+ * The type of the parsed value for each validation rule that a flag can name. The rules themselves
+ * are in `schema.ts`, since they load zod. That file compiles only with exactly these rules and
+ * types.
  */
 export interface RuleValues {
   readonly text: string | undefined;
@@ -28,7 +29,10 @@ export interface RuleValues {
   readonly logLevel: LogLevel | undefined;
 }
 
-/** The name of a rule, or a list of the accepted words. */
+/**
+ * How a flag's value is validated: the name of a rule in `RuleValues`, or a list of the accepted
+ * words.
+ */
 type Rule = keyof RuleValues | readonly string[];
 
 type ValueOf<Of extends Rule> = Of extends keyof RuleValues
@@ -37,11 +41,11 @@ type ValueOf<Of extends Rule> = Of extends keyof RuleValues
 
 export interface Flag<Name extends string = string, Of extends Rule = Rule> {
   readonly rule: Of;
-  /** The value if no source has one. */
+  /** The value to use if no flag, environment variable or configuration file gives one. */
   readonly default?: NonNullable<ValueOf<Of>>;
-  /** As in the help: `--listen <host:port>`. */
+  /** The flag as the help shows it, such as `--listen <host:port>`. */
   readonly flag: `--${Name}` | `--${Name} <${string}>`;
-  /** A text that is too long for one line is a list of its parts. */
+  /** The flag's help text. A text that is too long for one source line is a list of its parts. */
   readonly help: string | readonly string[];
   /** Whether the value must never be printed. */
   readonly isSecret?: boolean;
@@ -248,7 +252,10 @@ export type FlagValues = {
     : ValueOf<Table[Name]['rule']>;
 };
 
-/** With this type, the compiler rejects a wrong flag name, a wrong default and an unknown field. */
+/**
+ * The table of all flags. Its type makes the compiler reject a wrong flag name, a wrong default and
+ * an unknown field.
+ */
 export const FLAGS: {
   readonly [Name in FlagName]: Flag<Name, Table[Name]['rule']> &
     Record<Exclude<keyof Table[Name], keyof Flag>, never>;

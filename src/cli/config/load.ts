@@ -103,7 +103,10 @@ function checkNeeded(given: Settings): void {
   throw usageError(`${given.get(stray)!.place}: ${stray} is for replicas: ${rule}`);
 }
 
-/** Mutually exclusive settings, with the reason. The source with the higher precedence wins. */
+/**
+ * Mutually exclusive settings, with the reason. If both are given in different sources, the source
+ * with the higher precedence wins.
+ */
 const EXCLUSIVE = [
   ['join', 'peers', '--peers names the founding nodes'],
   ['discover', 'id', 'replicas get their ids by themselves'],

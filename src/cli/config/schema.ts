@@ -132,7 +132,7 @@ export type ConfigValues = FlagValues & Optional<NodeSettings & RegistryLimits &
 
 function numberIn(range: NumberRange): z.ZodType {
   return text.transform((typed, context) => {
-    // `Number` reads white space as 0.
+    // Treat blank text as invalid: `Number` would read it as 0.
     const value = typed.trim() === '' ? Number.NaN : Number(typed);
     if (!range.includes(value)) {
       context.addIssue(`it must be ${range.text}, without a unit, not '${typed}'`);

@@ -16,7 +16,10 @@ import { readText } from '../text-file.ts';
 import { GROUPS, type ConfigValues } from './schema.ts';
 import type { Given } from './sources.ts';
 
-/** All options except the store and those that concern the process itself. */
+/**
+ * The options of `Holdfast.start` that come from the configuration. The caller adds the store and
+ * the options that concern the process itself.
+ */
 export type OptionsOfConfig = Omit<RegistryNodeOptions, 'store'> | Omit<ReplicaOptions, 'store'>;
 
 /** Builds the start options except for TLS, whose files `tlsOptions` reads. */

@@ -1,4 +1,7 @@
-/** Packs small files as `tar -czf` does. Names are short and plain, so `ustar` is enough. */
+/**
+ * Packs small files as `tar -czf` does. Names are short and plain, so the basic tar format `ustar`
+ * is enough.
+ */
 import { gzipSync } from 'node:zlib';
 
 export interface PackedFile {

@@ -10,7 +10,10 @@ import { errorLine } from '../exit.ts';
 
 const MAIN = fileURLToPath(new URL('../main.js', import.meta.url));
 const RESTART_DELAY_MS = 1000;
-/** A node that ends this soon after its start is not restarted, since it would fail again. */
+/**
+ * The minimum uptime for a restart. A node that exits sooner is not restarted, since it would fail
+ * again.
+ */
 const TOO_SOON_MS = 3000;
 
 export interface NodeProcessOptions {

@@ -42,7 +42,7 @@ const TWO_COLUMNS: Columns = { key: 0, value: 1 };
 export function formatOf(head: string, isAll: boolean, quotes: Quotes): InputFormat {
   const text = head.replaceAll(/\r\n?/g, '\n');
   const lines = text.split('\n');
-  // The last line may be incomplete.
+  // Drop the last line, since `head` may end in the middle of it.
   if (!isAll && lines.length > 1) lines.pop();
   const header = quotes === 'keep' ? undefined : headerIn(lines);
   if (header !== undefined) return header;
@@ -90,8 +90,9 @@ function tabbedLines(lines: readonly string[]): PlainLines {
 }
 
 /**
- * Finds the first value such as `"a, b"`, which may be a quoted spreadsheet cell or a JSON string.
- * It is reported only if some other value is not JSON, which makes a JSON string unlikely.
+ * Finds the first line with a value such as `"a, b"`, which may be a quoted spreadsheet cell or a
+ * JSON string. The line is reported only if some other value is not JSON, which makes a JSON string
+ * unlikely.
  */
 function findAmbiguousQuotes(lines: readonly string[]): Pick<PlainLines, 'ambiguousLine'> {
   const values = lines.map((line) => line.slice(line.indexOf(TAB) + 1).trimEnd());

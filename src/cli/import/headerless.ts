@@ -5,7 +5,9 @@ import { bad, type Numbered } from './record.ts';
 const ASSIGNMENT = /^(?!\s*(?:#|\/\/))[^\t,;=]+=/;
 /** A line of YAML. */
 const MAPPING = /^\s*(?:- )?[\p{L}\d_./-]+:\s/u;
-/** Common headings for the key column, and below for the value column. */
+/**
+ * Matches common headings of the key column. `VALUE_HEADING` does the same for the value column.
+ */
 const KEY_HEADING =
   /^(?:keys?|name|setting|variable|parameter|property|path|schlüssel|clé|clave)$/i;
 const VALUE_HEADING = /^(?:values?|val|content|wert|valeur|valor)$/i;

@@ -35,7 +35,10 @@ export function isJson(text: string): boolean {
   }
 }
 
-/** Splits the text into pieces without validating them. An unclosed array adds an empty piece. */
+/**
+ * Splits the text into its array elements and top-level objects, without validating them. An
+ * unclosed array adds an empty element, which then fails to parse.
+ */
 function piecesOf(text: string): Piece[] {
   const pieces: Piece[] = [];
   let line = 1;

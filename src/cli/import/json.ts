@@ -11,7 +11,7 @@ import {
 } from './foreign.ts';
 import { bad, recordOf, type Parsed } from './record.ts';
 
-/** Strings and numbers of a JSON text. */
+/** Matches the strings and numbers in a JSON text. */
 const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** A JavaScript number holds up to this many decimal digits without rounding. */
 const SAFE_DIGITS = 15;
@@ -46,8 +46,9 @@ export class JsonRecords {
   }
 
   /**
-   * Converts one object to a record. `exact` is the same object with its large numbers as marked
-   * strings, so it is used only for the value.
+   * Converts one object to a record. `exact` is the same object from `withExactNumbers`, in which
+   * numbers that `JSON.parse` would round are marked strings. Only the record's value is taken from
+   * it.
    */
   #recordOf(object: JsonObject, exact: JsonObject, restore: Restore): Parsed {
     const foreign = foreignRecord(object);
@@ -79,7 +80,10 @@ function isRounded(token: string): boolean {
   return isOutOfRange || token.length > SAFE_DIGITS;
 }
 
-/** Turns the marked strings of `withExactNumbers` in a JSON text back into numbers. */
+/**
+ * Turns the strings that `withExactNumbers` substituted for long numbers back into those numbers,
+ * in a JSON text.
+ */
 type Restore = (json: string) => string;
 
 const unchanged: Restore = (json) => json;

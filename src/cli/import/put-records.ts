@@ -12,7 +12,9 @@ export interface ImportTotals {
   failed: number;
   bad: number;
   firstError: unknown;
-  /** The cluster was unavailable for longer than `--wait` allows, so the import stops. */
+  /**
+   * Whether the import has stopped because the cluster was unavailable for longer than `--wait`.
+   */
   stopped: boolean;
 }
 
@@ -96,7 +98,7 @@ export async function putRecords(
       putOne(parsed.record);
     }
   } catch (error) {
-    // The input cannot be read any further.
+    // The input cannot be read any further. Count that as one bad record.
     totals.bad++;
     totals.firstError ??= error;
   }
@@ -105,7 +107,7 @@ export async function putRecords(
 }
 
 interface Slots {
-  /** Resolves once the caller has a slot. Only one caller may wait at a time. */
+  /** Resolves once one more concurrent put may start. Only one caller may wait at a time. */
   take(): Promise<void>;
   give(): void;
   allFree(): Promise<void>;

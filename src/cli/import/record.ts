@@ -62,7 +62,9 @@ function unpadded(base64: string): string {
   return base64.replace(/=+$/, '');
 }
 
-/** Returns undefined if the content is invalid for its encoding. */
+/**
+ * Decodes a record's key or value. Returns undefined if the content is invalid for its encoding.
+ */
 function contentOf(content: unknown, encoding: unknown): Uint8Array | string | undefined {
   if (isAbsent(encoding)) return typeof content === 'string' ? content : JSON.stringify(content);
   if (encoding !== 'base64' || typeof content !== 'string') return undefined;

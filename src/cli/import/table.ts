@@ -20,7 +20,10 @@ export interface TableFormat {
   readonly type: 'table';
   readonly delimiter: string;
   readonly columns: Columns;
-  /** The cells of the header line. Rows may have at most as many cells, or two without a header. */
+  /**
+   * The cells of the header line; undefined without one. A row may have at most as many cells as
+   * the header, or two if there is none.
+   */
   readonly header: readonly string[] | undefined;
   readonly preamble: Preamble;
   /** The number of leading lines to skip, including the header. */
