@@ -1,4 +1,6 @@
-/** The base of replicas and of nodes in a Worker: the program reaches both through a client. */
+/**
+ * The base class of replicas and of nodes in a Worker: the program reaches both through a client.
+ */
 import type { HoldfastError } from '../base/index.ts';
 import { connectWith } from '../client/connect.ts';
 import { systemClientEnvironment } from '../client/index.ts';

@@ -6,8 +6,8 @@ type Guard = (name: string, call: () => unknown) => unknown;
 type Method = (...parameters: unknown[]) => unknown;
 
 /**
- * Methods that must be synchronous. The node catches what they throw but awaits no promise, so a
- * rejected one needs a guard.
+ * Methods of a state machine that must be synchronous. The node catches what they throw, but does
+ * not await them, so a rejected promise from one must be handled here.
  */
 const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
   'applyBatch',
@@ -19,7 +19,7 @@ const SYNCHRONOUS: readonly (keyof StateMachine)[] = [
 ];
 /**
  * Leader-only methods whose exceptions are caught. That is safe, since they change no replicated
- * state. Uncaught, an exception would stop each new leader in turn.
+ * state. An uncaught exception would stop one leader after another.
  */
 const LEADER_METHODS: readonly (keyof LeaderSide)[] = [
   'opening',
@@ -29,7 +29,10 @@ const LEADER_METHODS: readonly (keyof LeaderSide)[] = [
   'due',
 ];
 
-/** Returns a guarded view of the machine for its node. */
+/**
+ * Wraps a user's state machine for its node, so that errors outside commands do not end the
+ * process.
+ */
 export function guardedMachine(machine: StateMachine): StateMachine {
   const view = guarded(machine, SYNCHRONOUS, (name, call) => unawaited(name, call()));
   const { leaderSide } = machine;

@@ -8,7 +8,7 @@ import type { RenewableTls } from '../transport/index.ts';
 import type { PageRegistries } from './page-registries.ts';
 import { checksOf } from './readiness.ts';
 
-/** A member that takes longer to send its status is shown as unreachable. */
+/** The timeout for a member's status. A member that takes longer is shown as unreachable. */
 const STATUS_TIMEOUT_MS = 1_000;
 
 export function registryView(
@@ -23,7 +23,7 @@ export function registryView(
     status: () => server.service.statusReport(),
     members: () => membersOf(server, parts),
     registry: parts.registry,
-    // A getter, since a reinstall replaces the service.
+    // Use a getter, since reinstalling the node replaces `server.service`.
     get logins() {
       return server.service.webLogins;
     },

@@ -5,7 +5,9 @@ import type { NamedMachine, RawMachine } from '../client/index.ts';
 import { clearTimeout, setTimeout, systemTimers, type TimerSource } from '../system/index.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
 
-/** One of the `machines` of a node: the same object for as long as the node exists. */
+/**
+ * A handle to one of a node's `machines`. It stays the same object for as long as the node exists.
+ */
 export interface LocalMachine {
   /** Returns the node's current instance of the hosted machine. A reinstall replaces it. */
   readonly guest: () => unknown;
@@ -21,7 +23,9 @@ export interface LocalMachine {
   /** Writes a warning about this machine into the node's log. */
   readonly warn: (text: string) => void;
   readonly timers: TimerSource;
-  /** Present if the node runs on another thread. `guest` and `isServed` are then unavailable. */
+  /**
+   * The node's thread, if it is not the current one. `guest` and `isServed` are then unavailable.
+   */
   readonly thread?: NodeThread | undefined;
 }
 
@@ -35,7 +39,10 @@ export interface EffectLimits {
 /** A node on another thread, as the handlers of effects see it. */
 export interface NodeThread {
   readonly leads: () => boolean;
-  /** Makes the node send the effects of a machine to the port. Resolves like `effects`. */
+  /**
+   * Makes the node send a machine's effects to `port`. The promise settles like that of the
+   * machine's `effects` call.
+   */
   readonly handleEffects: (
     machine: string,
     port: MessagePort,

@@ -24,7 +24,7 @@ export async function processReport(durationMs: number): Promise<object> {
     observedMs: durationMs,
     eventLoop: {
       busy: Math.round(utilization * 1000) / 1000,
-      // These include `resolutionMs`, the interval of the measuring timer.
+      // Each delay includes `resolutionMs`, the interval of the measuring timer.
       delayMs: {
         p50: ms(delays.percentile(50)),
         p99: ms(delays.percentile(99)),

@@ -85,8 +85,8 @@ export type RegistryNodeSetup = ServerOptions &
   };
 
 /**
- * What a process sets up before its node starts. A replica keeps these while its nodes start and
- * stop.
+ * The TLS state, logger and gateways that a process sets up before its node starts. A replica keeps
+ * them while its nodes start and stop.
  */
 export interface Listeners {
   readonly tls: RenewableTls | undefined;
@@ -95,7 +95,7 @@ export interface Listeners {
   readonly etcd: EtcdApiServer | undefined;
 }
 
-/** What a replica adds to its node. */
+/** The callbacks and metrics that a replica passes to each node that it starts. */
 interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
   readonly onLeadership: (term: number | undefined) => void;
   readonly metrics: () => readonly Metric[];
@@ -137,7 +137,7 @@ export async function startRegistryNode(given: RegistryNodeSetup): Promise<Serve
   return served;
 }
 
-/** Starts a node, and accepts its clients. The caller serves `view` over HTTP. */
+/** Starts a node, and accepts its clients. The caller serves the result's `view` over HTTP. */
 export async function serveRegistry(
   options: RegistryNodeSetup,
   settings: RegistrySettings,
@@ -145,7 +145,7 @@ export async function serveRegistry(
   ofReplica?: ReplicaHooks,
 ): Promise<ServedRegistry> {
   const leaderships = new Leaderships(options.id);
-  /** Undefined until the node takes part in its cluster. */
+  /** The running node; undefined until it takes part in its cluster. */
   let started: ServedRegistry | undefined;
   const { connections } = listener;
   const server = await startServer(options, {

@@ -36,7 +36,7 @@ import { checkNotAborted, resolvePort, startError } from '../server/lifecycle/st
 import { TcpTransport, type RenewableTls, type TcpTransportOptions } from '../transport/index.ts';
 
 export interface QueryOptions extends WaitOptions {
-  /** `linearizable` by default. */
+  /** How fresh the state that the query reads must be; `linearizable` by default. */
   readonly consistency?: Consistency;
 }
 
@@ -108,7 +108,7 @@ export async function startStateMachineNode(given: Options): Promise<StateMachin
   const around = { leaderships, tls, log, connections: listener.connections };
   let node: MachineNode;
   try {
-    // This may throw, since it reads the configuration of the user's machine.
+    // The constructor may throw, since it reads the configuration of the user's state machine.
     node = new MachineNode(options, resolved, listener.onHttp, around);
   } catch (error) {
     listener.close();
@@ -201,8 +201,8 @@ class MachineNode extends NodeControls implements StateMachineNode {
   }
 
   /**
-   * Runs a query on the state machine without a further barrier, and reports its duration to
-   * `#pace`.
+   * Runs a query on the state machine at once, without a read barrier. A slow query causes a
+   * warning.
    */
   async #serve(request: Uint8Array): Promise<Uint8Array> {
     const machine = this.stateMachine;

@@ -78,7 +78,7 @@ export interface RegistryServiceOptions {
   readonly audit?: AuditLog | undefined;
   /** Metrics of users' state machines; undefined if there are none. */
   readonly activity?: MachineActivity;
-  /** Knows the machines whose effects have no handler. */
+  /** The state machines that have pending effects but no handler for them. */
   readonly unhandled?: Pick<UnhandledEffects, 'has'>;
 }
 
@@ -107,15 +107,15 @@ export class RegistryService {
   readonly #ofMembers: MemberConnections;
   readonly #expiry: LoginExpiry;
   #leaderAddress: string;
-  /** The members at the last check, and the addresses of the voters among them. */
+  /** The members when clients were last updated. `#voters` holds the addresses of the voters. */
   #members: RaftNode['members'];
   #voters: readonly string[] = [];
   #quarantined: string | undefined = undefined;
-  /** The registry's level at the last check. */
+  /** The cluster level as of the last applied batch, kept to detect a change. */
   #level: number;
-  /** The registry's permissions at the last check. */
+  /** The permissions as of the last applied batch, kept to detect a change. */
   #rights: Rights | undefined = undefined;
-  /** A deferred dispatch of watch events and lock grants is pending. */
+  /** Whether a deferred dispatch of watch events and lock grants is pending. */
   #notifiesLater = false;
   #state: 'open' | 'stopping' | 'closed' = 'open';
 
@@ -437,7 +437,7 @@ export class RegistryService {
     };
   }
 
-  /** Describes a backup that is taken now. */
+  /** Returns the origin metadata to record in a backup that is taken now. */
   #backupOrigin(): BackupOrigin {
     const { node, registry, clusterName } = this.#options;
     const { clusterId } = node.status();

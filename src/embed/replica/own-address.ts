@@ -47,7 +47,8 @@ export async function openAtOwnAddress<T>(
     for (const address of listed) {
       if (where !== undefined && parseAddress(address).port !== where.port) continue;
       const fault = await tryListening(address);
-      // With `listen` the port is fixed, so let `open` report that it is in use.
+      // Skip an address at which this process cannot listen. But with the option `listen` the port
+      // is fixed, so let `open` report that it is in use.
       if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
       try {
         return await open({ listen: listen ?? address, advertise: address });

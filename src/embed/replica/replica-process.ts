@@ -85,7 +85,7 @@ export class ReplicaProcess {
     return this.#served;
   }
 
-  /** Rejects with `address-in-use` or `invalid-argument`. */
+  /** Listens on the replica's port. Rejects with `address-in-use` or `invalid-argument`. */
   async open(): Promise<void> {
     await this.#port.listen();
     this.#show(undefined);
@@ -162,7 +162,9 @@ export class ReplicaProcess {
     return reportOf(this.status(), { revision: 0, clusterName, certificate });
   }
 
-  /** Points HTTP at the node while there is one, and otherwise at the spare's view. */
+  /**
+   * Makes the HTTP gateway serve the running node, or without one, the replica's view as a spare.
+   */
   #show(served: ServedRegistry | undefined): void {
     this.#served = served;
     const { http: listener, tls } = this.#options.listeners;
@@ -198,7 +200,10 @@ export class ReplicaProcess {
     };
   }
 
-  /** See `Replica.leave`. A repeated call with 0 also aborts the final snapshot. */
+  /**
+   * Hands the replica's role over, for `handOverMs` at most, and then ends the replica. A repeated
+   * call with 0 also aborts the final snapshot.
+   */
   leave(handOverMs: number): void {
     if (this.#isLeaving && handOverMs === 0) this.#hurry.abort();
     this.#isLeaving = true;

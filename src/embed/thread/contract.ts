@@ -15,9 +15,9 @@ export const HELLO = 'holdfast:thread';
  */
 export interface Hello {
   readonly type: typeof HELLO;
-  /** Carries `NodeCalls` and `ProgramCalls`. */
+  /** The port for the asynchronous calls in both directions: `NodeCalls` and `ProgramCalls`. */
   readonly calls: MessagePort;
-  /** Carries `NodeReads`. */
+  /** The port for the program's synchronous calls: `NodeReads`. */
   readonly reads: MessagePort;
   /** Shared memory: the number of responses on `reads`. */
   readonly responses: Int32Array;
@@ -52,7 +52,7 @@ export type NodeMethods = Pick<
   | 'log'
 >;
 
-/** Served by the node's thread. */
+/** The asynchronous calls that the program makes to the node's thread. */
 export interface NodeCalls {
   start(): Promise<StartedNode>;
   abortStart(): void;
@@ -68,7 +68,7 @@ export interface NodeCalls {
   stop(handOverMs: number): Promise<void>;
 }
 
-/** Served by the node's thread. The program's thread calls these synchronously, and blocks. */
+/** The synchronous calls to the node's thread. The program's thread blocks until they return. */
 export interface NodeReads {
   status(): NodeStatus;
   metrics(): readonly Metric[];
@@ -79,7 +79,7 @@ export interface NodeReads {
   renewCertificates(tls: CertificateTexts): void;
 }
 
-/** Served by the program's thread. */
+/** The calls that the node's thread makes to the program's thread. */
 export interface ProgramCalls {
   /** Reports that the Worker has called `serveThread`. */
   serving(): void;

@@ -8,13 +8,13 @@ type Functions<T> = { readonly [Name in keyof T]: (...args: never[]) => unknown 
 
 /** An error as plain data, since a copy between threads loses its class and its fields. */
 export interface SentError extends HoldfastErrorOptions {
-  /** Undefined if the error is not a `HoldfastError`. */
+  /** The error's code; undefined if the error is not a `HoldfastError`. */
   readonly code: ErrorCode | undefined;
   readonly message: string;
 }
 
 interface Request {
-  /** 0 if no response is wanted. */
+  /** The id that matches the response to this request; 0 if no response is wanted. */
   readonly id: number;
   readonly name: string;
   readonly args: readonly unknown[];

@@ -56,7 +56,10 @@ class NodeHost implements NodeCalls {
   readonly #start: Start;
   readonly #program: PortCalls<ProgramCalls>;
   readonly #aborted = new AbortController();
-  /** Both are set by `start`. Until it resolves, the program calls only `abortStart`. */
+  /**
+   * The started node. `start` sets it and `#handlers`; until `start` resolves, the program calls
+   * only `abortStart`.
+   */
   #served!: ServedNode;
   #handlers!: HandlerWatch;
 

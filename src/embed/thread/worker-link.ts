@@ -22,7 +22,7 @@ type Change = 'setLogLevel' | 'renewCertificates';
 type Read = Exclude<keyof NodeReads, Change>;
 type Values = { [Name in Read]?: ReturnType<NodeReads[Name]> };
 
-/** Each Worker may be given to `Holdfast.start` only once. */
+/** The Workers that were already given to `Holdfast.start`. Each may be used only once. */
 const used = new WeakSet<Worker>();
 
 export class WorkerLink {

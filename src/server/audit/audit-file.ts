@@ -11,7 +11,7 @@ import { standardStream, type AuditSink } from './standard-streams.ts';
 
 type FileEnvironment = Pick<Environment, 'now' | 'defer' | 'log'>;
 
-/** Only the owner may read a new file. */
+/** The mode of a new audit file: only its owner may read it. */
 const MODE = 0o600;
 /** The most characters to buffer while the disk is slow. Further lines are dropped. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
@@ -23,7 +23,10 @@ const NOTHING = Buffer.alloc(0);
 /** An open file. Device and inode distinguish it from another file at the same path. */
 interface OpenFile {
   readonly handle: AuditSink;
-  /** Both are absent for a standard stream, which is never replaced. */
+  /**
+   * The file's device number. It and `inode` are absent for stdout and stderr, which are never
+   * replaced.
+   */
   readonly device?: number;
   readonly inode?: number;
 }

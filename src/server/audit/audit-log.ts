@@ -35,7 +35,7 @@ export class AuditLog implements LoginAudit {
   readonly #failures = new FailureRateLimit((omitted) => {
     this.#file.append(`{"time":"${this.#now()}","request":"login","omittedLines":${omitted}}`);
   });
-  /** Caches the last timestamp and its text, which many lines share. */
+  /** The last timestamp that was formatted. `#time` caches its text, which many lines share. */
   #at = NaN;
   #time = '';
 
@@ -91,7 +91,10 @@ export class AuditLog implements LoginAudit {
     if (this.#withinBudget(who)) this.#append(who, 'login', tried, `,"result":${textJson(result)}`);
   }
 
-  /** Writes how many lines were omitted. To be called before the file is closed. */
+  /**
+   * Logs how many lines about failed logins the rate limit has omitted. Call it before the file is
+   * closed.
+   */
   close(): void {
     this.#failures.endWindow();
   }
@@ -111,8 +114,8 @@ export class AuditLog implements LoginAudit {
     action: string | undefined,
     client: ConnectedClient,
   ): void {
-    // Do not split a batch that the registry rejects as a whole: it may be malformed, for example
-    // nested.
+    // Do not log the commands of a batch separately if the registry rejects the batch as a whole:
+    // it may be malformed, for example nested.
     const parts =
       useOfCommand(withoutLogin(bytes)) === 'refused' ? undefined : commandsInBatch(bytes);
     if (parts === undefined) {

@@ -76,7 +76,10 @@ function namedFields(command: RegistryCommand | RegistryQuery): string {
   return json;
 }
 
-/** The names that the executed branch changed, including nested transactions. */
+/**
+ * The names that a transaction changed in the branch that it executed, including nested
+ * transactions.
+ */
 function txnNames(
   txn: TxnCommand,
   result: TxnBranchResult | undefined,

@@ -1,11 +1,11 @@
 /**
- * Auth tokens ("passes") for clients that send a password once, and then a token with each call:
+ * Auth tokens for clients that send a password once, and then a token with each call:
  * `hp1.LOGIN.ENDS.SEALED`.
  *
- * A pass is stateless, and valid at all nodes until the password changes. It contains the key
- * derived from the password, encrypted with a cluster secret. Backups contain that secret but not
- * the key, so a pass cannot be forged from a backup. The holder of a pass can neither extend it nor
- * extract the key.
+ * An auth token is stateless, and valid at all nodes until the password changes. It contains the
+ * key derived from the password, encrypted with a cluster secret. Backups contain that secret but
+ * not the key, so a token cannot be forged from a backup. The holder of a token can neither extend
+ * it nor extract the key.
  */
 import { createCipheriv, createDecipheriv, createHmac, randomBytes } from 'node:crypto';
 

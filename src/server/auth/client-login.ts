@@ -18,7 +18,7 @@ type Begin = Extract<LoginStep, { type: 'begin' }>;
 
 /** The properties of a client that authentication depends on. */
 export interface LoginPeer {
-  /** Undefined for a client in this process. */
+  /** The client's network address; undefined for a client in this process. */
   readonly address: string | undefined;
   readonly certificateNames: readonly string[];
   /** Returns the client's description for the log. */
@@ -199,7 +199,8 @@ export class ClientLogin {
     if (isExpiredToken(this.#logins, begin)) return reject();
     this.#logins.catchUp((error) => {
       if (error !== undefined) reject(error);
-      // Catching up has applied a new user, password or token: send a new challenge for it.
+      // If catching up has applied a new user, password or token, send a new challenge for that
+      // login.
       else if (this.#find(begin)?.id !== login?.id) result(this.#begin(begin));
       else reject();
     });

@@ -25,9 +25,9 @@ export interface LoginsOptions {
   readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
   readonly registry: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>;
   readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
-  /** See `RegistryServiceOptions`. */
+  /** The option of the same name in `RegistryServiceOptions`, which explains it. */
   readonly peerRule?: PeerCertificates | undefined;
-  /** See `RegistryServiceOptions`. */
+  /** The option of the same name in `RegistryServiceOptions`, which explains it. */
   readonly previousLevel?: number | undefined;
   readonly audit?: LoginAudit | undefined;
 }
@@ -38,14 +38,19 @@ export interface LoginsOptions {
  */
 const BARRIER_MS = 2_000;
 
-/** Stands in for an expired login. No login has this id, so every permission check on it fails. */
+/**
+ * The login id that stands in for an expired login. No login has this id, so every permission check
+ * on it fails.
+ */
 const ENDED = Number.MAX_SAFE_INTEGER;
 
 export class Logins {
   readonly recovery: RightsRecovery;
   readonly #options: LoginsOptions;
   readonly #wrong = new PasswordThrottle();
-  /** The logins about which `byCertificate` has warned. */
+  /**
+   * The ids of the certificate logins that have caused a warning for matching by DNS name or URI.
+   */
   readonly #warned = new Set<number>();
   #hasCaughtUp = false;
 
@@ -116,7 +121,8 @@ export class Logins {
   }
 
   /**
-   * Whether the cluster's level may support users, but this node has not applied that entry yet.
+   * Whether the cluster may have been raised to a level that supports users, by a log entry that
+   * this node has not applied yet.
    */
   get awaitsUsers(): boolean {
     const { node, registry, previousLevel } = this.#options;
@@ -125,7 +131,7 @@ export class Logins {
     return Math.max(node.level ?? 0, previousLevel ?? 0) >= RIGHTS_LEVEL;
   }
 
-  /** Calls `done` once this node has applied everything that was committed before. */
+  /** Calls `done` once this node has applied everything that was committed before the call. */
   catchUp(
     done: (error: HoldfastError | undefined) => void,
     options: ReadOptions = { timeoutMs: BARRIER_MS },

@@ -2,7 +2,7 @@ import { createHmac, randomBytes } from 'node:crypto';
 
 const KEPT_MS = 10 * 60_000;
 
-/** A password that is being verified, or was correct. */
+/** The cache entry for a password that is being verified, or was found to be correct. */
 export interface Known<Found> {
   readonly found: Promise<Found>;
   /** The IP addresses that have sent this password. */

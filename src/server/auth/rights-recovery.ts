@@ -51,8 +51,8 @@ export class RightsRecovery {
   }
 
   /**
-   * Whether guests have all permissions, and no earlier run can have applied an entry revoking
-   * them.
+   * Whether guests have all permissions, and no earlier run of this node can have applied an entry
+   * that revokes them.
    */
   get isOpen(): boolean {
     const { isOpen } = this.#registry.rights;
@@ -65,8 +65,8 @@ export class RightsRecovery {
   }
 
   /**
-   * Whether the node has yet to learn from the cluster how much log its previous store may have
-   * held.
+   * Whether this node does not know yet how far it had applied the log before its restart: while it
+   * starts, and on an empty store until the cluster has filled it.
    */
   get isBlank(): boolean {
     return !this.isComplete && this.#node.replayTarget === Infinity;
@@ -83,7 +83,10 @@ export class RightsRecovery {
     this.#isComplete = true;
   }
 
-  /** Calls `done` once the property is true, or with the error that prevents it. */
+  /**
+   * Calls `done` once the getter named by `property` returns true, or with the error that prevents
+   * that.
+   */
   when(property: 'canAuthorize' | 'isComplete', done: Done): void {
     if (this[property]) return done(undefined);
     const proceed = (): void => (this[property] ? done(undefined) : this.#awaitLeader(done));

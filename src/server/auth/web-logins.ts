@@ -1,6 +1,6 @@
 /**
- * Authenticates requests to the HTTP and etcd gateways. Unlike native clients, which send a proof,
- * they carry the password or token itself.
+ * Authenticates requests to the HTTP and etcd gateways. They carry the password or token itself,
+ * unlike native clients, which only prove that they know it.
  */
 import { timingSafeEqual } from 'node:crypto';
 import type { Socket } from 'node:net';
@@ -58,7 +58,7 @@ interface Proven {
 
 /** A login's permissions, for callers that filter what they show. */
 export interface WebAccess {
-  /** Undefined for guests and nodes. */
+  /** The user's name; undefined for guests and nodes. */
   readonly user: string | undefined;
   readonly seesSessions: boolean;
   /** Sorted ranges of the keys that the login may read, and of the locks that it may see. */

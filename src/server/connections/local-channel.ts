@@ -74,7 +74,10 @@ export class LocalChannel implements Channel, ClientEnd {
   }
 }
 
-/** Delivers responses: at once, or after the `send` that caused them. */
+/**
+ * Delivers responses to an in-process client: at once, or if the client is inside its `send` call,
+ * after that call has returned.
+ */
 class LocalSink implements ResponseSink {
   readonly client: ConnectedClient;
   readonly #events: ChannelEvents;

@@ -9,7 +9,10 @@ import type { MemberRequest } from './socket-client.ts';
 
 type Members = Readonly<Record<string, { readonly address: string }>>;
 
-/** Whether the client presents a member's certificate, if certificates identify members. */
+/**
+ * Whether the client presents a member's certificate. Always false if certificates do not identify
+ * members.
+ */
 export function isMember(
   socket: Socket,
   rule: PeerCertificates | undefined,
@@ -50,8 +53,9 @@ function namesOf(
 }
 
 /**
- * The warning in `status` when any client certificate is also accepted from a node. If nodes need
- * no certificate, the warning appears only once access is closed.
+ * Returns the warning for `status` if a client could pose as a node: every certificate of the CA is
+ * accepted from nodes, or nodes need none. In the latter case the warning appears only once
+ * authentication is enabled.
  */
 export function openPortWarning(
   rule: PeerCertificates | undefined,

@@ -57,13 +57,16 @@ export interface SocketClientHooks {
 /** The delay before TCP keep-alive probes an idle connection. */
 const KEEP_ALIVE_DELAY_MS = 15_000;
 /**
- * Unread responses are reported to the connection tracker at once from this size on. Less output is
- * counted at the tracker's next periodic check.
+ * The size of unread responses from which they are reported to the connection tracker at once. Less
+ * output is counted at the tracker's next periodic check.
  */
 const BACKLOG_FROM_BYTES = 16 * 1024;
 /** While a request of at least this size arrives, the node sends the client heartbeats. */
 const LONG_REQUEST_BYTES = 128 * 1024;
-/** The pacing cost of copying one chunk of a long request, in ordinary requests. */
+/**
+ * The cost of copying one chunk of a long request, as a number of ordinary requests. It is charged
+ * to the budget of requests per event loop iteration.
+ */
 const CHUNK_COST = 8;
 /** The minimum interval between heartbeats. Clients consider a node dead after 2 s of silence. */
 const HEARTBEAT_INTERVAL_MS = 500;
@@ -104,13 +107,13 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   #received = 0;
   #flow: FrameFlow | undefined = undefined;
   /**
-   * The number of requests in the current socket read that are not yet charged to the pacing
-   * budget.
+   * The number of requests in the current socket read that are not yet charged to the budget of
+   * requests per event loop iteration.
    */
   #uncounted = 0;
   /**
-   * Whether reading is paused until a later event loop iteration, because the pacing budget is
-   * spent.
+   * Whether reading is paused until a later event loop iteration, because this iteration's budget
+   * of requests is spent.
    */
   #waitsForTurn = false;
   #closed = false;
@@ -300,15 +303,18 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   }
 
   /**
-   * Handles a diagnostic request, and charges its run time to the pacing budget. Any client may
-   * request metrics, which cost as much as hundreds of other requests.
+   * Handles a diagnostic request, and charges its run time to this event loop iteration's budget.
+   * Any client may request metrics, which cost as much as hundreds of other requests.
    */
   #diagnose(request: Request): void {
     this.connection.pace.measure(() => this.handler.handle(request));
     this.#pace(0);
   }
 
-  /** Counts a group of requests, and pauses reading once this iteration's budget is spent. */
+  /**
+   * Charges `cost` requests to this event loop iteration's budget, and pauses reading once the
+   * budget is spent.
+   */
   #pace(cost: number): void {
     const { pace } = this.connection;
     this.#uncounted = 0;
@@ -351,7 +357,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
   #drained(): void {
     if (this.#closed) return;
     this.#frames.flush();
-    // The socket's buffer is still full, so another `drain` event will follow.
+    // Wait for the next `drain` event if the socket's buffer is still full.
     if (this.#frames.queuedBytes >= this.#socket.writableHighWaterMark) return;
     this.connection.measure();
     const wasFull = this.#full;

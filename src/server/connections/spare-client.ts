@@ -20,8 +20,8 @@ import {
 import { voterAddresses } from '../monitoring/status-report.ts';
 
 /**
- * A client with more unread output is disconnected. A correct client never gets there, since it
- * follows the redirect to the leader.
+ * The most unread output before a client is disconnected. A correct client never reaches it, since
+ * it follows the redirect to the leader.
  */
 const MAX_UNREAD_BYTES = 4 * 1024 * 1024;
 

@@ -59,7 +59,8 @@ export class Maintenance {
     const { instance, environment } = this.#server;
     if (this.#reinstalling || instance === this.#emptied) return;
     if (!isToBeEmptied(instance.node.status())) {
-      // The interrupted membership change was never committed, so this node can serve again.
+      // No reinstall is pending. If one was interrupted, its membership change was never committed,
+      // so this node can serve again.
       if (this.#isInterrupted) this.#endQuarantine();
       return;
     }

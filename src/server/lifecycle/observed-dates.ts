@@ -1,13 +1,13 @@
 import type { ClockStep } from '../../registry/index.ts';
 
 /**
- * The offset from cluster time to date may grow by this many ms, through delays or clock drift,
- * before a new `ClockStep` is recorded.
+ * How many ms the offset from cluster time to wall-clock time may grow, through delays or clock
+ * drift, before a new offset (`ClockStep`) is recorded.
  */
 const TOLERANCE_MS = 50;
 /**
- * The most `ClockStep`s to keep. When the oldest is dropped, its cluster times are converted with
- * the next step's offset.
+ * The most clock offsets (`ClockStep`) to keep. When the oldest is dropped, its cluster times are
+ * converted with the next offset.
  */
 const MAX_STEPS = 64;
 
@@ -34,9 +34,9 @@ export class ObservedDates {
   }
 
   /**
-   * Returns the recorded steps, extended to `now`, the node's estimate of the current cluster time.
-   * `now` is not recorded: a leader's clock runs ahead of its last entry, and the next leader
-   * continues from that entry, so the same cluster times recur at later dates.
+   * Returns the recorded clock offsets, extended to `now`, the node's estimate of the current
+   * cluster time. `now` is not recorded: a leader's clock runs ahead of its last entry, and the
+   * next leader continues from that entry, so the same cluster times recur at later dates.
    */
   steps(now: number): readonly ClockStep[] {
     const steps = [...this.#steps];

@@ -41,7 +41,7 @@ export interface ServerHooks {
   readonly connections?: ConnectionTracker;
   /** Serves diagnostic requests; see `Diagnose`. */
   readonly diagnose?: Diagnose;
-  /** See `NodeOptions`. */
+  /** Passed on to the node as the option of the same name; see `NodeOptions`. */
   readonly onLeadership?: NodeOptions['onLeadership'];
   /** Called before a node is started. */
   readonly onStarting?: (node: RaftNode) => void;
@@ -77,9 +77,11 @@ export interface InstanceOptions {
   readonly environment: Environment;
   /** The initial members; empty to join an existing cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
-  /** See `NodeOptions`. */
+  /** Passed on to the node as the option of the same name; see `NodeOptions`. */
   readonly joins: NodeOptions['joins'];
-  /** See `RegistryServiceOptions`. */
+  /**
+   * The cluster level that the node had applied before a reinstall; undefined without a reinstall.
+   */
   readonly previousLevel: number | undefined;
   readonly maintain: Maintain;
   readonly fatal: (error: HoldfastError) => void;

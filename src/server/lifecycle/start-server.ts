@@ -75,7 +75,8 @@ export async function startServer(
     await audit?.close();
     throw error;
   }
-  // A replica logs its own reasons for not being ready.
+  // Explain a slow start only for a node with fixed peers: a replica logs its own reasons for not
+  // being ready.
   const startLog = hooks.replica ? undefined : new StartLog(resolved.id, log, options);
   const abort = (): void => void server.stop();
   addAbortListener(options.signal, abort);
@@ -184,7 +185,7 @@ class Server implements RunningServer {
       await stopInstance(this.#instance);
       await this.#reinstall();
     } catch (error) {
-      // `stop` has interrupted the start.
+      // Ignore the error if `stop` has interrupted the start.
       if (this.#stopping !== undefined) return;
       const why = startError(error, undefined);
       this.#environment.log('error', `it could not be re-installed: ${why.message}`);

@@ -3,7 +3,7 @@ import { MIB } from '../../base/index.ts';
 import { processMemory, type ProcessMemory } from '../../system/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 
-/** The program's memory without any state: on the heap, and in total. */
+/** The heap that the program uses without any state. `PROGRAM_BYTES` is its total memory. */
 const PROGRAM_HEAP_BYTES = 16 * MIB;
 const PROGRAM_BYTES = 96 * MIB;
 /**
@@ -11,7 +11,7 @@ const PROGRAM_BYTES = 96 * MIB;
  * restores a snapshot. The rest is for the garbage collector and for work in flight.
  */
 const STATE_SHARE = 0.45;
-/** The state's minimum share, however little memory there is. */
+/** The minimum share of memory for the replicated state, however little memory there is. */
 const MIN_SHARE = 0.1;
 /** The part of the heap for the streams, open requests and watches of all clients. */
 const CONNECTIONS_SHARE = 0.25;

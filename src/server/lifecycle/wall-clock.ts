@@ -4,17 +4,23 @@ import type { LogNoteKeeper } from '../../node/index.ts';
 import type { ClockStep, LeaderDates } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
-/** The leader writes its date to the log again once the recorded date is off by more than this. */
+/**
+ * The error of the recorded date, in ms, above which the leader writes its date to the log again.
+ */
 const OUTDATED_MS = 100;
 
-/** Implemented by `RegistryStateMachine`. A restore replaces `dates`. */
+/**
+ * The part of `RegistryStateMachine` that holds the leaders' dates. Restoring a snapshot replaces
+ * `dates`.
+ */
 interface DatedRegistry {
   readonly dates: LeaderDates;
 }
 
 /**
- * The registry stores the dates from its log, so all nodes show the same ones, even after a restart
- * or a restore. At the first two cluster levels the log has no dates, and `ObservedDates` is used.
+ * Converts cluster time to dates. The registry stores the dates that leaders write into the log, so
+ * all nodes show the same ones, even after a restart or a restore. At the first two cluster levels
+ * the log has no dates, and `ObservedDates` is used.
  */
 export class WallClock implements LogNoteKeeper {
   readonly #date: () => number;

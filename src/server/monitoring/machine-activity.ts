@@ -28,7 +28,8 @@ interface Logged {
 export class MachineActivity implements HostedObserver {
   readonly #environment: Pick<Environment, 'log' | 'now' | 'date'>;
   /**
-   * Only the leader logs failures: all nodes apply the same commands, and a restart replays them.
+   * Returns whether this node leads. Only the leader logs failures, since all nodes apply the same
+   * commands, and a restart replays them.
    */
   readonly #isLeader: () => boolean;
   readonly #commands: LabelledCounter;

@@ -4,15 +4,15 @@ import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
 import type { UserLimiter } from '../requests/user-limits.ts';
 
-/** The fraction of a limit from which usage is reported as near it. */
+/** The fraction of a limit from which usage is reported as near the limit. */
 const NEAR = 0.9;
-/** The maximum number of entries in the status, nearest first. */
+/** The most nearly reached limits that the status lists. The fullest come first. */
 const MAX_SHOWN = 10;
 const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches'] as const;
 
 interface NearLimit {
   readonly kind: (typeof KINDS)[number];
-  /** The prefix or the user. */
+  /** The key prefix of the quota, or the name of the user. */
   readonly name: string;
   readonly used: number;
   readonly limit: number;
@@ -61,7 +61,7 @@ function isQuota(kind: NearLimit['kind']): boolean {
   return kind === 'keys' || kind === 'bytes';
 }
 
-/** Formats the entries, truncated so that the status stays short. */
+/** Formats the nearly reached limits, and truncates the list so that the status stays short. */
 export function limitTexts(near: readonly NearLimit[]): readonly string[] {
   const texts = near.slice(0, MAX_SHOWN).map(limitText);
   const more = near.length - texts.length;

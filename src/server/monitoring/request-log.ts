@@ -65,8 +65,8 @@ export class RequestLog {
   }
 
   #wasSlow(open: OpenCall, response: Response, client: ConnectedClient): void {
-    // Neither counts as slow: `status` is served at once without being timed, and a diagnostic runs
-    // for as long as its sender requests.
+    // Never log these two as slow: `status` is served at once without being timed, and a diagnostic
+    // runs for as long as its sender requests.
     if (open.request.type === 'status' || open.request.type === 'examine') return;
     if (!this.#slow.take()) return;
     const what = `${describeRequest(open.request)} by ${describeClient(client)}`;

@@ -9,13 +9,13 @@ interface ReportExtras {
   /** Latest revision of the registry; 0 for a state machine of another kind. */
   readonly revision: number;
   readonly clusterName: string;
-  /** See `StatusReport`. */
+  /** A warning that the node's certificate or its CA expires soon, or has expired. */
   readonly certificate: string | undefined;
   /** The sizes of users' state machines. */
   readonly machines?: readonly MachineSize[];
   /** The current date, in ms since 1970. */
   readonly date?: number | undefined;
-  /** Knows the machines whose effects have no handler. */
+  /** The state machines that have pending effects but no handler for them. */
   readonly unhandled?: { has(machine: string): boolean } | undefined;
 }
 

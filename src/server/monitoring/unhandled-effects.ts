@@ -19,7 +19,7 @@ interface UnhandledEffectsOptions {
  */
 export class UnhandledEffects {
   readonly #options: UnhandledEffectsOptions;
-  /** The oldest effect of each machine without a handler. */
+  /** For each machine without an effect handler, its oldest pending effect at the last check. */
   #waiting: ReadonlyMap<string, string> = new Map();
   #stuck: ReadonlySet<string> = new Set();
   readonly #logged = new Set<string>();

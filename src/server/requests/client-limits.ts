@@ -6,13 +6,13 @@ import { overloaded } from './request-rules.ts';
 import { nothingHeld, type UserShare, type UserLimiter } from './user-limits.ts';
 
 /**
- * Once a client has this many open requests, further queries are copied out of the socket's receive
- * buffer, so that the buffer can be freed.
+ * The number of a client's open requests from which further queries are copied out of the socket's
+ * receive buffer, so that the buffer can be freed.
  */
 const COPY_FROM_REQUESTS = 1024;
 /**
- * Queries of this size or more are never copied: they fill a good part of the 64 KiB receive
- * buffer, so little memory would be saved.
+ * The size from which queries are never copied out of the 64 KiB receive buffer: they fill a good
+ * part of it, so little memory would be saved.
  */
 const COPY_BELOW_BYTES = 8 * 1024;
 /**
@@ -118,8 +118,8 @@ export class ClientLimiter {
     if (this.#connection === undefined) return;
     const { tally } = this.#connection;
     tally.heapBytes += count * REQUEST_HEAP_BYTES + (isWatch(open) ? bytes : 0);
-    // Queries count as backlog, since they pile up while their client does not read. Commands do
-    // not count: `maxPendingBytes` bounds them.
+    // Count queries toward the connection's backlog, since they pile up while their client does not
+    // read. Commands do not count: `maxPendingBytes` bounds them.
     if (open.type === 'call' && open.request.type === 'query') tally.backlogBytes += bytes;
   }
 

@@ -7,7 +7,7 @@ import { loginNamesOf } from '../auth/certificate-logins.ts';
 
 /** The client at the other end of a connection, as the log of the node names it. */
 export interface ConnectedClient {
-  /** Its IP address and port; undefined for a client in the process of this node. */
+  /** The client's IP address and port; undefined for a client in this node's process. */
   readonly address: string | undefined;
   /** For changes made through the live page: the browser's IP address. */
   readonly pageAt?: string;
@@ -19,11 +19,11 @@ export interface ConnectedClient {
   /** The software of a gateway client, for example `etcd client grpc-go/1.60.1`. */
   readonly software?: string;
   /**
-   * The names in its CA-verified certificate: `CN`, then DNS names and URIs. See `loginNamesOf`.
-   * Empty without a certificate.
+   * The names in the client's CA-verified certificate: `CN`, then DNS names and URIs. See
+   * `loginNamesOf`. Empty without a certificate.
    */
   readonly certificateNames: readonly string[];
-  /** The user that it has logged in as; see `ClientUsers`. */
+  /** The name of the user that the client has logged in as; see `ClientUsers`. */
   readonly user?: string | undefined;
   /** Whether one of the user's roles requires reads to be audited. */
   readonly auditsReads?: boolean;
@@ -54,7 +54,10 @@ export function clientOn(socket: Socket, program?: ClientProgram): ConnectedClie
   return { address, program, certificateNames: loginNamesOf(socket) };
 }
 
-/** For example `report.js on web-1 (pid 17, 10.0.0.7:51234, user ops, certificate web-1)`. */
+/**
+ * Describes a client for the log, for example `report.js on web-1 (pid 17, 10.0.0.7:51234, user
+ * ops, certificate web-1)`.
+ */
 export function describeClient(client: ConnectedClient): string {
   const { address, pageAt, program, user, certificateNames, software = 'a client' } = client;
   const [certificate] = certificateNames;

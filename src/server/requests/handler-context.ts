@@ -69,7 +69,7 @@ export interface HandlerContext {
    */
   readonly keepsAccessOpen?: boolean;
   readonly maintain: Maintain;
-  /** Undefined if the node offers no diagnostics. */
+  /** Serves diagnostic requests; undefined if the node offers none. */
   readonly diagnose: Diagnose | undefined;
   /** The reason for the quarantine; undefined if the node is not quarantined. */
   quarantined(): string | undefined;

@@ -5,8 +5,8 @@
 import type { FencingToken, LockPlaceRef, RegistryStateMachine } from '../../registry/index.ts';
 
 /**
- * One call of `respondToDecided` responds to at most this many clients, so that the caller can
- * check its time budget. One release may grant the lock to thousands.
+ * The most clients that one call of `respondToDecided` responds to, so that the caller can check
+ * its time budget. One release may grant the lock to thousands.
  */
 const RESPONSE_BATCH_SIZE = 256;
 

@@ -63,8 +63,9 @@ export class LongRequests {
   }
 
   /**
-   * Waits for a read barrier, checks `rejection` again, and calls `start` if it passes. A limit may
-   * have been raised in entries not yet applied here, or a long command may be half applied.
+   * Waits for a read barrier, and then calls `start` unless `rejection` returns an error. This
+   * avoids deciding on stale state: a limit may have been raised in entries not yet applied here,
+   * or a long command may be half applied.
    */
   #startLater(
     id: number,
@@ -167,7 +168,10 @@ export class LongRequests {
     };
   }
 
-  /** Ends a watch with its own final response. Returns false for all other requests. */
+  /**
+   * If the request is a watch, ends it with `watchEnded` and returns true. Returns false for all
+   * other requests.
+   */
   endWatch(open: OpenRequest): boolean {
     if (open.type !== 'watch' || open.watcher === undefined) return false;
     this.#context.hub.close(open.watcher);

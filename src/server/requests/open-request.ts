@@ -14,7 +14,7 @@ export interface OpenCall {
   readonly outcome: Outcome;
   readonly bytes: number;
   request: Request;
-  /** When the node accepted the request, in ticks of `CallTiming`. */
+  /** When the node accepted the request, in ticks of 1/100 ms; see `CallTiming`. */
   begunAt: number;
   /** The call's timing, saved for the slow request log when its response is held back. */
   stages: CallStages | undefined;

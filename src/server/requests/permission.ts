@@ -6,7 +6,10 @@ import { authorize, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../
 import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
-/** How long a `maintain` request waits for a read barrier before local state authorizes it. */
+/**
+ * How long a quarantine or reinstall request (`maintain`) waits for a read barrier. After that it
+ * is authorized from this node's local state.
+ */
 const CUT_OFF_MS = 500;
 
 /**

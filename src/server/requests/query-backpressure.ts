@@ -4,7 +4,7 @@ import type { ResponseSink } from './handler-context.ts';
 import type { LongQueries, LongQuery } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 
-/** After this many bytes of results, a client yields to other waiting clients. */
+/** The bytes of query results after which a client yields to other waiting clients. */
 const TURN_BYTES = 1024 * 1024;
 
 export interface HeldQuery {
@@ -38,7 +38,10 @@ export class HeldQueries {
     return this.#sink.writable && this.#sink.connection?.pace.takesResults !== false;
   }
 
-  /** Charges a result's size to the pacing budgets. Call it for every query. */
+  /**
+   * Charges a result's size to the budgets that limit the results per event loop iteration. Call it
+   * for every query.
+   */
   count(resultBytes: number): void {
     this.#resultBytes += resultBytes;
     this.#sink.connection?.pace.spendResult(resultBytes);
@@ -76,7 +79,10 @@ export class HeldQueries {
     this.#awaitTurn();
   }
 
-  /** Responds to held queries while the client is writable and the pacing budget lasts. */
+  /**
+   * Responds to held queries while the client is writable and this event loop iteration's budget
+   * lasts.
+   */
   release(): void {
     this.#releaseLong();
     if (this.#waitsForTurn) return;
@@ -98,8 +104,8 @@ export class HeldQueries {
   }
 
   /**
-   * Schedules `release` for a later event loop iteration. A full sink needs no scheduling: it
-   * triggers `release` once it has drained.
+   * Schedules `release` for a later event loop iteration. That is not needed while the client's
+   * output buffer is full: draining the buffer triggers `release`.
    */
   #awaitTurn(): void {
     const { connection, writable } = this.#sink;

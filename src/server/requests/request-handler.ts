@@ -86,7 +86,7 @@ export class RequestHandler implements RequestEnds {
     return this.#context.logins.effective(this.#login.id);
   }
 
-  /** No request or watch is open. */
+  /** Whether the client has no open request or watch. */
   get isIdle(): boolean {
     return this.#open.size === 0;
   }
@@ -131,7 +131,7 @@ export class RequestHandler implements RequestEnds {
    */
   #awaitedFor(request: Request): 'canAuthorize' | 'isComplete' | undefined {
     if (this.login === NODE || request.type === 'status') return undefined;
-    // A stale state may lack the client's login, or still have a login that was removed.
+    // Wait for full recovery: a stale state may lack the client's login, or have a removed one.
     if (request.type === 'login' || this.#login.rejection() !== undefined) return 'isComplete';
     return isAuthorizedLocally(request) ? 'canAuthorize' : undefined;
   }
@@ -206,7 +206,7 @@ export class RequestHandler implements RequestEnds {
     if (why !== undefined && rejectedInQuarantine(request)) {
       return new HoldfastError('quarantined', `${why}; use another node`);
     }
-    // Only remote clients are sent away: an in-process client has no other node to use.
+    // Reject only remote clients: an in-process client has no other node to use.
     const isRemote = this.#sink.client.address !== undefined;
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       return new HoldfastError('timeout', 'this node still applies its log; use another node');
@@ -307,8 +307,9 @@ export class RequestHandler implements RequestEnds {
   }
 
   /**
-   * Whether the node must catch up before it can attach the client's login. The embedding program
-   * of a node that is being reinstalled need not wait, so its sessions are renewed meanwhile.
+   * Whether the node must catch up before it can prefix a command with the client's login id. The
+   * embedding program of a node that is being reinstalled need not wait, so its sessions are
+   * renewed meanwhile.
    */
   get #isUncertain(): boolean {
     return this.#login.isUncertain && (this.login === GUEST || !this.#mayNameLogin);

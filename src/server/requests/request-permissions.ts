@@ -36,7 +36,8 @@ export function permissionsForRequest(request: Request, now: WatchedState): Requ
     case 'status':
     case 'login':
       return NOTHING;
-    // These only control earlier requests on the same connection, which were already authorized.
+    // These requests only control earlier ones on the same connection, which were already
+    // authorized.
     case 'cancel':
     case 'watchCredit':
     case 'watchProgress':
@@ -77,8 +78,9 @@ function permissionsForWatch(
 }
 
 /**
- * Returns the permissions to watch a lock queue entry that is stored under `key`. Entries once had
- * ordinary keys, which a client may have reused for data, so such a key must be readable too.
+ * Returns the permissions to watch a lock queue entry that is stored under `key`. At cluster level
+ * 1, entries had ordinary keys, which a client may have reused for data, so such a key must be
+ * readable too.
  */
 function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
   const place = placeInKey(name);

@@ -30,9 +30,14 @@ export class SessionClaims {
   readonly #context: Pick<HandlerContext, 'node' | 'registry'>;
   readonly #client: { readonly login: number };
   readonly #hasCertificate: boolean;
-  /** Sessions of the client that may belong to guests. Most clients never have one. */
+  /**
+   * The client's sessions that the guest may still own, and that are to be transferred to its user.
+   * Undefined while there are none, as for most clients.
+   */
   #unclaimed: Map<SessionId, Reason> | undefined = undefined;
-  /** When `#unclaimed` grows beyond this size, sessions that need no claim any more are pruned. */
+  /**
+   * The size of `#unclaimed` beyond which its ended and already transferred sessions are pruned.
+   */
   #pruneAtSize = 0;
   #isClaiming = false;
 
@@ -46,7 +51,10 @@ export class SessionClaims {
     this.#hasCertificate = certificateNames.length > 0;
   }
 
-  /** Inspects the result of each command, and records a newly opened session that needs a claim. */
+  /**
+   * Inspects the result of each command, and records a newly opened session that must be
+   * transferred from the guest to the client's user.
+   */
   proposed(result: Uint8Array): void {
     const session = openedIn(result);
     if (session === undefined || !this.#mayHaveUser) return;
@@ -65,7 +73,10 @@ export class SessionClaims {
     this.claim();
   }
 
-  /** Proposes the pending claims. To be called when the level or the permissions have changed. */
+  /**
+   * Proposes the pending transfers of sessions to the client's user. Call it when the cluster level
+   * or the permissions have changed.
+   */
   claim(): void {
     if (this.#unclaimed === undefined || this.#isClaiming) return;
     const { node, registry } = this.#context;
@@ -84,7 +95,7 @@ export class SessionClaims {
     } as const;
     node.propose(encodeCommand({ ...BARE_HEADER, login }, command), (result) => {
       this.#isClaiming = false;
-      // After a failure, the next renewal tries again.
+      // If the transfer failed, the next session renewal retries it.
       if (result.type === 'error') return;
       for (const [id] of sessions) this.#unclaimed?.delete(id);
       this.claim();

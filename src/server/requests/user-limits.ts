@@ -51,7 +51,7 @@ export class UserLimiter {
    * one.
    */
   readonly #rates = new Map<number, WriteRate>();
-  /** The number of authenticated users that have a share. */
+  /** The number of authenticated users whose usage is being tracked (`UserShare`). */
   #users = 0;
   readonly #all = { requests: 0, requestBytes: 0 };
 

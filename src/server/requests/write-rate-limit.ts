@@ -9,7 +9,10 @@ export class WriteRate {
   /** The number of writes allowed right now; negative after a large request. */
   #tokens: number;
   #at: number;
-  /** The next free retry time. Earlier times were already given to rejected writes. */
+  /**
+   * The earliest retry time that has not been given to a rejected write yet. It spreads retries
+   * out.
+   */
   #promisedAt = 0;
 
   constructor(perSecond: number, now: number) {

@@ -12,7 +12,7 @@ import {
 /** Whole revisions that are sent in one message. */
 export interface EventChunk {
   readonly revisions: readonly RevisionEvents[];
-  /** The last revision in it. */
+  /** The last revision in the chunk. */
   readonly through: number;
   /** Whether events include the previous records. */
   readonly withPrevious: boolean;
@@ -31,8 +31,8 @@ export interface EventChunk {
 const EVENT_OVERHEAD_BYTES = 64;
 
 /**
- * Splits revisions into pieces. A piece ends with the revision that brings it to `pieceBytes`, so a
- * revision is never split.
+ * Splits revisions into chunks. A chunk ends with the revision that brings it to the target size,
+ * so a revision is never split.
  */
 export function splitChunks(
   revisions: readonly RevisionEvents[],
@@ -52,7 +52,10 @@ export function splitChunks(
   return chunks;
 }
 
-/** @param bytes the sum of `revisionBytes` */
+/**
+ * Creates a chunk that is not encoded yet.
+ * @param bytes the sum of `revisionBytes` over the revisions
+ */
 export function chunkOf(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
@@ -64,8 +67,8 @@ export function chunkOf(
 }
 
 /**
- * Encodes the piece, which takes one call unless it has very many events. Returns false while there
- * is more to encode. A piece that exceeds `maxBytes` even without the previous records gets no
+ * Encodes the chunk, which takes one call unless it has very many events. Returns false while there
+ * is more to encode. A chunk that exceeds `maxBytes` even without the previous records gets no
  * payload. Only a single revision with very many changes can be that large, such as the end of a
  * session.
  */

@@ -16,7 +16,10 @@ import {
 } from '../../registry/index.ts';
 import type { Brand } from '../../base/index.ts';
 
-/** A set of bits; the bits for causes come last. */
+/**
+ * A bit set that selects events: puts, deletes, previous records, and then one bit for each cause
+ * of a change.
+ */
 export type EventFilter = Brand<number, 'EventFilter'>;
 
 const PUTS = 1;

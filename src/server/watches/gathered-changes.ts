@@ -3,7 +3,7 @@ import type { KeyEvent, RevisionEvents } from '../../registry/index.ts';
 import type { WatchSelection } from './event-filter.ts';
 import type { LiveWatches, WatchGroup } from './live-watches.ts';
 
-/** The events of the revision for one group of watches. */
+/** The events of one large revision for a group of watches with the same range and filter. */
 export interface GroupEvents {
   readonly group: WatchGroup;
   readonly selection: WatchSelection;

@@ -43,7 +43,7 @@ interface Gathering {
  * The most revisions with changes that one read from history returns. They are then split by size.
  */
 const REVISIONS_PER_SLICE = 512;
-/** The cache holds at most this many slices, and at most `maxKeptBytes`. */
+/** The most slices of history in the cache. `maxKeptBytes` limits their total size. */
 const MAX_KEPT_SLICES = 256;
 
 /**
@@ -90,7 +90,10 @@ export class HistoryReader {
     return scanned;
   }
 
-  /** Caches the already selected changes of one revision. */
+  /**
+   * Caches one revision's changes, already filtered for `selection`, as a slice of history. Returns
+   * their chunk.
+   */
   keepChanges(selection: WatchSelection, changes: RevisionEvents): EventChunk {
     const [chunk] = splitChunks([changes], wantsPrevious(selection.filter), this.#sliceBytes);
     const { revision } = changes;

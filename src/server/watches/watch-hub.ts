@@ -30,14 +30,15 @@ export interface WatchHubOptions {
   readonly sliceBytes: number;
   /** The longest payload of a message. */
   readonly maxPayloadBytes: number;
-  /** Watches without events receive a mark (progress notification) this often. */
+  /** The number of revisions between progress notifications (marks) to watches without events. */
   readonly markEveryRevisions: number;
 }
 
-/** Slices of history read in one event loop iteration. */
+/** The number of history slices to read in one event loop iteration. */
 const SLICES_PER_TURN = 4;
 /**
- * Cost of one history read, in bytes of the catch-up budget: the minimum, and per scanned change.
+ * The minimum bytes that one history read is charged against an event loop iteration's catch-up
+ * budget. `SCAN_COST_BYTES` is the charge for each scanned change.
  */
 const MIN_STEP_BYTES = 4096;
 const SCAN_COST_BYTES = 16;
@@ -45,7 +46,7 @@ const SCAN_COST_BYTES = 16;
 const ENCODING_COST_BYTES = 128 * 1024;
 /** Slices of history cached for watchers that are behind. */
 const KEPT_SLICES = 32;
-/** A group of watches with more events than this in a large revision reads them from history. */
+/** The most events of a large revision sent to a group at once. More are read from history. */
 const EVENTS_AT_ONCE = 1024;
 
 export class WatchHub {
@@ -61,7 +62,7 @@ export class WatchHub {
   #revision: number;
   /** The revision of the last mark that was sent to watches without events. */
   #marked: number;
-  /** The compaction revision when the mark `#marked` was sent. */
+  /** The compaction revision when the last progress notification (`#marked`) was sent. */
   #compactedAtMark: number;
   /** Watchers that asked for a mark and have not received it. */
   readonly #owedMarks = new Set<Watcher>();
@@ -203,7 +204,7 @@ export class WatchHub {
       if (whole) this.#dispatchBatch(applied, first, last);
       else this.#jumped(first, last);
     }
-    // Advance last, or a watch cancelled during the dispatch would resume past unsent events.
+    // Advance only after the dispatch, or a watch cancelled in it would resume past unsent events.
     this.#advanceTo(last);
   }
 
@@ -242,8 +243,8 @@ export class WatchHub {
   }
 
   /**
-   * Moves a group's watchers to history, to get a large revision in steps. Only watchers that were
-   * live before its first part was read need it, and `events` is complete only for those.
+   * Makes a group's watchers read a large revision from history, in steps. This covers only those
+   * that were live before its first part was read, since `events` is complete only for them.
    */
   #sendInSteps({ group, selection, revision, events }: GroupEvents): void {
     const owed = [...group.watchers].filter(({ next }) => next <= revision);
@@ -273,7 +274,7 @@ export class WatchHub {
     return why === undefined;
   }
 
-  /** Moves live watchers to history after a snapshot restore has skipped `first` to `last`. */
+  /** Makes live watchers read `first` to `last` from history: a snapshot restore skipped them. */
   #jumped(first: number, last: number): void {
     for (const group of this.#live.groups()) {
       for (const watcher of group.watchers) {
@@ -320,7 +321,7 @@ export class WatchHub {
     }
   }
 
-  /** Sends an encoded piece. Returns false if the watch ended during the call. */
+  /** Sends an encoded chunk. Returns false if the watch ended during the call. */
   #sendChunk(watcher: Watcher, chunk: EventChunk): boolean {
     const { payload } = chunk;
     if (payload === undefined) {
@@ -388,8 +389,8 @@ export class WatchHub {
   }
 
   /**
-   * A mark is due after a number of revisions. It is also due when half of the history after the
-   * last mark is gone, since history is limited by age and size as well.
+   * Whether a progress notification is due: every `markEveryRevisions`, and also when half of the
+   * history up to the last one has since been compacted, as age and size limit history too.
    */
   #markIsDue(first: number, last: number): boolean {
     const every = this.#options.markEveryRevisions;
@@ -453,9 +454,9 @@ export class WatchHub {
     this.#options.defer(() => this.#catchUp());
   }
 
-  /** Sends the next slice of history. Returns its cost, excluding the scan. */
+  /** Sends a watcher its next slice of history. Returns the cost in bytes, excluding the scan. */
   #step(watcher: Watcher): number {
-    // An in-process client grants credit inside `send`. This state keeps that from requeueing it.
+    // An in-process client grants credit during `send`; `stepping` keeps it from being requeued.
     watcher.state = 'stepping';
     const slice = this.#history.read(watcher, watcher.next);
     if (slice.type === 'compacted') {

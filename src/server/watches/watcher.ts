@@ -24,7 +24,7 @@ export interface Watcher extends WatchSelection {
   /** The permissions against which the watch was last authorized. */
   rights: Rights;
   state: 'live' | 'queued' | 'stepping' | 'blocked' | 'ended';
-  /** The first revision still to be sent. While the watcher is live, this may be stale. */
+  /** The first revision still to be sent. It may be stale while the watcher is `live`. */
   next: number;
   /** Flow control credit: the bytes that may still be sent. The last message may overdraw it. */
   credit: number;
