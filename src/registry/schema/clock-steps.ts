@@ -28,7 +28,8 @@ export function dateOf(steps: readonly ClockStep[], time: number): number {
 
 /** Returns the last cluster time whose date is at most `date`, in ms since 1970. */
 export function timeAt(steps: readonly ClockStep[], date: number): number {
-  // Cluster time stood still between the end of one step and the beginning of the next.
+  // Find the first step that begins after `date`. A date in the gap between two steps maps to the
+  // end of the earlier one, since cluster time stood still during the gap.
   const next = steps.findIndex((_, i) => i > 0 && date < dateOf(steps, steps[i - 1]!.until + 1));
   const last = steps.at(next === -1 ? -1 : next - 1);
   if (last === undefined) return date;

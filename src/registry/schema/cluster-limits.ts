@@ -117,7 +117,7 @@ interface LimitDeclaration {
    * replay an old log to a different state than the release that wrote it.
    */
   readonly initial: number;
-  /** The value that nodes propose from level 2 on, if it is not the initial one. */
+  /** The value that nodes propose by default from level 2 on, if that differs from `initial`. */
   readonly default?: number;
   /** The highest value that the formats can hold. */
   readonly max?: number;
@@ -129,7 +129,10 @@ function limit(declared: LimitDeclaration): ClusterLimit {
   return { default: declared.initial, range: POSITIVE_INTEGER, ...declared };
 }
 
-/** The decoder rejects deeper transactions, so that no input can overflow its stack. */
+/**
+ * The deepest nesting of transactions that the decoder accepts, so that no input overflows its
+ * stack.
+ */
 export const MAX_TXN_DEPTH = 32;
 
 const SECOND_MS = 1000;
@@ -137,8 +140,8 @@ const MINUTE_MS = 60 * SECOND_MS;
 const DAY_MS = 24 * 60 * MINUTE_MS;
 
 /**
- * The compiler requires exactly one entry for each member of `RegistryLimits`. The order is a
- * stored format: logs and snapshots name a limit by its index. Add at the end.
+ * The declaration of each limit in `RegistryLimits`; the compiler checks that none is missing. The
+ * order is a stored format: logs and snapshots name a limit by its index. Add at the end.
  */
 export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterLimit>> = {
   maxKeyBytes: limit({ level: 1, initial: KIB, default: 4 * KIB, max: MAX_KEY_BYTES }),
@@ -168,7 +171,7 @@ export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterL
   maxMachineTimers: limit({ level: 3, initial: 1_000_000 }),
 };
 
-/** The names in their stored order. */
+/** The names of the limits, in the order in which logs and snapshots store them. */
 export const LIMIT_NAMES = Object.keys(CLUSTER_LIMIT_TABLE) as readonly (keyof RegistryLimits)[];
 
 /** The limits that apply at the start of every log. */

@@ -12,7 +12,7 @@ export const LEASES_LEVEL = 3;
  * and the ids of ended leases are replicated.
  */
 export const LEASE_SPACE_LEVEL = 4;
-/** Stands for no session. */
+/** The lease id that stands for no session. */
 export const NO_LEASE: LeaseId = '0'.repeat(16) as LeaseId;
 
 /** The length of an encoded lease id. */
@@ -22,7 +22,10 @@ const HALF = 8;
 /** The lowest lease id that is too large to be a session id. */
 const BEYOND_SESSIONS = leaseWith(2 ** 53);
 const FIRST_NEGATIVE = '8';
-/** The first digit of derived lease ids: they begin at 2^61. */
+/**
+ * The first hex digit of a lease id that is derived from a session id, from level 4 on. Such ids
+ * begin at 2^61.
+ */
 const DERIVED = '2';
 
 /** A session's id in the form of a lease id. */

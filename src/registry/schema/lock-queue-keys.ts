@@ -1,6 +1,6 @@
 /**
- * The keys of lock queue entries (places). At level 1, `queueKey` makes them and they are stored
- * among client keys. From level 2 on, `placeKey` makes them and they are reserved.
+ * The keys of lock queue entries. At level 1, `queueKey` makes them and they are stored among
+ * client keys. From level 2 on, `placeKey` makes them and they are reserved.
  */
 import type { ByteString, SessionId } from './basics.ts';
 import { digits, isReserved, NUMBER_DIGITS } from './reserved-keys.ts';

@@ -33,7 +33,10 @@ export const QueryKind = {
   decode: 0x64,
 } as const;
 
-/** Whether a query only inspects a machine's contents. A diverged replica serves those too. */
+/**
+ * Whether a query only inspects a machine's contents. A replica serves such queries even if the
+ * machine has diverged there.
+ */
 export function isInspection([kind]: Uint8Array): boolean {
   return kind === QueryKind.state || kind === QueryKind.effects || kind === QueryKind.decode;
 }

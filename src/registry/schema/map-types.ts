@@ -11,7 +11,10 @@ export interface MapOptions {
 /** Names a map. With `created` above 0, only the map created at that revision is meant. */
 export interface MapRef {
   readonly map: ByteString;
-  /** If the map was dropped and created again since, the command is rejected. */
+  /**
+   * The revision that created the map; 0 for any. If the map was dropped and created again since,
+   * the command is rejected.
+   */
   readonly created: Revision;
 }
 

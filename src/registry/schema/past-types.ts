@@ -8,7 +8,7 @@ import type { KeyEvent, KeyRange, LockInfo, SessionInfo } from './types.ts';
 export const MAX_ASKED = 1000;
 
 /**
- * A query about history. It sees the state at the last moment at which `revision` was the latest.
+ * A query about history. It sees the state as it was just before the revision after `revision`.
  * `limit` is 0 for no limit, but the size of a response is always limited.
  */
 export type PastQuery =
@@ -83,7 +83,10 @@ export interface PastChange {
   readonly cause: KeyEvent['cause'];
   /** The key, which may be that of an entry of a map or table; or the lock's name. */
   readonly key: ByteString;
-  /** The session with the lock, or the owner of the key before its deletion; 0 for none. */
+  /**
+   * For a lock, the session that joined, got or left it. For a key, its owner after the put or
+   * before the delete; 0 for none.
+   */
   readonly session: SessionId;
   /** The fencing token, for a lock; otherwise 0. */
   readonly token: number;
@@ -138,7 +141,7 @@ export type PastResponse =
       /** The oldest revision that can be read, and the latest. */
       readonly oldest: RevisionTime;
       readonly newest: RevisionTime;
-      /** The latest revision at the time that was asked for. */
+      /** The revision that was the latest at the query's `time`. */
       readonly found: Revision;
     })
   | (LocalKnowledge & {

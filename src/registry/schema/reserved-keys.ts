@@ -35,7 +35,7 @@ import type { ConnectionId } from './table-types.ts';
 import type { ByteString, SessionId } from './basics.ts';
 
 export const NUMBER_DIGITS = 16;
-/** A reserved key begins with a zero byte and the letter of its kind. */
+/** The length of the prefix of every reserved key: a zero byte and the letter of its kind. */
 export const KIND_LENGTH = 2;
 const KEY_LENGTH_BYTES = 2;
 /** The longest key whose length fits in the two-byte `len` field of an edge's key. */
@@ -186,7 +186,7 @@ export function mapMarkKey(map: ByteString): ByteString {
   return `\0m${map}`;
 }
 
-/** The first key after the map's mark and entries. */
+/** The first key after the map's marker record and entries. */
 export function mapRangeEnd(map: ByteString): ByteString {
   return `\0m${map}\x01`;
 }

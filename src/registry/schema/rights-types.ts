@@ -38,7 +38,7 @@ export interface Role {
 export interface User {
   readonly id: number;
   readonly name: ByteString;
-  /** The ids of roles. */
+  /** The ids of the user's roles. */
   readonly roles: readonly number[];
   /** The most sessions that the user may have open; 0 if only the cluster's limit applies. */
   readonly maxSessions: number;
@@ -101,7 +101,7 @@ export interface RightsRecords {
   readonly at: Revision;
   /** The highest id that was ever given to a role, a user or a login. */
   readonly lastId: number;
-  /** The secret from which the salts of unknown users are derived. */
+  /** The secret from which fake password salts are derived for user names that do not exist. */
   readonly secret: Uint8Array;
   /** The ids of the roles that every client has. */
   readonly guest: readonly number[];
@@ -139,8 +139,8 @@ export type RightsCommand = { readonly at: Revision } & (
   | { readonly type: 'putLogin'; readonly login: Login }
   | { readonly type: 'dropLogin'; readonly id: number }
   /**
-   * Sets the roles that every client has. The salts of unknown users are derived from `secret`;
-   * only the first secret is stored.
+   * Sets the roles that every client has. Fake password salts for user names that do not exist are
+   * derived from `secret`; only the first secret is stored.
    */
   | { readonly type: 'setGuest'; readonly roles: readonly number[]; readonly secret: Uint8Array }
   /** Removes the quota if both of its limits are 0. */

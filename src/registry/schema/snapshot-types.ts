@@ -16,9 +16,9 @@ export interface SnapshotSummary {
 }
 
 export interface RegistrySeed {
-  /** Describes the seed, not the snapshot that it was made from. */
+  /** The counts of the new cluster's initial state, not of the snapshot that it was made from. */
   readonly summary: SnapshotSummary;
-  /** The seed as a snapshot. Each call starts from its beginning. */
+  /** Yields the initial state, encoded as a snapshot. Each call starts from the beginning. */
   chunks(): IterableIterator<Uint8Array>;
 }
 
@@ -42,7 +42,9 @@ export interface ImportedState {
   /** The roles, without the built-in role `root`. */
   readonly roles: readonly ImportedRole[];
   readonly users: readonly ImportedUser[];
-  /** Set if authentication is enabled: the secret for `setGuest`. Undefined leaves access open. */
+  /**
+   * To enable authentication, the value for `RightsRecords.secret`. Undefined leaves it disabled.
+   */
   readonly closedWith: Uint8Array | undefined;
 }
 
@@ -59,7 +61,7 @@ export type ImportedRole = Pick<Role, 'name' | 'grants'>;
 
 export interface ImportedUser {
   readonly name: ByteString;
-  /** The names of roles. */
+  /** The names of the user's roles. */
   readonly roles: readonly ByteString[];
   readonly logins: readonly LoginMethod[];
 }

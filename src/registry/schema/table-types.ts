@@ -1,4 +1,4 @@
-/** Tables. Each has its own keys, which edges connect with sessions. */
+/** Tables. Each has its own keys. An edge ties an entry of a table to a session. */
 import type { Brand } from '../../base/index.ts';
 import type { ByteString, KeyRecord, Revision, SessionId } from './basics.ts';
 

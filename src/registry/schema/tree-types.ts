@@ -24,7 +24,7 @@ export type TreePath = readonly ByteString[];
 /** The children of a node are divided into this many buckets, by the hash of their names. */
 export const TREE_BUCKETS = 1024;
 
-/** Commands that lock, update and release the trees of all replicas at the same log index. */
+/** Commands that lock, update and release the hash trees of all replicas at the same log index. */
 export type TreeCommand =
   /**
    * Locks every replica's tree, at the state of this command, for the acting session. If that
@@ -39,7 +39,8 @@ export type TreeCommand =
 /** The results of tree commands. A release returns `done`. */
 export type TreeResult =
   /**
-   * The revision and log index that the trees will show once every replica has rehashed its own.
+   * The revision and log index at which the trees are locked. Each replica's tree reflects that
+   * state once it has been rehashed.
    */
   | { readonly type: 'treeLocked'; readonly revision: Revision; readonly index: number }
   /**
@@ -62,16 +63,18 @@ export type TreeQuery =
    */
   | { readonly type: 'treeHash'; readonly path: TreePath }
   /**
-   * Level 0 (with `bucket` 0) returns the node's buckets that are not empty; their names are
-   * decimal numbers. Level 1 returns the prefixes or sub-prefixes in one bucket. An unknown node
-   * has no children. The tree must be locked.
+   * With `level` 0 (and `bucket` 0), returns the tree node's buckets that are not empty; their
+   * names are decimal numbers. With `level` 1, returns the prefixes or sub-prefixes in one bucket.
+   * An unknown node has no children. The tree must be locked.
    */
   | {
       readonly type: 'treeBucket';
       readonly path: TreePath;
       readonly level: number;
       readonly bucket: number;
-      /** Returns only children with names above this, at level 1; undefined: all. */
+      /**
+       * With `level` 1, only children whose names sort after this are returned; undefined for all.
+       */
       readonly after: ByteString | undefined;
     }
   /** Returns the keys in one bucket (segment) of a sub-prefix. The tree must be locked. */

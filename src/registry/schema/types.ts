@@ -34,7 +34,7 @@ export interface LockHolder {
 
 /**
  * How a lock is held: `exclusive` by one session; `shared` by any number of readers; `semaphore`, a
- * lock with a `limit`, by as many sessions as its permits allow. Exclusive and shared places stand
+ * lock with a `limit`, by as many sessions as its permits allow. Exclusive and shared requests wait
  * in one queue. While any session is in the queue of a semaphore, the name stays a semaphore of the
  * same limit.
  *
@@ -293,7 +293,7 @@ export interface RegistryError {
   readonly type: 'error';
   readonly code: RegistryErrorCode;
   readonly message: ByteString;
-  /** Absent below level 4, where the fields are derived from the message. */
+  /** Error details for programs. Absent below level 4, where they are derived from the message. */
   readonly fields?: ErrorFields;
 }
 
@@ -306,7 +306,7 @@ export type RegistryResult =
       readonly type: 'lock';
       readonly revision: Revision;
       readonly token: FencingToken;
-      /** False: the session waits in the queue. */
+      /** True if the session holds the lock, false if it waits in the queue. */
       readonly held: boolean;
     }
   | {
@@ -330,7 +330,10 @@ export interface TxnBranchResult {
 }
 
 export type TxnOpResult =
-  /** The key after a put or increment (but see `shortTxnResult`), before a delete, or as read. */
+  /**
+   * The key after a put or increment, before a delete, or as read. `shortTxnResult` omits the
+   * record of a put by lease id.
+   */
   | { readonly type: 'put' | 'delete' | 'get'; readonly view: KeyView }
   | { readonly type: 'deleteRange'; readonly deleted: number }
   /**
@@ -411,7 +414,7 @@ export interface LockInfo {
   readonly name: ByteString;
   /** The first 16 holders, in the order in which they got the lock. */
   readonly holders: readonly LockQueueEntry[];
-  /** The number of all holders. */
+  /** The total number of holders, including those not in `holders`. */
   readonly held: number;
   /** For a semaphore, the permits that are taken. */
   readonly permits: number;

@@ -24,7 +24,8 @@ const REMEDY = 'change that in etcd, and take another snapshot';
 export function importedState(data: ImportedState): { state: RegistryState; index: number } {
   const state = new RegistryState(limitsFor(data), data.revision);
   raiseLevel(state, NEWEST_LEVEL);
-  // Raised limits then count as an operator's changes, so nodes with default options keep them.
+  // With the defaults as configured limits, those that `limitsFor` raised count as an operator's
+  // changes. So nodes started with default options do not lower them again.
   state.configuredLimits = defaultLimits;
   const context: ExecutionContext = { state, session: NO_SESSION, node: '', index: 0 };
   const sessions = new Map<LeaseId | undefined, SessionId>();

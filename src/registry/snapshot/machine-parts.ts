@@ -45,7 +45,7 @@ export class MachinePartsReader {
   readonly #readers = new Map<ByteString, MachineReader>();
   readonly #carried = new Map<ByteString, Uint8Array[]>();
 
-  /** The parts of machines that `known` lacks are preserved as opaque bytes. */
+  /** `known` holds this program's machines. Other machines' parts are preserved as opaque bytes. */
   constructor(known: ReadonlyMap<ByteString, HostedMachine>) {
     for (const [name, hosted] of known) this.#readers.set(name, hosted.reader());
     this.machines = new HostedMachines(known, this.#carried);

@@ -77,8 +77,8 @@ export class SnapshotImage implements ReadSnapshot {
 }
 
 /**
- * Yields the chunks of a seed for `StateMachine.beginAt`, from a fully read snapshot. While the
- * seed's state is being built, it yields an empty chunk after each step.
+ * Yields the chunks of a seed (a new cluster's initial state) for `StateMachine.beginAt`, from a
+ * fully read snapshot. While the seed is being built, it yields an empty chunk after each step.
  */
 export function* beginningAt(index: number, reader: SnapshotReader): Generator<Uint8Array> {
   const state = reader.finish();
@@ -88,11 +88,12 @@ export function* beginningAt(index: number, reader: SnapshotReader): Generator<U
   yield* writeSnapshot(new SnapshotView(step.value));
 }
 
-/** Builds the seed's state from `state`, which it consumes. */
+/** Builds a new cluster's initial state from the snapshot's `state`, which it consumes. */
 function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<RegistryState> {
   const { store } = state;
   const sessions = [...store.sessions.values()].flatMap(({ id, lease }) => (lease ? [] : id));
-  // Expired keys and due timers are left to the new cluster, which has the machines' code.
+  // Expired keys and due timers are not processed here. The new cluster does that, since firing a
+  // timer needs the machine's code.
   store.index = index;
   const context = { state, session: NO_SESSION, node: '', index };
   const progress = expireSessions(context, { type: 'expireSessions', sessions });
@@ -128,8 +129,9 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
 }
 
 /**
- * Creates the seed's empty state at the raised revision. From level 2 on it starts one revision
- * lower, because every seed ends with a revision that writes the level's record.
+ * Creates the empty state of a seed whose final revision will be `revision`. From level 2 on it
+ * starts one revision lower, because every seed ends with a revision that writes the level's
+ * record.
  */
 function raisedState(
   { limits, configuredLimits, level, dates, store, machines, rights }: RegistryState,

@@ -10,11 +10,11 @@
  * the state came about, so equal states have equal bytes.
  */
 export const SnapshotVersion = {
-  /** Written while the cluster is at the first level. */
+  /** The format version that is written while the cluster is at level 1. */
   withoutLevel: 5,
-  /** Written at the second level. */
+  /** The format version that is written at level 2. */
   withLevel: 6,
-  /** Written at the third level. */
+  /** The format version that is written at level 3. */
   withMachines: 7,
   /** Written from the fourth level on; the newest version that this release reads. */
   withMemoryLimit: 8,
@@ -25,7 +25,7 @@ export const BLOCK_MARK = 0x5246_4c48;
 export const BLOCK_HEADER_BYTES = 12;
 /** A block ends once its payload reaches this size. Puts wait while a block is encoded. */
 export const BLOCK_BYTES: number = 64 * 1024;
-/** The longest chunk. */
+/** The maximum size of the chunks in which a snapshot is streamed. */
 export const CHUNK_BYTES: number = 256 * 1024;
 
 /** These numbers are in snapshots on disk: add new ones, never change one. */
@@ -55,7 +55,7 @@ export const ItemTag = {
   delete: 7,
   /** Number of blocks before this one, and the CRC-32 over their CRCs. */
   end: 8,
-  /** The name of a machine, and a piece of its state. */
+  /** The name of a machine, and a chunk of its state. */
   machine: 9,
   /** From version 8 on: a session, its lease id, and the revision that removed its last key. */
   endedLease: 10,

@@ -39,7 +39,10 @@ class DamagedBlockError extends MalformedBytesError {}
 
 /** The longest block. A greater length means that the snapshot is damaged. */
 const MAX_BLOCK_BYTES = 2 ** 30;
-/** Items come in the order of their tags, except for these, which were added later. */
+/**
+ * The positions of item types that were added to the format later. All other items must come in the
+ * order of their tag numbers.
+ */
 const RANKS = new Map<number, number>([
   [ItemTag.compaction, ItemTag.session - 0.5],
   [ItemTag.endedLease, ItemTag.key - 0.5],
@@ -67,7 +70,9 @@ export class SnapshotReader {
   #ended = false;
   readonly #machines: MachinePartsReader;
 
-  /** `machines` receive their states from the snapshot. Other states are kept as opaque bytes. */
+  /**
+   * `machines` receive their states from the snapshot. Other machines' states are kept as bytes.
+   */
   constructor(machines: ReadonlyMap<ByteString, HostedMachine> = new Map()) {
     this.#machines = new MachinePartsReader(machines);
   }
@@ -337,8 +342,8 @@ function detachedRecord(state: RegistryState, record: KeyRecord): KeyRecord {
 }
 
 /**
- * Calls `take` with every piece of the source. If either fails, rejects at once and closes the
- * source.
+ * Calls `take` with every item of `source`. If the source fails or `take` throws, rejects at once
+ * and closes the source.
  */
 export function drain<T>(source: AsyncIterable<T>, take: (piece: T) => void): Promise<void> {
   const iterator = source[Symbol.asyncIterator]();

@@ -38,7 +38,7 @@ import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 import type { RightsRecords } from '../schema/rights-types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** The header and a payload of `BLOCK_BYTES`. */
+/** The size of a full block: its header and a payload of `BLOCK_BYTES`. */
 const FULL_BYTES = BLOCK_HEADER_BYTES + BLOCK_BYTES;
 const EMPTY_HEADER = new Uint8Array(BLOCK_HEADER_BYTES);
 /** The empty chunk that is yielded after a step of work that produced no output. */
@@ -73,7 +73,7 @@ export class SnapshotView {
   readonly placesMovedAt: number;
   readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
-  /** Empty below `MACHINES_LEVEL`. */
+  /** The hosted machines' states; empty while the cluster's level is below `MACHINES_LEVEL`. */
   readonly machines: MachineParts;
   readonly machineMarks: MachineMarks;
   readonly lastMachineIndex: number;

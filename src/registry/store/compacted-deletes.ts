@@ -13,7 +13,7 @@ export interface DeletedSpan {
  * count.
  */
 const MAX_SPANS = 2048;
-/** Longer keys are truncated to this length. */
+/** The longest key that bounds a span of deletes. Longer keys are truncated to this length. */
 const MAX_KEY_BYTES = 128;
 
 /**

@@ -16,12 +16,12 @@ const EVENTS_PER_STEP = 64;
  * The most changes that one command cleans up beyond `EVENTS_PER_STEP`. Later commands do the rest.
  */
 const MAX_EXTRA_PER_STEP = 1024;
-/** Revisions that are compacted at a time. */
+/** The most revisions that are compacted in one step. */
 const REVISIONS_PER_STEP = 256;
 /** The approximate memory of a change, without its key and value. */
 const CHANGE_OVERHEAD_BYTES = 256;
 
-/** An unknown time, which compares below all others. */
+/** Stands for an unknown cluster time. It compares below all real times. */
 const UNKNOWN = -Infinity;
 
 /** The last compaction of a client that manages history itself. */
@@ -40,9 +40,9 @@ export interface HistoryPin {
 }
 
 /**
- * Decides which history can no longer be read, and removes it piece by piece. The decision is part
- * of the replicated state: `compactRevision` is the oldest revision that can be read, and the
- * changes after it can be watched. The progress of the cleaning is not: no result depends on it.
+ * Decides which history can no longer be read, and frees it incrementally. The decision is part of
+ * the replicated state: `compactRevision` is the oldest revision that can be read, and the changes
+ * after it can be watched. The progress of the cleanup is not: no result depends on it.
  */
 export class Compaction {
   readonly #store: MvccStore;
@@ -61,7 +61,7 @@ export class Compaction {
   takeover: Takeover = { revision: 0, until: 0 };
   #compactRevision: Revision;
   #compactTime = UNKNOWN;
-  /** See `historyBytes`. */
+  /** Bytes of keys and values in the changes after `compactRevision`. */
   #bytes = 0;
   #changedBytes = 0;
   /** The bytes that compacting up to revision `#heldThrough` would free; see `holdsMoreThan`. */
@@ -131,8 +131,8 @@ export class Compaction {
   }
 
   /**
-   * Raises `compactRevision` towards `revision`, which must not be above the latest. To be repeated
-   * until it returns true.
+   * Raises `compactRevision` towards `revision`, which must not be above the latest. Call it
+   * repeatedly until it returns true.
    */
   compactTo(revision: Revision): boolean {
     this.#compactTime = UNKNOWN;

@@ -14,14 +14,19 @@ const FIRST_CAPACITY = 8;
 const RESULT_BYTES = 96;
 /** The assumed size of a lock holder in a result, or of the result of one operation. */
 const PART_BYTES = 16;
-/** A ring with more slots than this is shrunk once it is mostly empty. */
+/** The ring buffer of results is shrunk when it is mostly empty and has more slots than this. */
 const IDLE_CAPACITY = 64;
-/** The heap for each sequence number above the floor, including the ring's spare slots. */
+/**
+ * The heap bytes for each unacknowledged sequence number, including the ring buffer's spare slots.
+ */
 const SLOT_HEAP_BYTES = 64;
 /** The heap for the objects of a result, of one of its operations, or of a record in a range. */
 const PART_HEAP_BYTES = 200;
 
-/** The heap size of cached results that `maxWindowBytes` counts as `bytes`, with `parts` parts. */
+/**
+ * Estimates the heap size of cached results. `bytes` is their size as `maxWindowBytes` counts it,
+ * and `parts` the number of results, operation results and range records among them.
+ */
 export function heapOfResults(bytes: number, parts: number): number {
   return bytes + PART_HEAP_BYTES * parts;
 }
@@ -83,8 +88,8 @@ export class DedupWindow {
     copy.#highest = this.#highest;
     copy.#bytes = this.#bytes;
     copy.#parts = this.#parts;
-    // Count the copy's references too. The original's are never released, because nothing reports
-    // when the snapshot is done with its results.
+    // The copy also references the results' key versions, so count it. The original's references
+    // are never released, because nothing reports when the snapshot is done with its results.
     for (const [, result] of this.results()) countKept(result, 1);
     return copy;
   }

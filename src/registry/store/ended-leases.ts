@@ -17,7 +17,7 @@ const SLACK = 1024;
  */
 export class EndedLeases {
   readonly #ids = new Map<SessionId, LeaseId>();
-  /** In the order in which the leases ended. */
+  /** The ended leases, in the order in which they ended. */
   readonly #list: EndedLease[] = [];
   #head = 0;
 
@@ -30,7 +30,7 @@ export class EndedLeases {
     return this.#ids.get(session);
   }
 
-  /** The leases that a reader can see at `revision` or later. */
+  /** Returns the ended leases that still had keys at `revision` or later. */
   visibleFrom(revision: number): EndedLease[] {
     return this.#list.filter(({ releasedAt }) => releasedAt > revision);
   }

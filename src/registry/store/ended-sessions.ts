@@ -31,10 +31,10 @@ const SESSION_BYTES = 512;
  * remembers those whose end it has applied since it started or restored a snapshot.
  */
 export class EndedSessions {
-  /** By id, in the order in which they ended. */
+  /** The ended sessions by id, in the order in which they ended. */
   readonly #sessions = new Map<SessionId, EndedSession>();
   #bytes = 0;
-  /** Sessions that ended up to this revision may be missing. */
+  /** The revision after which the list is complete. Sessions that ended up to it may be missing. */
   knownAfter = 0 as Revision;
 
   /**

@@ -17,8 +17,8 @@ const MAX_SCANNED = 16_384;
 
 export type EventsSince =
   /**
-   * `next`: the first revision not looked at; it is above the latest when there are no more.
-   * `scanned`: the number of changes looked at.
+   * `next` is the first revision that was not scanned; it is above the latest when there are no
+   * more. `scanned` is the number of changes that were scanned.
    */
   | {
       readonly type: 'events';
@@ -30,7 +30,7 @@ export type EventsSince =
        */
       readonly resumeAt?: number;
     }
-  /** History begins after `compactRevision`. */
+  /** The requested revision is compacted: history begins after `compactRevision`. */
   | { readonly type: 'compacted'; readonly compactRevision: Revision };
 
 /**
@@ -102,9 +102,9 @@ export class History {
   }
 
   /**
-   * The retained revisions from `from` on. Stops after the first that has `MANY_CHANGES`, or before
-   * one with more than `MAX_CHANGES`: see `large`. They are valid until the next command is
-   * applied.
+   * Returns the events of the retained revisions from `from` on. Stops after the first revision
+   * with `MANY_CHANGES`, or before one with more than `MAX_CHANGES`: see `large`. The events are
+   * valid until the next command is applied.
    */
   slice(from: number): RevisionEvents[] {
     const events: RevisionEvents[] = [];
@@ -129,10 +129,10 @@ export class History {
   }
 
   /**
-   * Changes of keys from `start` (included) to `end` (excluded), for at most `limit` revisions
-   * between `from` and `through` that have any. All changes of a revision within the range are
-   * returned together, unless the caller accepts parts. It then passes 0 as `skipped`, or the
-   * `resumeAt` of its last call.
+   * Returns the changes of keys from `start` (included) to `end` (excluded), for at most `limit`
+   * revisions between `from` and `through` that have any. A revision's changes are returned
+   * together if `skipped` is undefined. A caller that accepts a large revision in parts passes 0 as
+   * `skipped`, or the `resumeAt` of its last call.
    */
   since(
     from: number,
@@ -190,7 +190,9 @@ function filterRevision(
   return events.length === 0 ? undefined : { revision: changes[0]!.modRevision, events };
 }
 
-/** Marks a version that a reader of history may keep, so that it is not reused. */
+/**
+ * Marks a version and its predecessor as held by a reader of history, so that neither is reused.
+ */
 function lend(version: KeyVersion): KeyVersion {
   version.isLent = true;
   if (version.previous !== undefined) version.previous.isLent = true;

@@ -72,13 +72,13 @@ export class KeyTable {
 }
 
 class Shard {
-  /** The hashes of the items with the same index; 0 where there is none. */
+  /** The hash of the item in each slot of `#items`; 0 for an empty slot. */
   #hashes = new Int32Array(BUCKET);
   #items: (Item | undefined)[] = Array.from({ length: BUCKET });
   #size = 0;
   readonly #others = new Map<ByteString, Item>();
   readonly #packed: Packed;
-  /** Loaded items that are not in the table yet, and their hashes. */
+  /** Items that `load` has buffered and that are not in the table yet, and their hashes. */
   #loaded: PackedKey[] = [];
   #loadedHashes: number[] = [];
 
@@ -179,7 +179,7 @@ class Shard {
     this.#items = new Array<Item | undefined>(length).fill(undefined);
     this.#others.clear();
     for (let slot = 0; slot < hashes.length; slot++) {
-      // A new bucket gets items from one old bucket only, so they fit.
+      // `#put` cannot fail here: a new bucket gets items from only one old bucket.
       if (hashes[slot] !== 0) this.#put(hashes[slot]!, items[slot]!);
     }
     for (const [key, item] of others) {

@@ -19,7 +19,7 @@ import type { NodeNames } from './node-names.ts';
  */
 const MAX_STRING_VALUE = 256;
 
-/** A piece of memory that many values share. */
+/** A block of memory that many values share. */
 export interface Slab {
   /** The slab's memory. Set to an empty array once a new slab reuses that memory. */
   bytes: Uint8Array;
@@ -34,11 +34,11 @@ export interface Slab {
    * The versions with values in this slab that were still current when their change left history.
    */
   readonly settled: KeyVersion[];
-  /** Creates versions for the keys that are packed here; see `PackedKeys`. */
+  /** If the slab holds encoded keys from a snapshot, creates their versions; see `PackedKeys`. */
   unpack: (() => void) | undefined;
 }
 
-/** A piece of memory with slots of one size; see `ValuePages`. */
+/** A block of memory with slots of one size; see `ValuePages`. */
 export class Page {
   /** The page's memory. Set to an empty array once the page has no values. */
   bytes: Uint8Array;
@@ -173,7 +173,7 @@ export class KeyVersion implements ValueWritingRecord {
   isLatest = true;
   /** The number of cached results that contain this version; see `DedupWindow`. */
   results = 0;
-  /** A caller still holds a reference, so the object must not be reused. */
+  /** Whether a reader of history may still hold this version, so that it must not be reused. */
   isLent = false;
 
   /** Sets all fields; for new objects and for those that `VersionPool` reuses. */
@@ -248,8 +248,8 @@ export function isDueAt({ expiresAt }: KeyVersion, time: number): boolean {
 }
 
 /**
- * The event for the change that made a version. It is valid until the next command is applied,
- * unless the version is lent.
+ * Returns the event for the change that made a version. It is valid until the next command is
+ * applied, unless the version's `isLent` is set.
  */
 export function eventOf(version: KeyVersion): KeyEvent {
   const { previous, cause } = version;
@@ -290,7 +290,7 @@ export class KeyEntry {
   latest: KeyVersion;
   /** The index in the expiry queue, or -1. */
   expirySlot = -1;
-  /** The index among the keys of the session that owns this one, or -1. */
+  /** This entry's index in `Session.keys` of the session that owns it, or -1. */
   ownedSlot = -1;
   /**
    * The hash of this key that the hash tree's sums include; both parts are 0 for none. See

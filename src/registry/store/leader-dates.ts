@@ -10,7 +10,10 @@ export const DATED_LEVEL = 3;
 const TOLERANCE_MS = 50;
 /** If the clock is set back, earlier spans that were more than this far ahead are discarded. */
 const FAR_AHEAD_MS = 24 * 3_600_000;
-/** The most spans that are kept. The times of a discarded span are dated by the next one. */
+/**
+ * The most `DatedSpan`s that are kept. Beyond that the oldest is discarded, and its cluster times
+ * are converted to dates with the next span's offset.
+ */
 const MAX_SPANS = 64;
 
 /**
@@ -32,7 +35,7 @@ export class LeaderDates {
     this.#spans = spans;
   }
 
-  /** Oldest first. The array is immutable: `note` replaces it. */
+  /** The recorded clock offsets, oldest first. The array is immutable: `note` replaces it. */
   get spans(): readonly DatedSpan[] {
     return this.#spans;
   }
@@ -51,7 +54,9 @@ export class LeaderDates {
     this.#spans = isSame ? kept : [...kept, { from, origin }].slice(-MAX_SPANS);
   }
 
-  /** See `ClockStep`. `now` is the present cluster time, as far as the node knows it. */
+  /**
+   * Returns the offsets as `ClockStep`s. `now` is the cluster time, as far as the node knows it.
+   */
   steps(now: number): readonly ClockStep[] {
     return this.#spans.map(({ from, origin }, i) => {
       return { until: (this.#spans[i + 1]?.from ?? Math.max(now, from) + 1) - 1, origin };

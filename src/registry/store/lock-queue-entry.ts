@@ -3,7 +3,7 @@ import { bytesOf, type StoredValue, storeValue } from './key-version.ts';
 import { modeNumber, modeOf } from '../schema/codec/lock.ts';
 import type { LockTerms } from '../schema/types.ts';
 
-/** Exclusive, without lock-delay: the terms of a put with `lock`. */
+/** The terms of an exclusive lock without lock-delay, which a put with `lock` takes. */
 export const EXCLUSIVE: LockTerms = { mode: 'exclusive', permits: 0, limit: 0, delayMs: 0 };
 
 /** Encodes the stored value of a lock queue entry: its terms, then the metadata. */

@@ -3,7 +3,7 @@ import { SmallMap } from './small-map.ts';
 import type { FencingToken, LockHolder, LockTerms } from '../schema/types.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
-/** One session's entry in a lock's queue (its "place"), as a holder or a waiter. */
+/** One session's entry in a lock's queue, as a holder or a waiter. */
 export interface QueuePlace extends LockHolder {
   readonly entry: KeyEntry;
   readonly terms: LockTerms;

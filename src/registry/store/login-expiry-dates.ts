@@ -30,8 +30,9 @@ interface SortedEnds {
 
 /**
  * Converts a login's end from cluster time to a date, by the clock offset at the cluster time
- * `createdAt`. If `createdAt` is too late, the date is too late by the leaderless time in between.
- * Undefined if the login has no end, or no dates are recorded.
+ * `createdAt`. If the login was created earlier than that, the date is too late by the time in
+ * between during which there was no leader. Undefined if the login has no end, or no dates are
+ * recorded.
  */
 export function endDateOf(
   { endsAt }: Login,
@@ -66,7 +67,8 @@ export class LoginExpiryDates {
     const login = rights.records.logins.get(id);
     if (login === undefined || login.endsAt === 0) return Infinity;
     const date = Math.min(login.endDate ?? Infinity, this.#unstored.get(id) ?? Infinity);
-    // Without a date, the login was created before the first date was recorded.
+    // If no end date is known, the login was created before any leader recorded its clock. Convert
+    // its end with the earliest recorded offset.
     return date === Infinity ? (endDateOf(login, 0, dates) ?? Infinity) : date;
   }
 

@@ -122,7 +122,7 @@ export class MvccStore {
     return this.#table.get(key);
   }
 
-  /** Whether a version has expired. The next commands delete it, and reads omit it. */
+  /** Whether a version has expired. Later commands delete it, and until then reads omit it. */
   isDue(version: KeyVersion): boolean {
     return isDueAt(version, this.time);
   }
@@ -133,8 +133,9 @@ export class MvccStore {
   }
 
   /**
-   * The next keys in order, beginning with the first that is not below `start`; none after the
-   * last. Packed keys stay packed. The list is valid until the next command.
+   * Returns the next batch of keys in order, from the first that is not below `start`; empty after
+   * the last key. Keys that are still encoded (see `PackedKeys`) stay so. The list is valid until
+   * the next command.
    */
   chunkFrom(start: ByteString): readonly (KeyEntry | PackedKey)[] {
     return this.#index.chunkFrom(start);
@@ -277,7 +278,7 @@ export class MvccStore {
     const { key, value } = record;
     this.#table.load(key, packed);
     this.#index.appendPacked(key, packed);
-    // A packed key's memory is counted as if it had an entry, since any use of it creates one.
+    // Count a packed (still encoded) key's memory as if it had an entry, since any use creates one.
     for (const usage of [this.memory, this.memory.live]) {
       usage.version({ key, valueLength: value.length }, 1);
       usage.entry(1);

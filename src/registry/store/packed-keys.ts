@@ -14,7 +14,7 @@ export type PackedKey = number;
 const ALIGNMENT = 8;
 const SLOTS = SLAB_BYTES / ALIGNMENT;
 const MAX_SLABS = 2 ** 31 / SLOTS;
-/** Longer records are not packed. */
+/** The longest record that stays packed. A longer one gets a `KeyEntry` at once. */
 const MAX_RECORD_BYTES = 2 * MAX_SLAB_VALUE;
 /** The most keys in a slab: a command may have to wait while all of them are unpacked. */
 const MAX_KEYS = 1024;
@@ -36,7 +36,7 @@ export class PackedKeys {
   readonly #names: NodeNames;
   readonly #replaceNumber: (key: ByteString) => void;
   readonly #slabs: (Slab | undefined)[] = [];
-  /** Keys in the last slab. */
+  /** The number of keys in the slab that is being filled. */
   #lastKeys = 0;
 
   /** `replaceNumber` must replace a key's `PackedKey` by its entry, in the table and the index. */

@@ -20,7 +20,7 @@ class Tally implements QuotaTally {
   quota: Quota;
   keys = 0;
   bytes = 0;
-  /** The tally of the longest enclosing prefix, which also counts all keys of this one. */
+  /** The tally of the longest quota prefix that encloses this one. It counts these keys too. */
   outer: Tally | undefined;
 
   constructor(quota: Quota) {
@@ -31,7 +31,7 @@ class Tally implements QuotaTally {
 /** Counts the keys of each quota as they change. Derived from the keys, never stored. */
 export class QuotaTallies {
   #tallies = new Map<ByteString, Tally>();
-  /** In the order of their prefixes. */
+  /** The tallies, sorted by prefix. */
   #sorted: readonly Tally[] = [];
 
   get isEmpty(): boolean {
@@ -42,7 +42,7 @@ export class QuotaTallies {
     return this.#tallies.get(prefix);
   }
 
-  /** In the order of their prefixes. */
+  /** The tallies, sorted by prefix. */
   all(): readonly QuotaTally[] {
     return this.#sorted;
   }

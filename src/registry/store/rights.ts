@@ -52,7 +52,7 @@ export class Rights {
   readonly #ownerOf: OwnerOf;
   /** Each user's combined permissions by user id, cached on first use. */
   readonly #accesses: Map<number, Access>;
-  /** This index, `#certificates` and `#known` are computed on first use. */
+  /** The users by name. Like `#certificates` and `#known`, it is computed on first use. */
   #usersByName: NameIndex<User> | undefined;
   #certificates: NameIndex<Login> | undefined;
   #known: Size | undefined;
@@ -76,7 +76,7 @@ export class Rights {
     return new Rights(this.#ownerOf, records, isSame ? this.#accesses : undefined);
   }
 
-  /** The revision of the last change; 0 before the first. */
+  /** The revision of the last permission change; 0 before the first. */
   get at(): Revision {
     return this.records.at;
   }

@@ -52,11 +52,12 @@ export class Session implements SessionFields {
    */
   openedAfter: Revision | undefined = undefined;
   /**
-   * The keys that are removed with the session, in no order. Derived from the keys' records. They
-   * are in a list and not in a `Set`, for the reason that `IdTable` gives.
+   * The keys that are removed with the session, in no order. Derived from the keys' records. This
+   * is an array because a `Set` with constant additions and deletions slows garbage collection; see
+   * `IdTable`.
    */
   readonly keys: KeyEntry[] = [];
-  /** How many of these keys are edges or notices. */
+  /** How many of the session's `keys` are edges or notices. */
   edges = 0;
   /**
    * The last revision in which the session lost a key. Replicas agree on it only if it is above the
@@ -121,7 +122,7 @@ export class SessionTable {
   #ids: SessionId[] = [];
   /** The sessions whose clients chose a lease id. */
   readonly #byLease = new Map<LeaseId, Session>();
-  /** How many sessions each user has. */
+  /** The number of open sessions, by user id. */
   readonly #owned = new Map<number, number>();
   readonly #memory: StateMemory;
   /** Notified of every session that is opened or ends. */

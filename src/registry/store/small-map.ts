@@ -4,7 +4,7 @@
  * emptied; see `IdTable`.
  */
 export class SmallMap<K, V> {
-  /** The oldest entry, unless that is in `#more`. */
+  /** The key of the entry that was added to the empty map; undefined once that entry is deleted. */
   #key: K | undefined = undefined;
   #value: V | undefined = undefined;
   /** The entries that were added while the map was not empty. */

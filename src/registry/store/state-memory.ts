@@ -4,16 +4,18 @@
  */
 import type { KeyVersion } from './key-version.ts';
 
-/** A key's entry, including its slots in the lookup tables. */
+/** The heap bytes of a key's entry, including its slots in the lookup tables. */
 const ENTRY_BYTES = 130;
-/** One version of a key, without its key and value. */
+/** The heap bytes of one version of a key, without its key and value. */
 const VERSION_BYTES = 230;
-/** Values up to this long may lie in the heap: those of tables and locks do. */
+/**
+ * The longest value that is counted as heap. Values of tables and locks up to this size lie there.
+ */
 const MAX_HEAP_VALUE = 256;
 /** The heap overhead of a longer value, whose bytes lie outside the heap. */
 const LONG_VALUE_BYTES = 180;
 const SESSION_BYTES = 900;
-/** A lock queue entry, without its key. */
+/** The heap bytes of a lock queue entry, without its key. */
 const PLACE_BYTES = 700;
 
 type Sized = Pick<KeyVersion, 'key' | 'valueLength'>;
@@ -48,7 +50,10 @@ class Usage {
 export class StateMemory extends Usage {
   /** The memory of the live keys and the open sessions. */
   readonly live: Usage = new Usage();
-  /** Replaced and deleted versions that are not compacted, and the records of their deletion. */
+  /**
+   * The memory of replaced and deleted versions that are not compacted yet, and of their
+   * tombstones.
+   */
   readonly history: Usage = new Usage();
   /** The heap of the results that sessions cache for retries. */
   resultBytes = 0;

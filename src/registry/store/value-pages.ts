@@ -42,7 +42,10 @@ export class ValuePages {
   readonly #spare: WeakRef<Uint8Array>[] = [];
   #allocated = 0;
 
-  /** Copies a value into the next slot, which is taken once its version is added to the page. */
+  /**
+   * Copies a value into the next free slot. The slot counts as used only once the value's version
+   * is added to the page.
+   */
   store(value: Uint8Array): SlabValue {
     const { slotBytes, pages } = this.#classOf(value.length);
     let page = pages.at(-1);

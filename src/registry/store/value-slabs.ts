@@ -15,7 +15,10 @@ export const SLAB_BYTES: number = 64 * 1024;
 export const MAX_SLAB_VALUE = 1024;
 /** Empty slabs are kept for reuse: at least this many, and up to as many as are in use. */
 const MIN_SPARE = 64;
-/** At most this many slabs are ordinary arrays; see `ValueSlabs`. */
+/**
+ * At most this many slabs are `ArrayBuffer`s. Further ones are `SharedArrayBuffer`s, which V8 does
+ * not count towards garbage collection; see `ValueSlabs`.
+ */
 const MAX_ORDINARY = 512;
 
 const NOTHING = new Uint8Array(0);
@@ -110,7 +113,7 @@ export class ValueSlabs {
     slab.unpack?.();
     slab.unpack = undefined;
     for (const version of slab.settled.splice(0)) {
-      // A version that has been replaced since will soon be dropped anyway.
+      // Move only current versions: one that has been replaced will soon be dropped anyway.
       if (!version.isLatest || version.slab !== slab) continue;
       this.settle(version);
       slab.wanted -= version.valueLength;
@@ -129,11 +132,14 @@ export class ValueSlabs {
     }
   }
 
-  /** An empty slab for the records of packed keys. It is filled until the next one is taken. */
+  /**
+   * Returns an empty slab for `PackedKeys`, which fills it with encoded records until the next
+   * call.
+   */
   slabForKeys(): Slab {
     const full = this.#packing;
     this.#packing = this.#emptySlab();
-    // `PackedKeys` raises this by half of each value's length.
+    // The slab's evacuation threshold starts at 0. `PackedKeys` adds half of each value's length.
     this.#packing.minWanted = 0;
     this.#evacuateIfSparse(full);
     return this.#packing;

@@ -28,7 +28,7 @@ export class VersionPool {
   }
 
   /**
-   * Returns a version that no read can need to the pool. It stays unchanged until the next command.
+   * Puts a version that no read can need into the pool. It stays unchanged until the next command.
    * `keys` is the number of live keys.
    */
   give(version: KeyVersion, keys: number): void {

@@ -17,7 +17,10 @@ export const MAX_PART_BYTES: number = 4 * KIB;
 export const MAX_BATCH_BYTES: number = 128 * KIB;
 /** The shortest encoded part: an omitted result, which is only its length byte. */
 const MIN_PART_BYTES = 1;
-/** The tag of a batch's response. If the whole batch is rejected, the tag is that of an error. */
+/**
+ * The type tag of a batch's response. A batch that is rejected as a whole gets a plain error
+ * instead.
+ */
 const RESULTS = 31;
 
 export const batchForm: CommandForm<BatchCommand> = {

@@ -24,22 +24,22 @@ export interface CommandForm<Command> {
    * Defaults to 0.
    */
   bytesOf?(command: Command): number;
-  /** How many items all its lists may have together; `MAX_COMMAND_ITEMS` if left out. */
+  /** The most items that the command's lists may have in total. Defaults to `MAX_COMMAND_ITEMS`. */
   maxItems?(limits: RegistryLimits): number;
   write(writer: ByteWriter, command: Command): void;
   /**
-   * Byte arrays in the command are views of the reader's bytes. Parts that were introduced after
-   * `level` are rejected, as older releases reject them.
+   * Decodes the command's fields. Byte arrays are views of the reader's bytes. Parts that were
+   * introduced after `level` are rejected, as older releases reject them.
    */
   read(reader: ByteReader, level: number): Command;
 }
 
-/** A form for each type of command in a union. */
+/** The encoding of each command type in a union. */
 export type CommandForms<Command extends { readonly type: string }> = {
   readonly [Type in Command['type']]: CommandForm<Extract<Command, { readonly type: Type }>>;
 };
 
-/** The form of a command without fields. */
+/** Returns the encoding of a command type that has no fields. */
 export function bareForm<Type extends string>(
   number: number,
   type: Type,

@@ -49,9 +49,9 @@ export interface DecodedCommand {
 }
 
 const NEWEST_VERSION = versionOfLevel(NEWEST_LEVEL);
-/** Space for the header and for numbers. */
+/** The buffer space that is reserved for a command's header and numeric fields. */
 const FIXED_BYTES = 64;
-/** More than the encoded limits usually take. */
+/** The buffer space that is reserved for encoded limits. They usually take less. */
 const LIMITS_BYTES = 128;
 const EPHEMERAL = 1;
 const LOCK = 2;
@@ -226,7 +226,7 @@ const forms: CommandForms<RegistryCommand> = {
   joined: batchForm,
 };
 
-/** The forms, each at the index of its number. */
+/** The encoding of each command type, indexed by its type number. */
 const formsByNumber: (CommandForm<RegistryCommand> | undefined)[] = [];
 for (const form of Object.values(forms)) formsByNumber[form.number] = form;
 
@@ -332,7 +332,10 @@ function readHeader(reader: ByteReader, login: number): CommandHeader {
   return header;
 }
 
-/** Decodes only the header of a command, as `decodeWithin` does; undefined if it is unreadable. */
+/**
+ * Decodes only a command's header; undefined if it is unreadable. A command in a batch inherits
+ * `loginOfBatch`.
+ */
 export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeader | undefined {
   const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
   try {
@@ -386,7 +389,10 @@ function isValidBatch(bytes: Uint8Array): boolean {
   return bytes.length <= MAX_BATCH_BYTES && commandsInBatch(bytes)?.every(mayJoin) === true;
 }
 
-/** Whether a command of the log changes the roles of guests, other permissions, or neither. */
+/**
+ * Classifies a log command: `guests` if it sets the guest's roles, `users` if it changes roles,
+ * users or logins, and undefined otherwise, including for quotas.
+ */
 export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefined {
   const form =
     formsByNumber[afterHeader(bytes, offsetAfterLogin(bytes), (reader) => reader.u8()) ?? 0];

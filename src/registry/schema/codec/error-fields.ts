@@ -1,10 +1,12 @@
-/** Strips the fields from errors, for replicas and clients that cannot read them. */
+/** Strips the structured `fields` from errors, for replicas and clients that cannot read them. */
 import { ByteWriter, ERROR_FIELDS_LEVEL } from '../../../base/index.ts';
 import type { RegistryError } from '../types.ts';
 import { resultsIn, writeResults } from './batch.ts';
 import { decodeResult, encodeResult, isRejection } from './result.ts';
 
-/** Returns a result or response in the form that a cluster of this level uses. */
+/**
+ * Strips the `fields` from an error if the cluster's level predates them. Other results pass as is.
+ */
 export function atLevel<T extends { readonly type: string }>(
   result: T | RegistryError,
   level: number,
@@ -20,7 +22,10 @@ function withoutFields({ type, code, message }: RegistryError): RegistryError {
   return { type, code, message };
 }
 
-/** Returns an encoded result or response in the form that clients before release 0.4.0 read. */
+/**
+ * Strips the `fields` from an encoded error, for clients before release 0.4.0. Other results and
+ * responses pass as is.
+ */
 export function encodedWithoutFields(bytes: Uint8Array): Uint8Array {
   const result = isRejection(bytes) ? decodeResult(bytes) : undefined;
   return result?.type === 'error' ? encodeResult(withoutFields(result)) : bytes;

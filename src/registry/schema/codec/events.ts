@@ -71,7 +71,10 @@ export function decodeEvents(bytes: Uint8Array): RevisionEvents[] {
   return [...decodeEventsInParts(bytes, Infinity)];
 }
 
-/** Like `decodeEvents`, a revision at a time. One with more than `most` events comes in parts. */
+/**
+ * Like `decodeEvents`, but yields one revision at a time. A revision with more than `most` events
+ * is yielded in parts.
+ */
 export function* decodeEventsInParts(
   bytes: Uint8Array,
   most: number,

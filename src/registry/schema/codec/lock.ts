@@ -33,7 +33,7 @@ const HELD = 1;
 const DELAYED = 2;
 const HAS_REMAINING = 4;
 const ALL_FLAGS = HELD | DELAYED | HAS_REMAINING;
-/** The smallest size of an encoded entry. */
+/** The smallest size of an encoded lock queue entry. */
 const MIN_ENTRY_BYTES = 16;
 
 export function writeQueue(writer: ByteWriter, queue: readonly LockQueueEntry[]): void {

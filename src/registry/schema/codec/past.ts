@@ -47,7 +47,7 @@ const CHANGES: readonly ChangeType[] = [
   'left',
   'delayed',
 ];
-/** The smallest sizes of an encoded change, revision and step. */
+/** The smallest sizes of an encoded change, revision and `ClockStep`. */
 const MIN_CHANGE_BYTES = 7;
 const MIN_REVISION_BYTES = 6;
 const MIN_STEP_BYTES = 2;

@@ -36,7 +36,7 @@ const Tag = {
   ...MachineQueryTag,
 } as const satisfies Record<RegistryQuery['type'] | 'selection', number>;
 
-/** Enough space for most queries, without their key. */
+/** The initial buffer size for encoding a query, not counting its key. Most queries fit. */
 const USUAL_BYTES = 64;
 
 /** Encodes a query for the state machine. */

@@ -16,7 +16,10 @@ const SELECTED = 2;
 const COUNT_ONLY = 1;
 const DESCENDING = 2;
 
-/** Writes a range, with its selection if it has one. `query.ts` has the older form without one. */
+/**
+ * Writes a range query, with its filters and sort order (`select`) if it has any. `query.ts` has
+ * the older encoding, which cannot hold those.
+ */
 export function writeRange(writer: ByteWriter, query: RangeQuery): void {
   const { start, end, limit, revision, select } = query;
   writeOptional(writer.byteString(start), end);

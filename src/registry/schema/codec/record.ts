@@ -60,7 +60,7 @@ export function readRecordBody(reader: ByteReader, key: ByteString): KeyRecord {
 /** Skips what `writeRecordBody` wrote. */
 export function skipRecordBody(reader: ByteReader): void {
   reader.skipBytes();
-  // The revisions, the version, the session and the expiry.
+  // Skip five numbers: the two revisions, the version, the session and the expiry.
   for (let i = 0; i < 5; i++) reader.skipVarint();
   reader.skipBytes();
   reader.skipVarint();

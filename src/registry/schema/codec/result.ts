@@ -45,7 +45,10 @@ export interface SentCommand {
   readonly node: ByteString;
 }
 
-/** Encodes a result in full. */
+/**
+ * Encodes a result with all its fields, unlike `writePutResult`, which omits those that were in the
+ * command.
+ */
 export function encodeResult(result: RegistryResult): Uint8Array {
   const writer = new ByteWriter();
   writeResult(writer, result);
@@ -67,7 +70,9 @@ export function isRejection(result: Uint8Array): boolean {
   return result[VERSION_BYTES] === Tag.error;
 }
 
-/** The session that an encoded result has opened; undefined for other results. */
+/**
+ * Returns the id of the new session in an encoded `session` result; undefined for other results.
+ */
 export function openedIn(result: Uint8Array): SessionId | undefined {
   const decoded = result[VERSION_BYTES] === Tag.session ? decodeResult(result) : undefined;
   return decoded?.type === 'session' ? decoded.session : undefined;

@@ -24,7 +24,7 @@ export const RIGHTS_LEVEL = 3;
 export const LOGIN_TERMS_LEVEL = 4;
 /** The first level at which one command can add a user with its logins. */
 export const USER_LOGINS_LEVEL = 4;
-/** This number goes on the wire and into snapshots. */
+/** The type number of a permission change's result. It goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
 /** The type number of the query and of its response. */
 export const RightsQueryTag = { rights: 36 } as const;
