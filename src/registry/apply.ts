@@ -45,8 +45,9 @@ import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/ty
 import { NO_SESSION } from './schema/basics.ts';
 
 /**
- * How many compacted changes are freed before each command while much garbage is waiting. It is
- * more than one command makes under the default limits, so that cleanup catches up.
+ * How many compacted changes are freed before each command while cleanup is far behind
+ * (`hasMuchGarbage`). One command makes fewer changes under the default limits, so cleanup catches
+ * up.
  */
 const URGENT_CLEANUP_BATCH = 4096;
 
@@ -125,7 +126,7 @@ function admit(
   if (verdict.type === 'refused')
     return registryError(verdict.code, verdict.message, verdict.fields);
   if (header.sequence > window.floor + 1 && !state.budget.admitsConcurrentWrites) {
-    // The message names `maxWindowBytes` because clients of release 0.3 then retry the write.
+    // Clients of release 0.3 retry the write only if the message contains `maxWindowBytes`.
     const rule = 'a session has one unacknowledged write at a time (maxWindowBytes)';
     return registryError(
       'overloaded',

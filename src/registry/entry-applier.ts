@@ -97,7 +97,7 @@ export class EntryApplier {
     const apply = (command: Uint8Array, hasCapacity: boolean): Uint8Array | Steps<Uint8Array> => {
       const skipped = skipIfNamed(state, context, ++part, command, login);
       const read = skipped ?? parsePart(state, command, login);
-      // A machine command ends the step: even a short one may parse a value of the maximum size.
+      // Pause the batch after a machine command: even a short one may parse a maximum-size value.
       isOfMachine = 'command' in read && read.command?.type === 'machine';
       return this.#applyOne(read, context, isNeeded, hasCapacity);
     };
@@ -114,7 +114,8 @@ export class EntryApplier {
     const { revision } = this.#state.store;
     this.#state.term = context.term;
     const result = beginCommand(this.#state, decoded, context.index, context.time);
-    // An error is always returned: it may not be cached, so a retry could not retrieve it.
+    // An error is returned even if the batch's response is full. A retry could not retrieve it,
+    // because not all errors are cached.
     const encode = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
       this.#applied(decoded, revision, done, isNeeded && (hasCapacity || done.type === 'error'));
     const applied = result.type === 'unfinished' ? andThen(result.steps, encode) : encode(result);

@@ -17,7 +17,7 @@ export interface ExecutionContext {
   /** The acting session, which is open; 0 for none. */
   readonly session: SessionId;
   readonly node: ByteString;
-  /** The login that sent the command. Defaults to the guest. */
+  /** The id of the login that sent the command. Defaults to `GUEST`, an anonymous client. */
   readonly login?: number;
   /** The command's log index. */
   readonly index: number;

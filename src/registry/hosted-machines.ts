@@ -63,7 +63,7 @@ export interface MachineCall {
    * Returns the timer's id. Throws `RejectedCall` if `maxMachineTimers` is exceeded.
    */
   after(ms: number, body: Uint8Array): ByteString;
-  /** Like `after`, for a date in ms since 1970. */
+  /** Like `after`, but the timer fires at a date, given in ms since 1970. */
   at(date: number, body: Uint8Array): ByteString;
   /** Sets or replaces a timer that repeats. Its id is `scheduleId(name)`. */
   schedule(name: ByteString, rule: ScheduleRule, body: Uint8Array): void;
@@ -105,13 +105,18 @@ export interface HostedMachine {
   readonly heapBytes: number;
   /** The number of pending effects, whose handler has not yet succeeded on the leader. */
   readonly effects: number;
-  /** The id of the oldest pending effect, while this process has no effect handler. */
+  /**
+   * The id of the oldest pending effect if this process has no effect handler; otherwise undefined.
+   */
   readonly unhandled: string | undefined;
   /** The date of the oldest pending effect, in ms since 1970. */
   readonly oldestEffectDate?: number | undefined;
-  /** A 32-bit hash of what the last `run` or `migrate` did. Absent: replicas are not compared. */
+  /**
+   * A 32-bit hash of what the last `run` or `migrate` did. If it is absent, replicas do not check
+   * this machine for divergence.
+   */
   readonly digest?: number;
-  /** The properties of its last snapshot that this program does not know. */
+  /** The state properties that the last restored snapshot had, but this program's machine lacks. */
   readonly unknownProperties?: readonly string[];
   /**
    * Executes a command, and returns bytes that do not change later. The changes stay pending until
@@ -142,14 +147,11 @@ export interface HostedMachine {
 
 /** Reads a machine's part of a snapshot, without changing the machine's current state. */
 export interface MachineReader {
-  /**
-   * Reads the next piece, with the boundaries that `capture` gave it. The caller may reuse its
-   * bytes.
-   */
+  /** Reads the next chunk, exactly as `capture` yielded it. The caller may reuse its bytes. */
   push(piece: Uint8Array): void;
   /**
    * Throws if anything is missing. The returned function installs the state that was read, or the
-   * initial state if no piece was pushed.
+   * initial state if no chunk was pushed.
    */
   finish(): () => void;
 }
@@ -212,7 +214,7 @@ export class HostedMachines {
    */
   readonly carried: ReadonlyMap<ByteString, readonly Uint8Array[]>;
   observer: HostedObserver | undefined;
-  /** The index of the last machine command. */
+  /** The `MachineCall.index` of the last machine command. */
   lastIndex = 0;
   /** The date of the last machine command, from level 4 on. */
   lastDate = 0;

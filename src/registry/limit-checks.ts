@@ -153,7 +153,7 @@ export function checkTtl(ttlMs: number, limits: RegistryLimits): RegistryError |
   );
 }
 
-/** `longest` names the limit that bounds the session's TTL. */
+/** Returns an error if a session's TTL is out of range. `longest` names the limit that caps it. */
 export function checkSessionTtl(
   ttlMs: number,
   limits: RegistryLimits,

@@ -26,7 +26,10 @@ const SMALL_RESULT_BYTES = 2 * KIB;
  * waiting for watches.
  */
 const GARBAGE_SHARE = 0.1;
-/** History may exceed its own limits while the state takes less than this share of the limit. */
+/**
+ * While the state takes less than this share of the memory limit, a client that manages compaction
+ * may keep more history than the history limits allow.
+ */
 const SPARE_SHARE = 0.7;
 
 interface MeasuredState {
@@ -81,7 +84,10 @@ export class MemoryBudget {
     return this.rejection('a result of this size, which is kept for retries', 'read less at once');
   }
 
-  /** Whether history may exceed its limits and still leave memory for a burst of writes. */
+  /**
+   * Whether enough memory is free to keep history beyond the history limits, and still absorb a
+   * burst of writes.
+   */
   get hasSpareMemory(): boolean {
     return this.limit !== undefined && this.freeBytes(SPARE_SHARE) > 0;
   }

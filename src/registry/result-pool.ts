@@ -1,7 +1,7 @@
 import { ByteWriter } from '../base/index.ts';
 
 const SLAB_BYTES = 64 * 1024;
-/** Larger outputs get their own buffer. */
+/** The largest output, in bytes, that shares a slab. Larger outputs get their own buffer. */
 const MAX_POOLED = 4 * 1024;
 
 /**

@@ -45,7 +45,7 @@ import type {
 } from './schema/types.ts';
 import { NO_SESSION, type ByteString, type Revision, type SessionId } from './schema/basics.ts';
 
-/** Bytes that a hash tree hashes in one slice. */
+/** The bytes that the hash tree hashes in one call of `treeWork`. */
 const TREE_SLICE_BYTES = 128 * 1024;
 /** The number of changes that each call of `freeMemory` cleans up. */
 const CLEANUP_BATCH = 1024;
@@ -65,8 +65,8 @@ export class RegistryStateMachine {
    */
   readonly configuration: string;
   /**
-   * The limits in this node's options, for later releases. Those take the limits from the log, so
-   * two nodes' options may differ.
+   * The limits in this node's options, as reported to releases after 0.1.0. Those take the limits
+   * from the log, so two nodes' options may differ.
    */
   readonly proposedConfiguration: string;
   #state: RegistryState;
@@ -145,7 +145,7 @@ export class RegistryStateMachine {
     return this.#state.compaction.changedBytes;
   }
 
-  /** Frees some compacted history. Commands do so too, but there may be none to apply. */
+  /** Frees some compacted history. Applying a command does so too, but the log may be idle. */
   freeMemory(): void {
     if (this.isWhole) this.#state.compaction.clean(CLEANUP_BATCH);
   }
@@ -269,7 +269,7 @@ export class RegistryStateMachine {
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#state;
-    // After a restore the node repeats the current level, on this replica only. Ignore that.
+    // After a restore, only this replica is notified of the current level again. That is no rise.
     if (level <= state.level) return;
     state.store.time = Math.max(state.store.time, Math.floor(time));
     state.store.index = index;
@@ -283,9 +283,9 @@ export class RegistryStateMachine {
   }
 
   /**
-   * Like `query`, but for a query of several steps it returns a generator, which restarts the query
-   * so that it holds no memory while it waits. Steps must run between commands, never during an
-   * unfinished one. A caller that abandons the generator must call `return`.
+   * Like `query`, but returns a generator for a query that needs several steps. That generator
+   * starts over, so it holds no memory until it runs. Steps must run between commands, never during
+   * an unfinished one. A caller that abandons the generator must call `return`.
    */
   queryInSteps(request: Uint8Array, login: number): Uint8Array | Steps<Uint8Array> {
     const response = runQuery(this.#state, this.leaderSide.leases, request, login);

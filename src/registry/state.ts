@@ -46,18 +46,19 @@ export class RegistryState {
   readonly compaction: Compaction;
   readonly budget: MemoryBudget = new MemoryBudget(this);
   #rights: Rights;
-  /** Not part of the replicated state: each replica has its own tree, or none yet. */
+  /** The hash tree for comparing replicas. It is local, and not part of the replicated state. */
   readonly tree: HashTree;
   /** Recently ended sessions, as this replica saw them. Not part of the replicated state. */
   readonly ended: EndedSessions = new EndedSessions();
   readonly loginEnds: LoginExpiryDates = new LoginExpiryDates(this);
   clock: WallClock = UNDATED;
-  /** State machines of users. */
+  /** The user-defined state machines that share the registry's log. */
   readonly machines: HostedMachines;
   /** The term of the log entry that is being applied. */
   term = 0;
   /**
-   * The current log entry's skip marks; `commandPart` is the part being applied. See `skips.ts`.
+   * Reports which parts of the current log entry an operator has marked to skip. `commandPart` is
+   * the number of the part being applied. See `skips.ts`.
    */
   parts: RegistryContext['parts'];
   commandPart = 0;
@@ -86,7 +87,10 @@ export class RegistryState {
     return this.#rights;
   }
 
-  /** New quotas count changes from now on. `countKeys` in `quotas.ts` adds the existing keys. */
+  /**
+   * Replaces the permissions. A new quota's usage starts at 0, and `countKeys` in `quotas.ts` then
+   * adds the existing keys.
+   */
   set rights(rights: Rights) {
     this.#rights = rights;
     this.store.quotas.follow(rights.records.quotas);

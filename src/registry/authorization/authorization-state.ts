@@ -7,7 +7,9 @@ export interface OpenSessions {
   isOpen(session: SessionId): boolean;
 }
 
-/** The state lookups that determine which permissions some requests require. */
+/**
+ * Lookups in the state, for requests whose required permissions depend on a lock, lease or login.
+ */
 export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */

@@ -8,7 +8,7 @@ import { LOG_IN, registryError, show } from '../limit-checks.ts';
 import { GUEST, NODE, type Rights } from '../store/rights.ts';
 import type { Requirement, Requirements } from './permissions.ts';
 
-/** Rejects a login that has ended, and anonymous clients while the guest has no role. */
+/** Rejects a login that has ended. Also rejects anonymous clients if no role is granted to them. */
 export function checkLoggedIn(rights: Rights, login: number): RegistryError | undefined {
   if (rights.isOpen || login === NODE) return undefined;
   if (rights.userOf(login) === undefined) {

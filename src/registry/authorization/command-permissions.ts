@@ -33,7 +33,8 @@ export function permissionsForCommand(
 ): Requirements {
   switch (command.type) {
     case 'put':
-      // Write permission includes locking. `apply.ts` has a fast path for this case.
+      // Write permission also allows taking the key's lock. `authorizeCommand` in `apply.ts`
+      // repeats this check as a fast path.
       return [named('keys', 'write', command.key)];
     case 'delete':
     case 'persist':

@@ -27,7 +27,7 @@ import type { AuthorizationState } from './authorization-state.ts';
 export function permissionsForQuery(query: RegistryQuery, now: AuthorizationState): Requirements {
   switch (query.type) {
     case 'get':
-      // `query.ts` has a fast path for client keys.
+      // `query.ts` repeats this check as a fast path for keys that are not reserved.
       return readKey(query.key, now);
     case 'range':
       return readRange(query, now);
@@ -40,7 +40,8 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
     case 'lockPlace':
       return [own(query.session)];
     case 'changes':
-      // The changes of all keys include those of maps, tables and machines.
+      // A query over all keys also lists changes of maps, tables and machines, so it requires read
+      // permission on those too.
       return query.start <= FIRST_CLIENT_KEY && query.end === undefined
         ? READ_ALL
         : keysIn('read', query);
@@ -52,7 +53,8 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
     }
     case 'session': {
       const session = query.session === 0 ? now.sessionWith(query.lease) : query.session;
-      // The response has key names, which operators can also see in hash trees.
+      // The response lists the session's key names. `own` also admits operators, which reveals
+      // nothing new: they can see all key names in hash trees.
       return session === undefined ? NOTHING : [own(session)];
     }
     case 'pastSessions':
@@ -78,7 +80,7 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
 }
 
 function permissionsForMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
-  // Encoding a command is the first step of proposing it.
+  // A client has a command encoded only in order to propose it, so this requires write permission.
   if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
   const read = named('machines', 'read', machine);
   // Reading the raw state requires `operate`, because the machine's `query` may hide parts of the

@@ -16,7 +16,10 @@ import type { KeyRange } from '../schema/types.ts';
 import type { OpenSessions } from './authorization-state.ts';
 import { NOTHING, own, seeLock, type Requirements } from './permissions.ts';
 
-/** The kind of name inside each kind of reserved key. Other kinds are authorized separately. */
+/**
+ * Maps each kind of reserved key to the namespace whose grants govern reading it. Kinds that are
+ * not listed are authorized separately.
+ */
 const NAMES_IN: Partial<Record<ReservedKind, NameKind>> = {
   table: 'tables',
   tableEntry: 'tables',
@@ -70,8 +73,9 @@ function reservedRange({ start, end }: KeyRange, now: OpenSessions): Requirement
 }
 
 /**
- * The exclusive end of the range of names whose keys sort before `bound`. Names contain no zero
- * byte, so no name lies between `name\0` and `name\x01`, where the keys under a name end.
+ * Converts the end of a range of reserved keys, without its kind prefix, to the exclusive end of
+ * the range of names that it covers. The keys under a name end at `name\x01`. Names contain no zero
+ * byte, so as a bound on names that equals `name\0`.
  */
 function lastName(bound: ByteString): ByteString {
   const zero = bound.indexOf('\0');

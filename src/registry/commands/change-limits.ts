@@ -5,9 +5,9 @@ import { registryError } from '../limit-checks.ts';
 import type { RegistryResult } from '../schema/types.ts';
 
 /**
- * Applies only the limits that differ from the previously configured ones. The other limits keep
- * their values, so that changes made by operators survive when a leader proposes its options again.
- * A leader does so before it has applied its whole log, and after the cluster's level has risen.
+ * Applies the limits from the nodes' options, but only those that differ from the options last
+ * written to the log. So an operator's changes survive when a leader proposes the same options
+ * again, as it may before it has applied its whole log, and after the cluster's level has risen.
  * Stored data that exceeds a new limit is kept.
  */
 function setLimits(

@@ -5,8 +5,9 @@ import { after, type Progress, type Steps } from '../steps.ts';
 import type { Compaction } from '../store/compaction.ts';
 
 /**
- * How long a client that compacts with `takesOver` manages history instead of the automatic limits.
- * Kubernetes compacts every 5 minutes. After a one-off compaction, the limits must resume.
+ * How long the automatic history limits are suspended after a client compacts with `takesOver`.
+ * Kubernetes renews this by compacting every 5 minutes. After a one-off compaction, the limits must
+ * resume.
  */
 const TAKEOVER_MS = 3_600_000;
 
@@ -31,8 +32,8 @@ export function compact(
   if (takesOver) compaction.takeover = { revision, until: store.time + TAKEOVER_MS };
   const last = (takesOver ? revision - 1 : revision) as Revision;
   return after(compactTo(compaction, last), () => {
-    // An empty node name means that the leader proposed this compaction. Idle watches survive
-    // those, but must notice a client's compaction.
+    // A client's compaction (`node` is empty for the leader's own) also clears the summary of
+    // deletes up to `last`. Without that summary, an idle watch cannot resume from there.
     if (node !== '') compaction.deletes.forgetUpTo(last);
     return { type: 'done', revision: store.revision };
   });

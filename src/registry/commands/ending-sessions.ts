@@ -43,7 +43,7 @@ export class EndingSessions {
     return this.#ids.has(session);
   }
 
-  /** All sessions that were added. */
+  /** Every session that was queued to end, including those that `next` has already returned. */
   get all(): readonly Ending[] {
     return this.#queue;
   }

@@ -23,8 +23,9 @@ const MAX_PER_REVISION = 1024;
 const MAX_BEFORE_COMMAND = 16;
 
 /**
- * Commands that name no key that would have to be expired first. The end of a session deletes the
- * session's keys, expired or not. A machine names its keys only while it runs; see `expireNamed`.
+ * The command types for which no particular expired key must be deleted first. The end of a session
+ * deletes the session's keys, expired or not. A machine command's keys are known only while it
+ * runs; see `expireNamed`.
  */
 const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
   'tick',
@@ -107,7 +108,7 @@ function* dueOf(store: MvccStore, name: ByteString): Generator<KeyEntry> {
   const isDue = ({ live }: KeyEntry): boolean => live !== undefined && store.isDue(live);
   const entry = store.find(name);
   if (entry !== undefined && isDue(entry)) yield entry;
-  // The queue entries of dead lock holders whose lock-delay is over.
+  // A holder's queue entry expires when its session has ended and its lock-delay is over.
   const holders = store.locks.queue(name)?.granted.values() ?? [];
   yield* Array.from(holders, ({ entry: place }) => place).filter(isDue);
 }

@@ -86,7 +86,7 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'resetMachineDate':
     // Each command in a batch is checked separately.
     case 'joined':
-    // Permissions have their own limits.
+    // Access control records have a separate size limit, which `rights.ts` checks.
     case 'putRole':
     case 'dropRole':
     case 'putUser':

@@ -37,7 +37,10 @@ export function changeTree(context: ExecutionContext, command: TreeCommand): Reg
   }
 }
 
-/** Moves the trees of all replicas to the state at this command. */
+/**
+ * Takes or renews the lock of the hash trees, and advances this replica's tree to the current
+ * state. Every replica does so at the same log index.
+ */
 function moveTo({ state, session, node, index }: ExecutionContext): RegistryResult {
   const { store, limits } = state;
   const stored = bytesToByteString(new ByteWriter().varint(index).finish());

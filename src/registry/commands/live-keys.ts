@@ -1,4 +1,4 @@
-/** Finds the keys that a command removes together. */
+/** Lists the live keys under a prefix or in a range, for commands that remove them all. */
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { MvccStore } from '../store/mvcc-store.ts';

@@ -33,7 +33,7 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   const place = queue?.find(session);
   const held =
     place === undefined ? queue?.admits(terms) !== false : queue?.granted.has(session) === true;
-  // With `wait: false`, a session that is already waiting keeps its place but gets an error.
+  // With `wait: false`, a session that is already waiting gets an error, but stays in the queue.
   if (!wait && !held && queue !== undefined) return lockedBy(queue);
   const token = place?.token ?? joinQueue(context, name, terms, metadata);
   return { type: 'lock', revision: state.commit(), token, held };

@@ -1,4 +1,7 @@
-/** Resets the machines' date to the leader's clock, after a clock has been far ahead. */
+/**
+ * Resets the date that hosted state machines see. That date never decreases on its own, so it stays
+ * in the future after a leader's clock has been far ahead.
+ */
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { datedTimerKey } from '../schema/reserved-keys.ts';
 import { registryError } from '../limit-checks.ts';
@@ -8,7 +11,9 @@ import type { KeyEntry } from '../store/key-version.ts';
 import { liveWithPrefix } from './live-keys.ts';
 import { putDated, readTimer } from './timer-firing.ts';
 
-/** The clocks of the leader and the operator may differ by this much. */
+/**
+ * The largest difference between the leader's and the operator's clock at which a reset is allowed.
+ */
 const TOLERANCE_MS = 60_000;
 
 /**

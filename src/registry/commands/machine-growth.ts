@@ -1,4 +1,4 @@
-/** What machines may do while the nodes are short of memory for the state. */
+/** Decides whether hosted state machines may grow the state while the nodes are short of memory. */
 import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MACHINES_SHARE } from '../memory-budget.ts';
@@ -6,7 +6,10 @@ import { RECORD_BYTES } from './growth-estimate.ts';
 import { registryError } from '../limit-checks.ts';
 import type { RegistryError } from '../schema/types.ts';
 
-/** Whether the leader allows the command to grow the state. Timers are exempt. */
+/**
+ * Whether a machine command may grow the state. The leader forbids growth, through the log, while
+ * memory is short. Commands that timers run are exempt.
+ */
 export function mayGrow({ state, timerBytes }: ExecutionContext): boolean {
   return timerBytes !== undefined || state.machines.inForce.mayGrow;
 }

@@ -53,7 +53,10 @@ export class MachineKeyChanges {
     return this.#context.state.store.find(key)?.live;
   }
 
-  /** Returns an error if machines may no longer change the key. */
+  /**
+   * A hook for `TxnKeys`, which returns an error if a machine's change of the key would conflict
+   * with the transaction's other operations. Outside a transaction there is no conflict.
+   */
   protected checkChange(_key: ByteString): RegistryError | undefined {
     return undefined;
   }

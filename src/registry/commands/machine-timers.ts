@@ -49,7 +49,9 @@ export class MachineTimerChanges {
     return id;
   }
 
-  /** Like `after`, for a date. A date in the past fires as soon as possible. */
+  /**
+   * Like `after`, but the timer fires at the date `due`, or as soon as possible if that has passed.
+   */
   at(machine: ByteString, index: number, due: number, body: Uint8Array): ByteString {
     this.#checkDated('at', body);
     const id = timerId(index, this.#count);
@@ -60,7 +62,7 @@ export class MachineTimerChanges {
     return id;
   }
 
-  /** Sets or replaces a schedule. With the same rule as before it keeps its next run. */
+  /** Sets or replaces a schedule. If its rule is unchanged, the date of its next run is kept. */
   schedule(machine: ByteString, name: ByteString, rule: ScheduleRule, body: Uint8Array): void {
     this.#checkDated('schedule', body);
     const key = datedTimerKey(machine, scheduleId(name));

@@ -31,12 +31,12 @@ import { MachineTimerChanges } from './machine-timers.ts';
 /** The maximum length of a machine's error message. It is bounded because sessions cache errors. */
 const MAX_MESSAGE_CHARS = 1000;
 
-/** What a rejected command adds to the digest of its log entry. Its changes are rolled back. */
+/** The digest that stands for a rejected machine command, whose changes are rolled back. */
 const REJECTED_DIGEST = 0x5bd1e995;
 
 const SEE_STATUS = '`holdfast status` shows what the cluster waits for';
 
-/** A machine that the log may use. */
+/** An active hosted state machine, with the version that the cluster uses. */
 interface ActiveMachine {
   readonly hosted: HostedMachine;
   readonly version: number;

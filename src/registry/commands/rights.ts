@@ -21,8 +21,8 @@ import { withoutOrphans, withTerms } from './login-expiry.ts';
 import { countKeys } from './quotas.ts';
 
 /**
- * Roles, grants and users are bounded because each change copies a whole list, and a snapshot
- * begins with all of them.
+ * The maximum number of roles. Roles, grants and users are bounded because each change copies a
+ * whole list, and a snapshot begins with all of them.
  */
 const MAX_ROLES = 1_000;
 const MAX_GRANTS = 100;

@@ -37,7 +37,7 @@ function* remember({ all, state }: EndingSessions): Steps<void> {
 function* endSession(endings: EndingSessions, ending: Ending): Steps<void> {
   const { session } = ending;
   for (const entry of yield* sortByKey(session.keys)) {
-    // The removal of an earlier key may have removed this one.
+    // Skip a key that was already removed together with an earlier key of the session.
     if (entry.live?.session !== session.id) continue;
     const more = endOwned(endings, ending, entry);
     if (more !== undefined) yield* more;

@@ -112,8 +112,8 @@ export function claimSessions(
 ): RegistryResult {
   const { state, login = GUEST } = context;
   const user = state.rights.userOf(login) ?? GUEST;
-  // With access closed, a renewal gives no claim: the node that accepted it may not have known yet
-  // that access was closed.
+  // With authentication enabled, a user cannot claim a session just by having renewed it: the node
+  // that accepted the renewal may not have known yet that authentication was enabled.
   const renewed = state.rights.isOpen || login === NODE ? command.renewed : [];
   const claimed = user === GUEST ? [] : [...command.opened, ...renewed];
   for (const id of claimed) state.store.sessions.claim(id, user);

@@ -1,7 +1,8 @@
 /**
- * Skips the commands and timers that an operator has marked, and writes a record for each. This
- * works at every level, because the record is an ordinary key that every release preserves. Only
- * nodes with the same skip token perform a skip. The other nodes get the state from a snapshot.
+ * Skips the commands and timers that an operator has marked with a skip token, and writes a record
+ * for each. This works at every level, because the record is an ordinary key that every release
+ * preserves. Only nodes that were given the token perform the skip. The other nodes get the state
+ * from a snapshot.
  */
 import { byteStringToBytes, crc32, finish } from '../../base/index.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';

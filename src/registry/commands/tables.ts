@@ -115,8 +115,9 @@ function connect(context: ExecutionContext, command: CommandOf<'tableConnect'>):
 }
 
 /**
- * Creates the edge, if any, and then computes the result. If the edge's entry or peer is already
- * gone, the edge is triggered immediately.
+ * Creates the edge, if any, and then computes the result. If the edge's table entry is already
+ * gone, the peer session is notified instead. If the peer has already ended, an entry that the edge
+ * would bind to it is erased.
  */
 function withEdge(
   context: ExecutionContext,
@@ -222,7 +223,7 @@ function removeNotice(
   if (notice?.live !== undefined) state.store.remove(notice, 'request', node);
 }
 
-/** Runs the removals, then ends the sessions that they have queued. */
+/** Runs the removals, then ends the sessions that exit notices of those removals have closed. */
 function done(
   context: ExecutionContext,
   endings: EndingSessions,

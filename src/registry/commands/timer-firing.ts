@@ -22,12 +22,12 @@ import { callMachine } from './machines.ts';
 
 /**
  * The retry delay of a postponed timer: one second, or 5 ms per timer of its machine if that is
- * longer. This caps attempts at 200 a second, so that they, at two revisions each, do not crowd
- * other writes out of history. A lock rarely blocks many timers, so after a `locked` error the
- * delay starts at one second and doubles up to that value.
+ * longer. This caps a machine at 200 attempts a second. Each attempt makes two revisions, so more
+ * would push other writes out of history. A lock rarely blocks many timers, so after a `locked`
+ * error the delay starts at one second and doubles up to the delay above.
  */
 const RETRY = { firstMs: 1000, perTimerMs: 5 };
-/** Rejections whose cause can disappear without a change to the program. */
+/** The error codes whose cause can disappear without a change to the machine's code. */
 const TEMPORARY: ReadonlySet<RegistryError['code']> = new Set([
   'state-full',
   'overloaded',
@@ -76,8 +76,8 @@ function callerOf({ id, header: { schedule, due = 0 } }: DueTimer): Caller {
 }
 
 /**
- * Marks the schedule as unplanned, so that the leader computes its next run. The command that
- * follows may replace or cancel it. Returns whether the due run should execute.
+ * Clears a due schedule's date, so that the leader computes its next run. This happens before the
+ * run, whose command may replace or cancel the schedule. Returns whether the run should execute.
  */
 function advanceSchedule(state: RegistryState, timer: DueTimer): boolean {
   const { attempts, due, error: _error, ...header } = timer.header;

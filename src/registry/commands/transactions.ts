@@ -76,7 +76,7 @@ function mayTakeLong({ compares, success, failure }: TxnCommand): boolean {
 
 class Transaction {
   readonly #context: ExecutionContext;
-  /** Bytes that ranges may still return. */
+  /** The bytes that the transaction's remaining range reads may still return. */
   #bytesLeft: number;
   readonly #machines: OpenMachines | undefined;
 
@@ -100,7 +100,7 @@ class Transaction {
   *#deleteAll(entries: readonly KeyEntry[]): Steps<TxnOpResult> {
     let deleted = 0;
     for (const entry of entries) {
-      // Another range of the transaction may have deleted it.
+      // Skip a key that an earlier range delete of this transaction has already deleted.
       if (entry.live === undefined) continue;
       this.#context.state.store.remove(entry, 'request', this.#context.node);
       deleted += 1;

@@ -22,7 +22,7 @@ type KeyChangeStep = Exclude<KeyStep, { type: 'get' | 'range' | 'deleteRange' }>
  * reads it.
  */
 export class TxnKeys extends MachineKeyChanges {
-  /** The operations that change single keys. There is one for each key. */
+  /** The planned single-key changes, by key. A transaction changes each key at most once. */
   readonly #changes = new Map<ByteString, KeyChangeStep>();
   readonly #deleted: KeyRange[] = [];
   readonly #read = new Set<ByteString>();

@@ -59,7 +59,10 @@ export interface Plan {
 export type Step =
   | Exclude<KeyStep, { type: 'deleteRange' }>
   | { readonly type: 'deleteEntries'; readonly entries: readonly KeyEntry[] }
-  /** `changes`: the number of keys that machines have changed up to and including this step. */
+  /**
+   * A machine command that has already run. `changes` is the number of keys that machines have
+   * changed up to and including this step.
+   */
   | { readonly type: 'machine'; readonly payload: Uint8Array; readonly changes: number }
   | Plan;
 
@@ -81,7 +84,7 @@ export class Planner {
   readBytes = 0;
   /** The heap bytes that the read results will take while the session caches them for retries. */
   #keptBytes = 0;
-  /** The bytes of the ranges that were read in advance. */
+  /** The bytes of the range results that `#readAhead` has read during planning. */
   #rangeBytes = 0;
   readonly #putBytes = new Map<ByteString, number>();
   rejection: RegistryError | undefined;
@@ -94,7 +97,7 @@ export class Planner {
 
   constructor(context: ExecutionContext, txn: TxnCommand) {
     this.#context = context;
-    // Most clusters have no machines, and need not look for them.
+    // Most clusters have no active machine, and skip the search for machine commands.
     if (context.state.machines.inForce.versions.size > 0 && usesMachines(txn)) {
       this.#keys = new TxnKeys(context);
       this.machines = new OpenMachines(context, this.#keys);
@@ -132,7 +135,7 @@ export class Planner {
   }
 
   #call(command: MachineCommand): Step {
-    // If no machine is active, this returns an error.
+    // `this.machines` is undefined if no machine is active. `run` then returns the error for that.
     const result = (this.machines ?? new OpenMachines(this.#context)).run(command);
     const payload = 'code' in result ? NO_PAYLOAD : result;
     if ('code' in result) this.rejection = result;

@@ -39,11 +39,11 @@ interface Limited {
 export class HashTree implements HistoryPin {
   readonly #store: MvccStore;
   readonly #compaction: Compaction;
-  /** Holds the limits, which may change. */
+  /** The source of the cluster's current limits, which may change at any time. */
   readonly #within: Limited;
   readonly #hasher = new Hasher();
   readonly #listings = new TreeListings();
-  /** Undefined when there is no tree. */
+  /** The tree's root; undefined while no tree is built. */
   #root: TreeNode | undefined;
   #notes = new PendingChanges();
   #sessions = new TreeSessions([]);
@@ -52,18 +52,19 @@ export class HashTree implements HistoryPin {
    */
   #index = 0;
   #revision = 0 as Revision;
-  /** The compaction's `changedBytes` at the point. */
+  /** The value of `Compaction.changedBytes` when the tree was last advanced. */
   #changedBytes = 0;
   /** The key from which the current scan continues; undefined when there is no scan. */
   #scanAt: ByteString | undefined;
   /**
-   * The revision at which the scan began. The scan must still find keys that were deleted since.
+   * The revision at which the scan began. Compaction must keep it, so that the scan still finds
+   * keys deleted after it.
    */
   #scanRevision = 0 as Revision;
   #scanChangedBytes = 0;
   #pinned = false;
   #resetWanted = false;
-  /** Called when there is work for `step`; it may be called again while there is. */
+  /** A callback that reports work for `step`. It may fire again before that work is done. */
   onWork: (() => void) | undefined;
 
   constructor(store: MvccStore, compaction: Compaction, within: Limited) {
@@ -107,8 +108,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Sets the tree's point to the current state. Call it between two commands. It is fast, except
-   * that a new tree copies the list of sessions.
+   * Makes the tree reflect the current state, once `step` has rehashed the changes. Call it between
+   * two commands. It is fast, except that a new tree copies the list of sessions.
    */
   advance(): void {
     if (this.#root === undefined || this.#notes.overflowed || this.#resetWanted) this.#begin();
@@ -165,8 +166,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Queues a key for rehashing at the next point. With `ifMissing`, the key is queued only if its
-   * hash is not in the tree.
+   * Queues a key for rehashing after the next `advance`. With `ifMissing`, the key is queued only
+   * if its hash is not in the tree.
    */
   insert(item: TreeItem, ifMissing: boolean = false): void {
     if (ifMissing && isHashed(item)) return;
@@ -177,14 +178,15 @@ export class HashTree implements HistoryPin {
   /** Queues a key for rehashing. The store calls this when it writes a new version of the key. */
   changed(entry: KeyEntry, version: KeyVersion): void {
     const { previous } = version;
-    // Only a key's first change after the point must be queued.
+    // Queue the key only on its first change since the last `advance`.
     if (previous === undefined || previous.modRevision <= this.#revision) this.insert(entry);
     if (this.#pinned && this.#holdsTooMuch()) this.#forget();
     if (version.deleted && entry.key === TREE_LOCK_KEY) this.#unlocked();
   }
 
   opened(session: Session): void {
-    // After the change queue overflows, the tree is never advanced, so it needs no new sessions.
+    // After the change queue overflows, the next `advance` builds a new tree, which copies all
+    // sessions anyway.
     if (!this.#notes.overflowed) this.insert(this.#sessions.add(session));
   }
 
@@ -229,8 +231,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Hashes some keys from `start` on, and ignores their hashes from an earlier tree. Returns the
-   * rest of the budget.
+   * Hashes the next batch of keys from `start` on, discarding hashes left by an earlier tree.
+   * Returns the rest of the budget.
    */
   #scan(start: ByteString, budget: number): number {
     let left = budget;
@@ -249,7 +251,9 @@ export class HashTree implements HistoryPin {
     return left;
   }
 
-  /** Updates the sums with the item's hash at the point, and returns the budget cost. */
+  /**
+   * Updates the sums with the item's hash as of the last `advance`, and returns the budget cost.
+   */
   #rehash(item: TreeItem): number {
     const hasher = this.#hasher;
     this.#hash(item);
@@ -283,10 +287,7 @@ export class HashTree implements HistoryPin {
     prefix.addToChild(subPrefixOf(key), low, high, keys);
   }
 
-  /**
-   * The node at a path with its sum at the point; undefined when there is none, or the tree is not
-   * ready.
-   */
+  /** Returns the tree node at a path; undefined if there is none, or the tree is not ready. */
   find(path: TreePath): TreeNode | undefined {
     if (this.state.type !== 'ready') return undefined;
     let node = this.#root;
@@ -295,8 +296,8 @@ export class HashTree implements HistoryPin {
   }
 
   /**
-   * Lists the keys of a sub-prefix by segment. The tree must be ready and locked. Returns undefined
-   * while the listing is being made.
+   * Lists the keys of a sub-prefix by segment (a bucket of keys). The tree must be ready and
+   * locked. Returns undefined while the listing is being built.
    */
   listing(prefix: ByteString, subPrefix: ByteString): TreeListing | undefined {
     let listing = this.#listings.find(prefix, subPrefix);

@@ -1,8 +1,8 @@
 import type { TreeItem } from './tree-hash.ts';
 
 /**
- * Tracking stops when the queued changes exceed both `MIN_NOTED` and `NOTED_PART` of all keys: a
- * new scan is then cheaper, and an unused tree stops costing anything.
+ * Changes are no longer queued once they exceed both `MIN_NOTED` and the share `NOTED_PART` of all
+ * keys. A new scan is then cheaper than rehashing them, and an unused tree stops costing anything.
  */
 const MIN_NOTED = 65_536;
 const NOTED_PART = 1 / 4;
@@ -29,7 +29,7 @@ export class PendingChanges {
     this.#first = [...first];
   }
 
-  /** Whether there were too many changes to queue, so that the next point needs a scan. */
+  /** Whether there were too many changes to queue, so that the next tree needs a full scan. */
   get overflowed(): boolean {
     return this.#overflowed;
   }
@@ -38,7 +38,9 @@ export class PendingChanges {
     return this.#due.length > 0 || this.#first.length > 0;
   }
 
-  /** Queues a key for the next point. `keys` is the total number of keys. */
+  /**
+   * Queues a key for rehashing after the tree's next `advance`. `keys` is the total number of keys.
+   */
   add(item: TreeItem, keys: number): void {
     if (this.#overflowed) return;
     this.#noted.push(item);
@@ -48,7 +50,9 @@ export class PendingChanges {
     this.#overflowed = true;
   }
 
-  /** Makes all queued keys due, when the tree moves to the next point. */
+  /**
+   * Makes all queued keys due for rehashing. Called when the tree advances to a later log position.
+   */
   freeze(): void {
     if (this.#noted.length > 0) this.#due.push(this.#noted);
     this.#dueCount += this.#noted.length;

@@ -28,7 +28,7 @@ const BUCKET_SHIFT = 32 - Math.log2(TREE_BUCKETS);
 /** A key in the tree, with the hash that it currently contributes to the sums. */
 export interface TreeItem {
   readonly key: ByteString;
-  /** Both halves are 0 when the sums include no hash of this key. */
+  /** The low 32 bits of the hash. Both halves are 0 when the sums include no hash of this key. */
   hashLow: number;
   hashHigh: number;
 }
@@ -41,7 +41,7 @@ export function isHashed(item: TreeItem): boolean {
 export class Hasher {
   low = 0;
   high = 0;
-  /** The number of bytes hashed last. */
+  /** The size in bytes of the last input that was hashed. */
   bytes = 0;
   readonly #writer = new ByteWriter();
 

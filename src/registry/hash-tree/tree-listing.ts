@@ -12,9 +12,9 @@ const VISIT_COST_BYTES = 64;
 const MAX_LISTINGS = 2;
 
 /**
- * The keys of one sub-prefix by segment, with their hashes in the tree. It is built on demand and
- * incrementally: only replicas that differ need segments, and maintaining them would cost memory
- * for every key. It is valid while the tree stays at the same point.
+ * The keys of one sub-prefix by segment (a bucket of keys), with their hashes in the tree. It is
+ * built on demand and incrementally: only replicas that differ need segments, and maintaining them
+ * would cost memory for every key. It is valid until the tree advances.
  */
 export class TreeListing {
   readonly prefix: ByteString;
@@ -47,7 +47,10 @@ export class TreeListing {
     return this.#done;
   }
 
-  /** Continues for about `budget` bytes, and returns the rest of the budget. */
+  /**
+   * Continues the listing for about as long as hashing `budget` bytes takes. Returns the rest of
+   * the budget.
+   */
   step(budget: number): number {
     let left = budget;
     while (!this.#done && left > 0) {
@@ -70,7 +73,7 @@ export class TreeListing {
   }
 
   #take(item: TreeItem): void {
-    // A key that was created after the point is not part of the tree.
+    // A key that was created after the tree's log position has no hash, and is not listed.
     if (!isHashed(item)) return;
     const segment = bucketOf(item.key);
     (this.#segments[segment] ??= []).push(item);

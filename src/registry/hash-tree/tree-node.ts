@@ -17,7 +17,7 @@ export class TreeNode implements TreeSum {
   readonly name: ByteString;
   low = 0;
   high = 0;
-  /** The number of keys under it. A node without keys is removed from its parent. */
+  /** The number of keys under this node. A node without keys is removed from its parent. */
   keys = 0;
   /**
    * A single child is stored directly: most nodes have at most one, and a map for it would take
@@ -106,8 +106,8 @@ export class BucketSums {
 }
 
 /**
- * The children of a node that has several: first in one map, and in one for each bucket once there
- * are many.
+ * The children of a tree node that has several. They are kept in one map, or in one map per bucket
+ * once there are more than `MAX_FEW`.
  */
 class ManyChildren {
   readonly #few = new Map<ByteString, TreeNode>();

@@ -42,8 +42,9 @@ export function rangeOf(prefix: ByteString, subPrefix: ByteString): KeyRange {
 }
 
 /**
- * The key from which to continue when the scan of a sub-prefix meets `key`, which belongs to
- * another one. It skips all keys with the same prefix or sub-prefix, if they are adjacent.
+ * Returns where the scan of a sub-prefix continues after it meets `key`, which belongs to another
+ * sub-prefix. This skips all keys that share the prefix or sub-prefix of `key`, if they are
+ * adjacent.
  */
 export function keyAfterGroup(key: ByteString, prefix: ByteString): ByteString | undefined {
   const own = prefixOf(key);

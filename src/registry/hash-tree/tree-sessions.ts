@@ -21,7 +21,10 @@ export class TreeSession implements TreeItem {
   }
 }
 
-/** The sessions of a tree: those open at its point, and those opened since. */
+/**
+ * The sessions of a hash tree: those open at the log index that it reflects, and those opened
+ * since.
+ */
 export class TreeSessions {
   readonly #items = new Map<SessionId, TreeSession>();
 

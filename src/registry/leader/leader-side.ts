@@ -14,7 +14,7 @@ import type { RegistryCommand } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 
-/** What the leader knows about the members. It matches the node's interface structurally. */
+/** What the leader knows about the members. The node passes an object of this shape. */
 interface ClusterView {
   readonly isAgreed: boolean;
   readonly level: number;
@@ -31,7 +31,10 @@ const NEARLY_FULL = 0.75;
 const COMPACT_AGAIN_MS = 200;
 const NONE_ENDED = { id: 0, at: -Infinity };
 
-/** Once the state has reached `MACHINES_SHARE`, machines may not grow until it is below this. */
+/**
+ * The share of the memory limit below which machines may grow again, after the state has reached
+ * `MACHINES_SHARE`.
+ */
 const MACHINES_RESUME_SHARE = 0.8;
 /**
  * How often the leader checks for machine versions to activate. During an upgrade it takes a while
@@ -92,7 +95,10 @@ export class RegistryLeaderSide {
     return encodeCommand(BARE_HEADER, { type: 'setLimits', limits: wanted });
   }
 
-  /** The command that sets the memory limit to the smallest member's; undefined if unchanged. */
+  /**
+   * Returns the command that sets the cluster's memory limit to that of the member with the least
+   * memory; undefined if the limit is unchanged.
+   */
   #memoryLimit({ level, memoryLimit }: ClusterView): Uint8Array | undefined {
     const { limit } = this.#state().budget;
     if (level < MEMORY_LIMIT_LEVEL || memoryLimit === undefined) return undefined;
@@ -236,8 +242,8 @@ export class RegistryLeaderSide {
   }
 
   /**
-   * Encodes a leader's command with the node's login. Clients can send the same command types, so
-   * these are authorized when applied.
+   * Encodes a command of the leader with the nodes' login, `NODE`. It needs a login because clients
+   * can send the same command types, so `apply` authorizes them.
    */
   #ordered(command: RegistryCommand): Uint8Array {
     const mayHaveLogin = this.#state().level >= RIGHTS_LEVEL;

@@ -17,14 +17,17 @@ import type { SessionId } from '../schema/basics.ts';
 export const PROPOSE_AGAIN_MS = 1000;
 /**
  * While a key has a TTL and the log is idle, the leader writes the cluster time to the log with a
- * tick. It does so after this share of the key's remaining time, clamped to `NOTED_AFTER_MS`. After
- * a restart of the whole cluster, time resumes from the last such entry.
+ * `tick` command. It does so after this share of the key's remaining time, clamped to
+ * `NOTED_AFTER_MS`. After a restart of the whole cluster, time resumes from the last such entry.
  */
 const NOTED_SHARE = 1 / 4;
 const NOTED_AFTER_MS = [1_000, 60_000] as const;
 /** At most this many sessions are ended by one command. */
 const MAX_EXPIRY_BATCH = 512;
-/** How many stale leases of closed sessions are tolerated, plus one for each open session. */
+/**
+ * The leases of closed sessions are purged when the queue exceeds twice the number of open sessions
+ * by more than this.
+ */
 const STALE_LEASES = 1024;
 
 /**
@@ -57,7 +60,7 @@ export class SessionLeases {
   #leading = false;
   readonly #leases: Map<SessionId, Lease> = new Map();
   readonly #queue = new Heap<Lease>((a, b) => a.queuedAt < b.queuedAt);
-  /** The latest cluster time that was passed in. */
+  /** The latest cluster time, in ms, that the node has passed to a method of this class. */
   #now = 0;
   /** Cluster time of the last proposed tick; -Infinity when there was none since the election. */
   #tickAt = -Infinity;
@@ -96,7 +99,7 @@ export class SessionLeases {
 
   /** Adds the lease of a session that was opened at cluster time `time`. */
   opened(session: SessionId, ttlMs: number, time: number): void {
-    // A retried command returns the session again, which has its lease already.
+    // A retried `openSession` returns the same session again, which already has its lease.
     if (!this.#leading || this.#leases.has(session)) return;
     if (this.#queue.size > 2 * this.#state().store.sessions.size + STALE_LEASES) this.#dropClosed();
     const deadline = time + ttlMs;
@@ -134,7 +137,8 @@ export class SessionLeases {
     }
     const { sessions } = store;
     const seesAll = rights.may(login, { type: 'power', power: 'sessions' });
-    // A user who may read a key sees its lease id, so that lease must not appear to have ended.
+    // A user who may read a key sees that key's lease id. So such a lease must not appear to have
+    // ended, even if it belongs to another user.
     let checksLeft = MAX_KEYS_CHECKED;
     const mayRead = ({ key }: KeyEntry): boolean =>
       --checksLeft < 0 || (!isReserved(key) && rights.mayUseKey(login, 'read', key));

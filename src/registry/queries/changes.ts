@@ -27,7 +27,7 @@ const SHOWN: ReadonlySet<ReservedKind> = new Set([
   'dropped',
   'skipped',
 ]);
-/** The assumed size of a change or a revision, without its key and value. */
+/** The bytes that a change or a revision counts for in a page, in addition to its key and value. */
 const CHANGE_BYTES = 64;
 
 /**
@@ -65,7 +65,10 @@ class ChangeReader {
   readonly revisions: PastRevision[] = [];
   readonly #state: RegistryState;
   readonly #range: KeyRange;
-  /** Whether map entries, table entries, events and timers are included too. */
+  /**
+   * Whether the range covers all client keys. Then map entries, table entries, events and timers
+   * are listed too.
+   */
   readonly #isWhole: boolean;
   readonly #budget = new ScanBudget(MAX_QUERY_SCANNED, false);
   readonly #lockBudget = new ScanBudget(MAX_QUERY_SCANNED, false);
@@ -88,8 +91,8 @@ class ChangeReader {
     const { history } = this.#state.store;
     const all = history.at(revision)!;
     const { changes, left } = this.#changesOf(all, revision);
-    // Only a page's first revision is truncated. A later one moves to the next page, where it may
-    // fit.
+    // Only a page's first revision may be truncated. A later revision that does not fit moves to
+    // the next page.
     const isFirst = !this.#hasBegun;
     this.#hasBegun = true;
     if (left > 0 && !isFirst) return false;

@@ -35,7 +35,7 @@ export function runTreeQuery({ store, tree }: RegistryState, query: TreeQuery): 
   return { type: 'tree', revision, state, ...pageOf(found, afterOf(query)) };
 }
 
-/** The rule that a query breaks, if any. */
+/** Describes why a query is invalid; undefined if it is valid. */
 function faultOf(query: TreeQuery): string | undefined {
   switch (query.type) {
     case 'treeHash':
@@ -88,7 +88,10 @@ function named({ name, low, high }: TreeSum): NamedHash {
   return { name, hash: toTreeHash(low, high) };
 }
 
-/** Returns the query's pagination cursor. Tree level 0 is short, so it is never paginated. */
+/**
+ * Returns the query's pagination cursor. A `treeBucket` query with `level` 0 lists only bucket
+ * sums, which are never paginated.
+ */
 function afterOf(query: TreeQuery): ByteString | undefined {
   if (query.type === 'treeBucket') return query.level === 0 ? undefined : query.after;
   return query.type === 'treeKeys' ? query.after : undefined;

@@ -10,7 +10,9 @@ import type { SessionId } from '../schema/basics.ts';
 
 /** At most this many holders of each lock are listed. */
 const MAX_SHOWN_HOLDERS = 16;
-/** The assumed size of an entry, without its name and metadata. */
+/**
+ * The bytes that a lock or queue entry counts for in a page, in addition to its name and metadata.
+ */
 const ENTRY_BYTES = 64;
 
 /** Information about sessions that only the leader has. */

@@ -13,7 +13,7 @@ import type { PastQuery, PastSession } from '../schema/past-types.ts';
 import type { QueryResponse } from '../schema/query-types.ts';
 import type { Revision, SessionId } from '../schema/basics.ts';
 
-/** The assumed size of a session, without its label and metadata. */
+/** The bytes that a session counts for in a page, in addition to its label and metadata. */
 const SESSION_BYTES = 64;
 
 export function sizeOfSession({ label, metadata }: Pick<Session, 'label' | 'metadata'>): number {

@@ -12,11 +12,13 @@ import type { KeyRecord, Revision } from '../schema/basics.ts';
 
 /**
  * Reads ranges of any size at fixed revisions, while commands are applied between its steps. Its
- * records are the store's own versions, so a result takes one reference for each key, however
- * large the values are. They are valid until the reader is closed or lost. It checks no permission.
+ * records are the store's own versions, so a result takes one reference for each key, however large
+ * the values are. They are valid until `isLost` is true. The reader checks no permissions.
  */
 export class RangeReader {
-  /** The latest revision when it was opened. Queries for revision 0 read this one. */
+  /**
+   * The latest revision when the reader was opened. Queries for revision 0 read at this revision.
+   */
   readonly revision: Revision;
   readonly #state: RegistryState;
   readonly #isCurrent: () => boolean;
@@ -49,8 +51,8 @@ export class RangeReader {
   }
 
   /**
-   * Whether the reader is closed or a revision of it is gone. Its steps and records are then
-   * invalid.
+   * Whether the reader no longer pins its revisions: it was closed or released for lack of memory,
+   * or a snapshot has replaced the state. Its steps and records are then invalid.
    */
   get isLost(): boolean {
     return this.#isReleased || !this.#isCurrent();
@@ -69,7 +71,10 @@ export class RangeReader {
     return (yield* countAtRevision(this.#state, ...this.#fixed(query))).count;
   }
 
-  /** Resumes a watch. The reader must have been opened at the compact revision. */
+  /**
+   * Finds how a watch from a compacted revision can resume; see `findResumption`. The reader must
+   * have been opened at the compact revision.
+   */
   resume(watch: OutdatedWatch): Steps<Resumption | undefined> {
     return findResumption(this.#state, watch, this.#oldest);
   }

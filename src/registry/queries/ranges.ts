@@ -10,7 +10,7 @@ import type { RegistryState } from '../state.ts';
 import type { KeyRange, KeyView, RangeQuery, RegistryError } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** The assumed size of a record, without its key and value. */
+/** The bytes that a record counts for in a response, in addition to its key and value. */
 export const RECORD_BYTES = 64;
 
 /** How large a response may be, and how many keys may be visited for it. */
@@ -26,8 +26,8 @@ export interface RangeRead {
   readonly more: boolean;
   readonly bytes: number;
   /**
-   * The key from which to continue when the budget was spent. A range that is not in key order
-   * cannot be continued, and its records must not be used then.
+   * The key from which to continue, if the scan budget ran out. A query that is not sorted by key
+   * cannot be continued, so its records must then be discarded.
    */
   readonly next: ByteString | undefined;
 }
@@ -77,7 +77,7 @@ export function* readRange(
     const next = yield* scanInSteps(state, query, query.revision, allowance.budget, take);
     return { views, more: more || next !== undefined, bytes, next };
   }
-  // One extra record shows whether there are more.
+  // Fetch one record more than can be returned, to find out whether the result is truncated.
   const wanted = Math.min(limit, Math.max(1, Math.floor(allowance.bytes / RECORD_BYTES))) + 1;
   const size = (found: KeyVersion): number =>
     bytesOfRead(found) - (query.keysOnly ? found.valueLength : 0);

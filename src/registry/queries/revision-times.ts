@@ -88,7 +88,9 @@ export function timeline(
   };
 }
 
-/** The latest revision that had been made at a cluster time; history reaches back to it. */
+/**
+ * Returns the revision that was the latest at a cluster time. History must reach back to that time.
+ */
 function latestAt(state: RegistryState, time: number): Revision {
   let low: number = oldestRevision(state);
   let high: number = state.store.revision;

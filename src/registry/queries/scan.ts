@@ -19,7 +19,8 @@ const BYTES_PER_UNIT = 64;
  */
 export class ScanBudget {
   /**
-   * Whether all replicas must spend the same number of units. If false, deleted keys cost nothing.
+   * Whether the scan is part of a command, so that all replicas must spend the same number of
+   * units. If false, deleted keys cost nothing.
    */
   readonly replicated: boolean;
   /**
@@ -87,8 +88,8 @@ export function* scanInSteps(
       return false;
     }
     const { latest } = entry;
-    // Other replicas may have purged this tombstone, so it must affect neither the budget nor
-    // `isFirst`.
+    // Other replicas may already have purged this compacted tombstone. So it must neither cost
+    // budget nor count as the first visited key.
     if (latest.deleted && latest.modRevision <= freeUpTo) {
       pausesAt--;
       return true;

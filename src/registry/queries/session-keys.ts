@@ -8,7 +8,7 @@ import type { Session } from '../store/session-table.ts';
 import { Page } from './page.ts';
 import { openSession } from './past-sessions.ts';
 
-/** The assumed size of a name, without its bytes. */
+/** The bytes that a key name counts for in a response, in addition to its length. */
 const NAME_BYTES = 8;
 /** The maximum number of names in one response. */
 const MAX_NAMES = 8192;
