@@ -11,7 +11,10 @@ const TABLE = Int32Array.from({ length: 256 }, (_, byte) => {
   return value;
 });
 
-/** Derives the lookup table for a byte that is followed by one more byte than in `table`. */
+/**
+ * Derives the next lookup table for "slicing by 8". If `table` has the CRC of each byte followed by
+ * n zero bytes, the result has it for n + 1 zero bytes.
+ */
 function nextTable(table: Int32Array): Int32Array {
   return table.map((value) => (value >>> 8) ^ TABLE[value & 0xff]!);
 }

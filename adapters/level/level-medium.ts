@@ -41,8 +41,9 @@ const CACHE_BYTES = 4 * 1024 * 1024;
 const COMPACT_AFTER_BYTES = 256 * 1024 * 1024;
 
 /**
- * Matches the error message for a full disk. LevelDB gives no code, only the system's error text
- * after a path, which may contain the same words. On Windows the text is localized.
+ * Matches LevelDB's error message for a full disk, which comes without an error code. Anchored at
+ * the end, since the path before the system's text may contain the same words. On Windows that text
+ * is localized.
  */
 const FULL_DISK = /: [\w ]*(?:no space left|quota exceeded|not enough space)[\w ]*\.?\s*$/i;
 
@@ -52,7 +53,7 @@ type Batch =
 
 export interface LevelMediumOptions {
   readonly path: string;
-  /** An option of LevelDB: whether a write waits for its fsync. */
+  /** Whether a write waits for its fsync. Passed to LevelDB's option of the same name. */
   readonly sync: boolean;
   /**
    * After this many written bytes, LevelDB is asked to compact the range of removed blocks. 256 MiB
@@ -99,8 +100,9 @@ export class LevelMedium implements BlockMedium {
    */
   readonly detectsLostTail = true;
   /**
-   * Compacted blocks are removed in few, large batches. Each table with their tombstones overlaps
-   * all tables written since those blocks, which LevelDB then has to merge.
+   * The number of compacted blocks that one commit may remove. Few, large batches are cheaper: each
+   * table with tombstones overlaps all tables written since those blocks, and LevelDB has to merge
+   * them.
    */
   readonly mostCleared = 1024;
   readonly #options: LevelMediumOptions;
@@ -141,7 +143,8 @@ export class LevelMedium implements BlockMedium {
     const found = directoryState(path, LAYOUT);
     if (found === 'absent') makeDirectory(path);
     await this.#takeLock();
-    // Another process may have created a store here before this one had the lock.
+    // Check the directory again: another process may have created a store in it before this process
+    // got the lock.
     const state = directoryState(path, LAYOUT);
     if (state === 'store') await this.#checkFiles();
     if (state === 'absent') beginCreation(path, LAYOUT);

@@ -55,7 +55,7 @@ function damageOf(log: Buffer, begin: number, found: string): HoldfastError {
  */
 function damageIn(log: Buffer, isLast: boolean): HoldfastError | undefined {
   let at = 0;
-  // The beginning of the write to which the last valid fragment belongs.
+  // The file offset of the write to which the last valid fragment belongs.
   let write = 0;
   while (at < log.length) {
     const fragment = fragmentAt(log, at);

@@ -59,7 +59,10 @@ export function writeBeginsAfter(log: Buffer, from: number): boolean {
 
 export interface LogRecords {
   readonly records: readonly Buffer[];
-  /** The rest of the file is unreadable, and is not a torn write, since other writes follow it. */
+  /**
+   * Whether reading stopped at damage: an unreadable part that later writes follow, so that it
+   * cannot be a torn last write.
+   */
   readonly isDamaged: boolean;
 }
 

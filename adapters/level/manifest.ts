@@ -9,7 +9,7 @@ import { isMissing, numberInName } from './files.ts';
 import { recordsOf } from './log-file.ts';
 import { readSlice, readVarint, type Cursor } from './varints.ts';
 
-/** LevelDB's tags for the fields of a change. */
+/** LevelDB's tags for the fields of a version edit, which is one record of the manifest. */
 const COMPARATOR = 1;
 const LOG_NUMBER = 2;
 const NEXT_FILE_NUMBER = 3;
@@ -56,7 +56,7 @@ class TableList {
     return [...this.#tables.values()];
   }
 
-  /** Applies one change. Throws `RangeError` if the bytes are malformed. */
+  /** Applies one version edit of the manifest. Throws `RangeError` if the bytes are malformed. */
   take(change: Buffer): void {
     const cursor: Cursor = { at: 0 };
     while (cursor.at < change.length) this.#takeField(change, cursor);
@@ -149,7 +149,7 @@ export function readManifest(directory: string, { current, manifest }: ManifestF
   }
   const { logNumber, tables } = list;
   if (logNumber === undefined) return damaged('the end of the manifest is missing');
-  // A new database has no log file yet.
+  // The log file that the manifest names must exist. Number 0 means a new database, without one.
   const log = `${numberInName(logNumber)}.log`;
   if (logNumber > 0 && !existsSync(join(directory, log))) {
     return damaged(`${log}, which the manifest names, is missing`);

@@ -14,7 +14,9 @@ import { lacksDirectorySync } from '../../src/base/index.ts';
 /** Captured at load time, since test frameworks replace `Date` with a fake clock. */
 const { now } = Date;
 
-/** Changes to a directory within one tick of the system clock get the same mtime. */
+/**
+ * The assumed resolution of mtime: changes to a directory this close together may get the same one.
+ */
 const TICK_MS = 20;
 
 export class NewFiles {
@@ -57,7 +59,8 @@ export class NewFiles {
     try {
       chmodSync(path, 0o600);
     } catch {
-      // LevelDB may have just removed the file. Some file systems keep no permissions.
+      // Ignore the error: LevelDB may have just removed the file, or the file system may keep no
+      // permissions.
     }
   }
 

@@ -49,7 +49,7 @@ export function decompressSnappy(bytes: Buffer): Buffer {
 interface Copy {
   readonly count: number;
   readonly offset: number;
-  /** Where the next element begins. */
+  /** The offset of the next element in the compressed input. */
   readonly at: number;
 }
 

@@ -27,11 +27,14 @@ const SNAPPY = 1;
 const FOOTER_BYTES = 48;
 const MAGIC = Buffer.from('57fb808b247547db', 'hex');
 const NUMBER_BYTES = 4;
-/** The suffix that LevelDB adds to each key: a put-or-delete flag, and a sequence number. */
+/**
+ * The length of the suffix that LevelDB adds to each key: a put-or-delete flag, and a sequence
+ * number.
+ */
 const KEY_SUFFIX_BYTES = 8;
 const REMOVAL = 0;
 /**
- * How often the check is repeated if the manifest changes meanwhile. Such a change means that
+ * The most attempts to check the tables while the manifest keeps changing. Such a change means that
  * another process has the directory open, which LevelDB's lock reports afterwards.
  */
 const TRIES = 5;

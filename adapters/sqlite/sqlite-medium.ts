@@ -23,14 +23,11 @@ import { lacksSpace } from './space-probe.ts';
 import { findWalDamage, hasFrames, settleWal } from './wal-check.ts';
 import { WalSync } from './wal-sync.ts';
 
-/**
- * `HFLS` in the database header marks the file as a log store; the version of the layout follows
- * it.
- */
+/** SQLite's `application_id`, `HFLS` in ASCII, which marks a database as a log store. */
 const APPLICATION_ID = 0x48464c53;
 const LAYOUT_VERSION = 2;
 const HEADER_BYTES = 100;
-/** For new databases. Blocks are large: doubling the default page saves a fifth of the work. */
+/** The page size of new databases: twice SQLite's default, which saves a fifth of the work. */
 const PAGE_BYTES = 8192;
 const CHECKPOINT_BYTES = 4 * 1024 * 1024;
 const MAX_IDLE_WAL_BYTES = 16 * 1024 * 1024;
@@ -292,7 +289,7 @@ export class SqliteMedium implements BlockMedium {
     const said = this.#run((sql) => sql.getRecord.get(JOURNAL_RECORD));
     if (said === undefined || !NEEDED.equals(said)) return;
     if (hadLog) {
-      // The last process ended between a checkpoint and the write after it.
+      // The WAL exists: the last process just ended between a checkpoint and the next write.
       this.#run((sql) => sql.putRecord.run(JOURNAL_RECORD, MOVED));
       return;
     }
@@ -429,7 +426,7 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (this.#statements !== undefined) this.#markMoved(this.#statements);
     } catch {
-      // The checkpoint on closing then fails too, so the WAL stays for the next start.
+      // Ignore it: the checkpoint on closing fails too, so the WAL stays for the next start.
     }
     this.#statements = undefined;
     if (this.#wal?.hasFailed === true) this.#settle();

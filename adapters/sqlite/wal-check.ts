@@ -194,8 +194,8 @@ function readValidFrames(reader: WalReader): ValidFrames {
 
 /**
  * Describes the damage if a later transaction follows the bad frame just read. Otherwise returns
- * undefined: the last transaction was torn. Frames from before the last reset of the WAL are
- * skipped, since they only show where that transaction never reached the disk.
+ * undefined: the last transaction was torn. Skips frames from before the last reset of the WAL,
+ * which remain wherever a torn transaction failed to overwrite them.
  */
 function damageAfter(reader: WalReader): string | undefined {
   const bad = reader.number;

@@ -21,9 +21,13 @@ export class WalSync {
     return this.#hasFailed;
   }
 
-  /** Resolves when everything that was written to the log before is on the disk. */
+  /**
+   * Syncs the write-ahead log. Resolves when everything written to it before the call is on the
+   * disk.
+   */
   run(): Promise<void> {
-    // The file exists from the first transaction on, until the database is closed.
+    // Open the WAL lazily and keep it open: it exists from the first transaction until the database
+    // is closed.
     const file = (this.#file ??= openSync(this.#path, 'r+'));
     return new Promise((resolve, reject) => {
       fdatasync(file, (error) => {

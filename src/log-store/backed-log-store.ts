@@ -154,7 +154,8 @@ export class BackedLogStore implements LogStore {
   }
 
   #settle(state: OpenState, checked: CheckedWrite): undefined {
-    // Snapshot commits are serialized with the writes, so the log has not changed meanwhile.
+    // `checked.log` is still valid: snapshot commits wait in the same queue as writes, so none has
+    // changed the log since the check.
     state.log = checked.log;
     state.removal = undefined;
     if (checked.change.metadata !== undefined) state.metadata = checked.change.metadata;

@@ -167,8 +167,9 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Checks that the store holds everything it had acknowledged, according to the mark file.
-   * `termAtMark` is the term of the entry at `mark.last`, if the log holds it.
+   * Checks that the store holds everything it had acknowledged, as recorded in `mark` (see
+   * `acknowledged-mark.ts`). `termAtMark` is the term of the entry at `mark.last`, if the log holds
+   * it.
    */
   #checkMark(mark: Acknowledged, termAtMark: number | undefined, snapshotIndex: number): void {
     const { term, hasVoted, last } = this.#held(this.#log.bounds.last);
@@ -194,8 +195,8 @@ export class BlockBackend implements LogBackend {
   }
 
   /**
-   * Creates the mark file, or returns undefined if that fails. A full disk has no space for the
-   * mark, but the store must still open, so that space can be freed.
+   * Creates the file that records acknowledged writes. Returns undefined if that fails: the store
+   * must open even on a full disk, so that space can be freed.
    */
   #openMark(storeId: string): AcknowledgedMark | undefined {
     const path = this.#medium.markPath;
@@ -242,7 +243,7 @@ export class BlockBackend implements LogBackend {
       try {
         await this.#medium.deleteChunks(id);
       } catch {
-        // The id is not reused, and the next start retries the removal.
+        // Ignore the failure: the snapshot's id is not reused, and the next start retries.
       }
     }
     return next === 1 ? next : next + IDS_LEFT_OUT;
@@ -266,7 +267,8 @@ export class BlockBackend implements LogBackend {
     const { detectsLostTail, headMayWait } = this.#medium;
     const headWaits = onlyAppends && (detectsLostTail ?? headMayWait) === true;
     if (!headWaits) records.push(this.#head(bounds));
-    // If this commit fails, the stored head is unknown, and `close` must not write another.
+    // Clear the flag until the commit succeeds. After a failure the stored `head` record is
+    // unknown, and `close` must not overwrite it.
     this.#isHeadStale = false;
     const held = this.#held(bounds.last);
     this.#mark?.lower(held, change.truncateFrom !== undefined);
@@ -301,7 +303,7 @@ export class BlockBackend implements LogBackend {
   }
 
   #head({ first, last }: LogBounds): StoredRecord {
-    // No object spread here: it is slow, and every write runs this.
+    // Avoid an object spread here: it is slow, and this code runs in every write.
     const hasMetadata = this.#metadata !== undefined;
     const hasSnapshot = this.#hasSnapshot;
     return { name: 'head', bytes: encodeHead({ first, last, hasMetadata, hasSnapshot }) };
@@ -331,7 +333,7 @@ export class BlockBackend implements LogBackend {
     if (this.#medium.copiesChunks !== true || data.length < CHUNK_BYTES) {
       return this.#medium.putChunk(id, position, encodeChunk(id, position, data));
     }
-    // Two snapshots may be written at the same time. The second then allocates its own buffer.
+    // Take the reusable buffer, or allocate one if a concurrent snapshot write is using it.
     const memory = this.#chunkMemory ?? new Uint8Array(STORED_CHUNK_BYTES);
     this.#chunkMemory = undefined;
     const bytes = encodeChunk(id, position, data, memory);

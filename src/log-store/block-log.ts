@@ -13,8 +13,8 @@ const MAX_BLOCK_BYTES = 256 * 1024;
  */
 const CLEARED_PER_BYTE = 4;
 /**
- * The minimum bytes of compacted blocks that one write removes. Removing fewer would slow the write
- * nearly as much, and a higher minimum would make it take too long.
+ * The smallest batch of compacted blocks, in bytes, that a write removes. A smaller batch would
+ * slow the write nearly as much, and a higher minimum would make the write take too long.
  */
 const CLEARED_BYTES = 512 * 1024;
 
@@ -43,8 +43,8 @@ interface BlockPlan {
   readonly keptFrom: number;
   readonly keptTo: number;
   /**
-   * The new blocks. If compaction splits a block, its remainder comes first here, and goes before
-   * the kept blocks in the log.
+   * The blocks to write. If compaction splits a block, the part that stays is the first of them,
+   * although in the log it precedes the kept blocks.
    */
   readonly added: readonly Block[];
   /** The bounds of the log after the change. */
@@ -130,7 +130,7 @@ export class BlockLog {
   readonly #readBlock: (first: number) => Uint8Array;
   readonly #maxCleared: number | undefined;
 
-  /** `readBlock` must throw for a missing block. `maxCleared` is `BlockMedium.maxCleared`. */
+  /** `readBlock` must throw for a missing block. `mostCleared` is `BlockMedium.mostCleared`. */
   constructor(readBlock: (first: number) => Uint8Array, mostCleared: number | undefined) {
     this.#readBlock = readBlock;
     this.#maxCleared = mostCleared;
@@ -266,7 +266,7 @@ export class BlockLog {
     };
   }
 
-  /** Updates the index after the plan was committed. */
+  /** Updates this in-memory list of blocks once the plan has been committed to storage. */
   settle(plan: BlockPlan): void {
     this.#blocks.length = plan.keptTo;
     if (plan.keptFrom > 0) {

@@ -4,7 +4,9 @@ import type { LogIndex, LogStore, RecoveredLog } from './contract.ts';
 import { contentOf } from './snapshot-content.ts';
 
 const PIECE_BYTES = 1024 * 1024;
-/** The id given to a source store that did not exist before it was opened here. */
+/**
+ * The `newStoreId` for opening the source store. If `open` returns it, the source did not exist.
+ */
 const NOTHING_STORED = 'nothing was stored';
 
 /**

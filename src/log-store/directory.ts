@@ -70,7 +70,7 @@ export function makeMissingDirectories(path: string): void {
   try {
     mkdirSync(whole, { mode: 0o700 });
   } catch (error) {
-    // Another node that starts at the same moment may have made it.
+    // Another node that starts at the same time may have created the directory.
     if (!(existsSync(whole) && statSync(whole).isDirectory())) throw error;
   }
   syncDirectory(parent);

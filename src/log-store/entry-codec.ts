@@ -50,8 +50,8 @@ function viewOf(bytes: Uint8Array): DataView {
 }
 
 /**
- * Computes a record's checksum over its header and then over `data`, which is cheaper than creating
- * a view of both.
+ * Computes a record's checksum in two steps, over its header and then over `data`. That is cheaper
+ * than creating one view that spans both.
  */
 function checksumOf(bytes: Uint8Array, at: number, data: Uint8Array): number {
   const before = crc32(bytes, at + CHECKSUM_BYTES, at + RECORD_OVERHEAD_BYTES);

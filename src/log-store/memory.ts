@@ -12,7 +12,9 @@ class MemoryMedium implements BlockMedium {
   readonly syncsAtOpen = true;
   /** Writes to memory are never lost, so appends need not update the `head` record. */
   readonly detectsLostTail = true;
-  /** Removing blocks is cheap, so all are removed at once. */
+  /**
+   * No limit on the compacted blocks that one commit removes, since removal from memory is cheap.
+   */
   readonly mostCleared: number = Infinity;
   readonly #records = new Map<RecordName, Uint8Array>();
   /** The blocks, ordered by their first index. */

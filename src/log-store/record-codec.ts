@@ -123,7 +123,7 @@ export function decodeStoredSnapshot(bytes: Uint8Array): StoredSnapshot {
 }
 
 const CHUNK_HEADER_BYTES = CHECKSUM_BYTES + 2 + 8 + 4;
-/** Bytes of a snapshot in every chunk; the last one may have fewer. */
+/** The bytes of snapshot data in each chunk. The last chunk may have fewer. */
 export const CHUNK_BYTES: number = 256 * 1024;
 /** The encoded size of a full chunk. */
 export const STORED_CHUNK_BYTES: number = CHUNK_HEADER_BYTES + CHUNK_BYTES;

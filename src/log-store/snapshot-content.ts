@@ -2,7 +2,9 @@ import type { SnapshotReader } from './contract.ts';
 
 const PIECE_BYTES = 256 * 1024;
 
-/** The bytes of a snapshot, for another store; the reader is closed at the end. */
+/**
+ * Yields a snapshot's bytes in chunks, as `saveSnapshot` takes them, and then closes the reader.
+ */
 export async function* contentOf(reader: SnapshotReader): AsyncGenerator<Uint8Array> {
   try {
     for (let offset = 0; offset < reader.size;) {

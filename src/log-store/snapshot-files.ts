@@ -95,7 +95,7 @@ export class SnapshotFiles {
     free(file).catch(() => undefined);
   }
 
-  /** Removes every file. */
+  /** Removes all snapshot files. */
   destroy(): void {
     for (const id of this.snapshotIds()) rmSync(this.#path(id), { force: true });
   }

@@ -24,7 +24,7 @@ import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 const NAME = STORE_MARKER;
 /** The file that names the process which uses the directory. */
 export const OWNER: string = `${NAME}.owner`;
-/** The mark file, which records what the store has acknowledged. */
+/** The name of the file that records which writes the store has acknowledged. */
 export const ACKNOWLEDGED: string = `${NAME}.acknowledged`;
 const NEW_NAME = `${NAME}.new`;
 
@@ -110,7 +110,7 @@ export function beginCreation(path: string, layout: StoreLayout): void {
   try {
     chmodSync(path, 0o700);
   } catch {
-    // The directory is another user's, or the file system keeps no permissions.
+    // Ignore it: the directory may be another user's, or the file system may keep no permissions.
   }
   writeMarker(path, creating(layout));
 }
@@ -129,7 +129,7 @@ export async function destroyContent(
   removeFiles: () => Promise<void>,
 ): Promise<void> {
   try {
-    // Mark the store as unfinished, so that after an interrupted removal `open` creates it anew.
+    // Mark the store as unfinished, so that after an interrupted removal `open` recreates it.
     beginCreation(path, layout);
   } catch {
     // A full disk has no space for the marker, but the store must still be deleted.

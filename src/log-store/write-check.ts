@@ -24,7 +24,7 @@ function afterTruncation(log: LogPosition, from: number): LogPosition {
 }
 
 function afterAppend({ first, last, snapshotIndex }: LogPosition, count: number): LogPosition {
-  // No object spread here: it is slow, and every write runs this.
+  // Avoid an object spread here: it is slow, and this code runs in every write.
   return { first, last: last + count, snapshotIndex };
 }
 

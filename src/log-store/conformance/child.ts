@@ -12,12 +12,12 @@ export interface ChildTask {
   readonly exportName: string;
   readonly directory: string;
   /**
-   * The arguments of `crashScript` are `seed` and `count`. The child starts at operation `from`.
+   * With `count`, the arguments of `crashScript`. The child starts that script at operation `from`.
    */
   readonly seed: number;
   readonly count: number;
   readonly from: number;
-  /** The child ends by closing the store instead of being killed. */
+  /** Whether the child ends by closing the store, instead of being killed. */
   readonly closeAtEnd: boolean;
   readonly progressFile: string;
   readonly long?: boolean;

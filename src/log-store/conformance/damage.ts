@@ -51,7 +51,10 @@ function flipEverywhere(directory: string, needle: Uint8Array): void {
   assert.notEqual(found, 0, 'the record was not found in the files: give the `damage` option');
 }
 
-/** Flipping every third byte hits one of the three high bytes of every 32-bit length. */
+/**
+ * The distance between flipped bytes. At 3, a flip hits one of the three high bytes of every 32-bit
+ * length field.
+ */
 const FLIP_DISTANCE = 3;
 const MAX_FRAMING_BYTES = 200;
 const ENTRY_COUNT = 9;
@@ -61,8 +64,8 @@ const STORE_ID = needleOf('store-id');
 const SNAPSHOT = needleOf('snapshot-chunk');
 
 /**
- * Creates and closes a store with a needle in every kind of record: entries 4 to 12 after a
- * snapshot at 3.
+ * Creates and closes a store with entries 4 to 12 after a snapshot at 3. Every kind of record
+ * contains a unique text (a needle), by which it can be found in the files.
  */
 async function fill(rig: Rig, directory: string): Promise<void> {
   const store = rig.create(directory);
@@ -82,7 +85,10 @@ async function fill(rig: Rig, directory: string): Promise<void> {
   await store.close();
 }
 
-/** Damages the record with the needle, and returns the details that the next `open` reports. */
+/**
+ * Damages the record that contains the text `needle`, and returns the `CorruptionDetails` that the
+ * next `open` reports.
+ */
 async function detailsAfterDamage(
   rig: Rig,
   options: DurableStoreOptions,
@@ -91,7 +97,7 @@ async function detailsAfterDamage(
   const directory = rig.directory();
   await fill(rig, directory);
   await (options.damage ?? flipEverywhere)(directory, bytesOf(needle));
-  // Opened twice, because a failed `open` must not remove the damage.
+  // Open the store twice, to check that a failed `open` does not remove the damage.
   await assertRejects('corrupt-data', rig.open(directory));
   const { cause } = await assertRejects('corrupt-data', rig.open(directory));
   assert.ok(typeof cause === 'object' && cause !== null && 'record' in cause, 'details as cause');
@@ -99,7 +105,7 @@ async function detailsAfterDamage(
 }
 
 /**
- * Finds the bytes between the needles `one` and `other`, at most `MAX_FRAMING_BYTES` before
+ * Finds the stored bytes between the texts `one` and `other`, at most `MAX_FRAMING_BYTES` before
  * `other`. Returns their file, and the offsets of the bytes to flip.
  */
 function between(directory: string, one: string, other: string): [string, number[]] | undefined {

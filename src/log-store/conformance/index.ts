@@ -63,7 +63,7 @@ export function testLogStore(options: ConformanceOptions): void {
   defineBoundaries(define);
   defineSnapshots(define);
   defineModelCases(define, long);
-  // Every runner prints the names of cases, so an empty case reports what the options skip.
+  // Report what the options skip as the name of an empty case, since every runner prints names.
   const leaveOut = (what: string): void => define(`not tested: ${what}`, async () => {});
   if (options.durable === false) {
     return leaveOut('kills, power cuts, disk faults and damage, because of durable: false');

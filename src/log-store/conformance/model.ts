@@ -155,7 +155,8 @@ export function randomOperation(random: Random, model: Model, maxBytes: number):
     truncateFrom = random.between(covered + 1, last + 1);
     last = Math.min(last, truncateFrom - 1);
   }
-  // Terms of truncated entries do not limit the terms that follow.
+  // Continue from the term of the last entry that stays, which may be below truncated entries'
+  // terms.
   let termNow = Math.max(1, model.entries.findLast((one) => one.index <= last)?.term ?? 1);
   const added: Entry[] = [];
   for (let count = random.between(0, 5); count > 0; count--) {

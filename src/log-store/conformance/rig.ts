@@ -120,7 +120,7 @@ export async function readAll(reader: SnapshotReader, step = 100_000): Promise<U
   return bytes;
 }
 
-/** An entry for comparison, without the fields that belong to the codec. */
+/** Converts an entry to a plain object for `deepEqual`, without the fields that the codec adds. */
 export function plain(one: Entry): object {
   const { index: at, term: termAt, time, type, data } = one;
   return { index: at, term: termAt, time, type, data: Buffer.from(data).toString('latin1') };

@@ -49,7 +49,10 @@ export class FileMedium implements BlockMedium {
   readonly kind = 'file';
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
-  /** Appends need no `head` record: the mark file records what was acknowledged. */
+  /**
+   * Appends need not update the `head` record: the file at `markPath` records what was
+   * acknowledged.
+   */
   readonly detectsLostTail = true;
   /** Limits the blocks removed in one commit, because its frame lists the key of each. */
   readonly mostCleared = 1024;
@@ -66,7 +69,7 @@ export class FileMedium implements BlockMedium {
    */
   readonly #records = new Map<RecordName, Uint8Array>();
   readonly #blocks = new Map<number, BlockLocation>();
-  /** The number of the last frame. */
+  /** The sequence number of the last frame in the journal. */
   #lastFrame = 0;
   #lock: PathLock | undefined;
   #hasFailed = false;
@@ -93,7 +96,8 @@ export class FileMedium implements BlockMedium {
     if (directoryState(this.#path, LAYOUT) === 'absent') makeDirectory(this.#path);
     await this.#takeLock();
     this.#hasFailed = false;
-    // Another process may have created a store here before this one had the lock.
+    // Check the directory again: another process may have created a store in it before this process
+    // got the lock.
     const state = directoryState(this.#path, LAYOUT);
     const repaired = state === 'store' ? await this.#recover() : await this.#create(identity);
     return state === 'unfinished' ? ['an unfinished creation was begun anew'] : repaired;
@@ -185,8 +189,8 @@ export class FileMedium implements BlockMedium {
       // Skip an empty segment, which a former owner may have started. If frames were lost instead,
       // the next segment shows a gap in the frame numbers.
       if (first === undefined && !isDamaged) continue;
-      // This segment starts with the number of the held frame, and so replaces that frame, which
-      // may have been torn.
+      // If this segment starts with the same frame number as `held`, the last frame of the previous
+      // segment, then it replaces that frame, which may have been torn.
       if (first === this.#lastFrame + 1) held = undefined;
       finish();
       const follows = this.#lastFrame === 0 || first === this.#lastFrame + 1;
@@ -308,7 +312,8 @@ export class FileMedium implements BlockMedium {
       this.#place(first, { segment, at: next, length: bytes.length });
       next += bytes.length;
     }
-    // Keep old segments if ownership is lost: the next owner may not have seen this frame.
+    // Release obsolete segments only while this process owns the store. A new owner may not have
+    // seen this frame, and may still need them.
     if (this.#segments[0] !== oldest && this.ownershipLost() === undefined) this.#release(oldest);
   }
 
@@ -324,7 +329,7 @@ export class FileMedium implements BlockMedium {
     const before = this.#removal;
     const remove = async (): Promise<void> => {
       await before;
-      // All are closed first, so that a failed removal leaks no file handle.
+      // Close all segments before removing any, so that a failed removal leaks no file handle.
       for (const segment of released) await segment.close();
       for (const segment of released) await this.#files.release(segment.number);
     };

@@ -14,7 +14,10 @@ const SEGMENT = /^\d{6,}\.log$/;
  * fills 14 of them between two snapshots.
  */
 const MAX_SPARES = 16;
-/** A file is preallocated with zeros, in steps of its current size, within these limits. */
+/**
+ * The smallest step by which a segment file is preallocated with zeros. A step is as large as the
+ * data written so far, between this and `MAX_AHEAD_BYTES`.
+ */
 const MIN_AHEAD_BYTES = 64 * 1024;
 const MAX_AHEAD_BYTES = 1024 * 1024;
 /**
@@ -30,7 +33,7 @@ export class Segment {
   readonly #syncs: boolean;
   /** The length of the file. */
   #length: number;
-  /** Where the next frame begins. */
+  /** The file offset at which the next frame will be written. */
   end = 0;
   /** The number of blocks in this segment that are part of the log. */
   blocks = 0;
@@ -157,7 +160,10 @@ export class SegmentFiles {
     return this.#withSyncedName(await this.#segment(number, constants.O_CREAT | constants.O_EXCL));
   }
 
-  /** Closes the segment on failure: newer Node.js ends a process that leaks a file handle. */
+  /**
+   * Syncs the directory, so that the new segment's name is durable. Closes the segment on failure,
+   * since newer Node.js ends a process that leaks a file handle.
+   */
   async #withSyncedName(segment: Segment): Promise<Segment> {
     try {
       await syncNames(this.#directory);
@@ -193,7 +199,7 @@ export class SegmentFiles {
     for (const number of this.numbers()) await rm(this.#path(number), { force: true });
   }
 
-  /** Forgets the released segments; the next `open` of the store finds their files. */
+  /** Forgets the spare and retired segments. The next `open` of the store finds their files. */
   reset(): void {
     this.#spares = [];
     this.#retiredThrough = 0;

@@ -48,7 +48,8 @@ function held(file: number, beforeClosing: () => void): KernelLock {
       try {
         beforeClosing();
       } catch {
-        // A leftover file is unlocked, and the next owner reuses it.
+        // A lock file that could not be removed is harmless: it is unlocked, and the next owner
+        // reuses it.
       }
       closeSync(file);
     },

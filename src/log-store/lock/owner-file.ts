@@ -30,7 +30,7 @@ import { unusablePlace } from '../directory.ts';
 const { clearInterval, setInterval, setTimeout } = globalThis;
 
 const TOUCH_MS = 250;
-/** The owner is presumed dead if its file has not changed for this long. */
+/** A store's owner is presumed dead if the owner file has not changed for this long. */
 const SILENT_MS = 2_000;
 const POLL_INTERVAL_MS = 50;
 const COUNT_DIGITS = 12;
@@ -46,8 +46,8 @@ function ownNetwork(): string {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
   } catch {
-    // Outside Linux, all processes of a machine share the names. On Linux the namespace is unknown
-    // here, so return an id that matches no other.
+    // Outside Linux, all processes of a machine see the same name locks. On Linux the network
+    // namespace could not be read, so return an id that matches no other.
     return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;
   }
 }
@@ -85,13 +85,13 @@ function textOf({ pathId, hasLock }: Claimant): string {
 
 interface OwnerReading {
   readonly text: string;
-  /** A fingerprint that differs after every change. */
+  /** A text that differs after every change of the owner file, including a heartbeat. */
   readonly fingerprint: string;
 }
 
 /**
- * Reads the owner file; undefined if it is missing. Opens it anew each time, so that a network file
- * system fetches its current content.
+ * Reads the owner file; undefined if it is missing. Opens it again each time, so that a network
+ * file system fetches its current content.
  */
 function readOwnerFile(path: string): OwnerReading | undefined {
   let file: number;
@@ -194,7 +194,7 @@ export class OwnerFile {
       renameSync(next, this.#path);
       this.#file = { descriptor, inode };
     } catch {
-      // The store's next write reports any other disk failure.
+      // Ignore the error. If the disk has failed, the store's next write reports that.
       if (descriptor === undefined) return;
       closeSync(descriptor);
       rmSync(next, { force: true });
@@ -214,7 +214,7 @@ export class OwnerFile {
       // the content too.
       futimesSync(this.#file.descriptor, now, now);
     } catch {
-      // A failing disk is reported by the next write.
+      // Ignore a failed heartbeat. If the disk has failed, the store's next write reports that.
     }
   }
 
@@ -226,7 +226,7 @@ export class OwnerFile {
       else if (this.#isLocal) this.#loss = this.#checkInode(this.#file.inode);
       else this.#loss = this.#checkContent();
     } catch {
-      // An unreadable file is no evidence of a takeover.
+      // Ignore a read error: it does not show that another process has taken the store over.
     }
     return this.#loss;
   }
@@ -249,7 +249,7 @@ export class OwnerFile {
     return new HoldfastError('disk-failed', text);
   }
 
-  /** Idempotent. */
+  /** Stops the heartbeat, and removes the owner file if this process still owns it. Idempotent. */
   release(): void {
     clearInterval(this.#touching);
     if (this.#file === undefined) return;
@@ -259,7 +259,7 @@ export class OwnerFile {
     try {
       if (isOwn) rmSync(this.#path, { force: true });
     } catch {
-      // A leftover file is no longer touched, so it expires.
+      // A leftover owner file gets no more heartbeats, so it expires after `SILENT_MS`.
     }
   }
 }

@@ -12,14 +12,14 @@ import type { Content, Image } from './image.ts';
 import { ROOT } from './trace.ts';
 import type { DirectoryEntry, FileChange, Symlink, TraceEvent } from './trace.ts';
 
-/** A file has content, and a directory has entries. */
+/** The state of an inode: `content` for a file, `entries` for a directory. */
 interface State {
   readonly content?: Content;
   readonly entries?: readonly DirectoryEntry[];
 }
 
 interface Unsynced {
-  /** The call that has made the change, as text. */
+  /** A description of the system call that made this unsynced change. */
   readonly call: string;
   /** The state after the change. */
   readonly state: State;
@@ -186,7 +186,7 @@ export class DiskModel {
     return { directories, files, links, lost };
   }
 
-  /** Returns the current image, but with one file or directory in the given state. */
+  /** Returns the current disk image, but with one file or directory in the given state. */
   #imageWith(inode: Inode, state: State): Image {
     return this.#image((one) => (one === inode ? state : one.current));
   }

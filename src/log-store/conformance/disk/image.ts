@@ -17,7 +17,9 @@ export interface Image {
   /** The content of each file by its path; undefined for an empty file. */
   readonly files: ReadonlyMap<string, Content | undefined>;
   readonly links: ReadonlyMap<string, Symlink>;
-  /** The calls whose effect is missing, as text, for each file or directory. */
+  /**
+   * Descriptions of the system calls whose effect the crash has lost, for each file or directory.
+   */
   readonly lost: readonly string[];
 }
 

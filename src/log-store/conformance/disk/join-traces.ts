@@ -5,7 +5,9 @@
 import { ROOT } from './trace.ts';
 import type { DirectoryEntry, TraceEvent } from './trace.ts';
 
-/** The offset for the ids of files that the second process creates. */
+/**
+ * Added to the ids of files that the second process creates, to keep them apart from the first's.
+ */
 const NEW_IDS = 1e9;
 
 function listings(events: readonly TraceEvent[]): Map<number, readonly DirectoryEntry[]> {

@@ -22,7 +22,10 @@ import { inBatches, sample } from './sampling.ts';
 import { scripts } from './scripts.ts';
 import { continueAfterCrash, STORE_ID } from './steps.ts';
 
-/** How many disk images each case tries in addition to the required ones; `long` in a long run. */
+/**
+ * The most disk images that each case tries, besides those of crashes marked `isRequired`. A long
+ * run uses the limit `long` instead, and a tenth of it for restarts.
+ */
 const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
 
 async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
@@ -31,7 +34,7 @@ async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promi
   return runs.map((events, number) => new CrashPoints(events, number, task.type === 'playFaults'));
 }
 
-/** Checks that the store recovers from the image that all of these crashes share. */
+/** Checks that the store recovers from a disk image. All of `crashes` leave that same image. */
 async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
   const directory = rig.directory();
   let crash = crashes.find(({ isAfterCall }) => isAfterCall) ?? crashes[0]!;
@@ -115,7 +118,8 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
 }
 
 export function defineRecorded(define: Define, options: DurableStoreOptions, long: boolean): void {
-  // Three cases share one recording. The last drops it, since a large heap slows each `spawn`.
+  // The recorded run that three cases share. The last case releases it, since a large heap slows
+  // each `spawn`.
   let recording: CrashPoints[] | undefined;
   const recorded = async (rig: Rig): Promise<CrashPoints[]> =>
     (recording ??= await record(rig, options, { type: 'playScripts', long }));

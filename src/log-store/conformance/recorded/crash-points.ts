@@ -11,7 +11,7 @@ export interface Crash {
   readonly image: Image;
   /** The number of trace events before the crash. */
   readonly position: number;
-  /** The moment, such as `before fsync of 'log'`. */
+  /** When the crash happens, as text, such as `before fsync of 'log'`. */
   readonly moment: string;
   /** The store method that was running or had just finished; undefined for the first `open`. */
   readonly call: Begun | undefined;
@@ -22,7 +22,7 @@ export interface Crash {
   /** The last injected fault, as text. */
   readonly fault: string | undefined;
   readonly allowed: readonly Model[];
-  /** Whether `open` has returned the store's id. */
+  /** Whether `open` had returned the store's id before the crash. */
   readonly hasId: boolean;
 }
 
@@ -75,7 +75,7 @@ export class CrashPoints {
   #hasId = false;
   #position = 0;
 
-  /** @param number the position of the run in its trace */
+  /** @param number the run's position in its trace, which is also the seed of its calls */
   constructor(events: readonly TraceEvent[], number: number, onlyAfterCalls: boolean) {
     this.events = events;
     this.#disk = new DiskModel(events);

@@ -66,7 +66,7 @@ export class History {
       this.calls.push({ ...call, step: mark.step, number: this.calls.length });
       this.#pending.push(this.calls.at(-1)!);
     } else if (mark.type === 'resolved') {
-      // Calls take effect in their order, so the earlier ones are durable as well.
+      // Calls take effect in order, so every call before the resolved one is durable as well.
       const done = this.#pending.filter(({ number }) => number <= mark.number);
       this.#settled = this.#settled.map((model) => done.reduce(after, model));
       this.#pending = this.#pending.slice(done.length);

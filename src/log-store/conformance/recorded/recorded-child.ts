@@ -80,7 +80,7 @@ class Run {
     const calls: Promise<void>[] = [];
     for (const step of line.overlapping) {
       calls.push(this.play(step));
-      // The error is thrown below, and must not count as unhandled until then.
+      // Avoid an unhandled rejection until `Promise.all` below throws the error.
       calls.at(-1)!.catch(() => {});
       if (line.pauseMs > 0) await setTimeout(line.pauseMs);
     }
@@ -156,7 +156,10 @@ export async function playFaults(create: CreateStore, home: string, long: boolea
   }
 }
 
-/** What a restarted store reports. `file` has the content that the store must keep from now on. */
+/**
+ * A report that a restarted process writes into its trace. `file` is the path of a serialized
+ * `Model`: the content that the store must keep from now on.
+ */
 export type RestartMark =
   | { readonly type: 'holds'; readonly after: string; readonly file: string }
   | { readonly type: 'violation'; readonly message: string };
@@ -169,8 +172,8 @@ export async function restart(create: CreateStore, home: string): Promise<void> 
     const directory = join(home, String(number));
     const holds = async (after: string, content: () => Promise<Model>): Promise<Model> => {
       const file = `${directory} ${after}`;
-      // Write the mark before reading: a sync that ends during the read must not count as having
-      // ended before the call resolved.
+      // Write the report into the trace before reading the store. Otherwise a sync that ends during
+      // the read would seem to have ended before the call resolved.
       mark({ type: 'holds', after, file });
       const model = await content();
       writeFileSync(file, serialize(model));
@@ -209,7 +212,7 @@ export async function fillDisk(create: CreateStore, home: string): Promise<FullD
   const { store } = run;
   await store.open({ newStoreId: STORE_ID });
   await store.storeEntries(entries(1, 3));
-  // A mark makes the preloaded library scan for writes that it has not intercepted.
+  // Writing to the trace makes the preloaded library scan for writes that it has not intercepted.
   run.mark({ type: 'opened' });
   run.control('fault full all');
   const full = codeOf(store.storeEntries(entries(4, 5)));

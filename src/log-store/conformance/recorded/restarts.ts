@@ -30,7 +30,9 @@ interface Kill {
 interface PowerCut {
   readonly text: string;
   readonly image: Image;
-  /** The file with the content that the store must have. */
+  /**
+   * The path of a serialized `Model`: the content that the store must have after this power cut.
+   */
   readonly file: string;
 }
 

@@ -48,7 +48,8 @@ export function sample(runs: readonly RunCrashes[], limit: number): Crash[][] {
         counts.set(kind, (counts.get(kind) ?? 0) + 1);
         return counts.get(kind)!;
       });
-      // Within a rank, the rarer kinds come first.
+      // `coarse` and `fine` count the crashes of the same kind so far. The first of a coarse kind
+      // ranks best; the others rank by `fine`, and then by `coarse`.
       const rank = coarse === 1 ? 1 : 1 + fine + coarse / (coarse + 1);
       group.rank = Math.min(group.rank, isRequired(crash) ? 0 : rank);
     }
@@ -58,7 +59,7 @@ export function sample(runs: readonly RunCrashes[], limit: number): Crash[][] {
   return ranked.slice(0, required + limit).map(({ crashes }) => crashes);
 }
 
-/** Tries several images at once, and throws the first failure in their order. */
+/** Calls `run` for `AT_ONCE` items at a time, and throws the error of the first item that fails. */
 export async function inBatches<T>(
   all: readonly T[],
   run: (one: T) => Promise<void>,

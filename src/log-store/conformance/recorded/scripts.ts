@@ -3,9 +3,9 @@ import type { Step } from './steps.ts';
 
 export type Line =
   | Step
-  /** Each call is made while the earlier ones may still be pending. */
+  /** Calls that start `pauseMs` apart, without waiting for the earlier ones to finish. */
   | { readonly overlapping: readonly Step[]; readonly pauseMs: number }
-  /** The call is made, and awaited, in the middle of a large snapshot. */
+  /** A call that is made, and awaited, while a large snapshot is half saved. */
   | { readonly duringSnapshot: Step };
 
 export interface Script {

@@ -13,7 +13,7 @@ const LARGE_BYTES = 300_000;
 export interface Call {
   /** The method and its arguments, for messages. */
   readonly text: string;
-  /** The effect on the model. `reopen` has only the effect of recovery. */
+  /** The call's effect on the model of the store. `reopen` changes only what recovery changes. */
   readonly operation: Operation | 'reopen';
   /**
    * Makes the call. Saving a snapshot pauses after half of its bytes, until `midway` has resolved.
