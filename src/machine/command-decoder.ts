@@ -39,7 +39,7 @@ export class CommandDecoder<C> {
     throw new HoldfastError('invalid-value', 'an acknowledgement is a list of ids of effects');
   }
 
-  /** Decodes the ids of dead letters. */
+  /** Decodes the ids of dead letters: timers or effects that failed, and were set aside. */
   ids(bytes: Uint8Array): readonly string[] {
     const ids = this.#json(bytes, CHECKED_LEVEL);
     if (isListOfText(ids) && ids.length <= MAX_BATCH) return ids;
@@ -62,7 +62,8 @@ export class CommandDecoder<C> {
   }
 
   /**
-   * Enforces the JSON limits. The scan may include the leading kind byte, since that is a letter.
+   * Enforces the limits of `json-limits.ts`. `bytes` may begin with the byte that gives the
+   * command's kind: it is a letter, so the scan ignores it.
    */
   #check(bytes: Uint8Array, maxDepth: number): void {
     this.#parts = checkJsonLimits(bytes, 'the command', maxDepth, this.#parts);

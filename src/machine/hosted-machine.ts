@@ -321,7 +321,7 @@ function frozen(cause: TypeError): TypeError {
  * each replica would resume them at a different log position.
  */
 function rejectAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'query'): never {
-  // The function will throw if it changes the state later. Avoid an unhandled rejection.
+  // Avoid an unhandled rejection: the async function throws if it changes the state later.
   Promise.resolve(result).catch(() => undefined);
   const text = `\`${name}\` returned a promise: it must not be async`;
   if (name === 'query') throw new HoldfastError('invalid-argument', text);

@@ -16,7 +16,7 @@ import type { StateMachineOptions } from './options.ts';
 import { pageOf } from './state/pages.ts';
 import { mapIn, type State } from './state/state.ts';
 
-/** The overview of a state omits the values of properties whose JSON is longer than this. */
+/** The longest JSON of a property's value that the overview of a state includes. */
 const MAX_SHOWN_BYTES = 1024;
 
 /**

@@ -12,13 +12,13 @@ import { endOfJsonString, HoldfastError } from '../base/index.ts';
  */
 export const CHECKED_LEVEL = 4;
 /**
- * Maximum nesting depth of a registry key's value, and of a command with a JSON codec. Clients do
- * not check it.
+ * Maximum nesting depth of JSON in a registry key that `apply` reads, and in a command with a JSON
+ * codec. Only nodes check this limit; clients do not.
  */
 export const MAX_VALUE_DEPTH = 256;
 /**
- * Maximum total of objects, arrays and properties. Scalar array elements are far cheaper to parse,
- * and are not counted.
+ * Maximum total of objects, arrays and properties in the JSON that a machine parses. Scalar array
+ * elements are far cheaper to parse, and are not counted.
  */
 export const MAX_JSON_PARTS = 100_000;
 

@@ -87,7 +87,10 @@ export type StateOf<S> = {
   [Name in keyof S]: Property<S[Name]>;
 };
 
-/** Distributes over unions, so that an optional map stays a map. */
+/**
+ * The type of one state property in `apply`: a map stays mutable, anything else is immutable. It
+ * distributes over unions, so that an optional map stays a map.
+ */
 type Property<T> = T extends StateMap<StateKey, unknown> | SortedMap<SortedKey, unknown>
   ? T
   : Immutable<T>;

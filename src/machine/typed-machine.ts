@@ -89,8 +89,8 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
   readonly #machine: RawMachine;
 
   constructor(definition: StateMachineOptions<S, I, C, R, Q, A, E, V>, machine: RawMachine) {
-    // Listed commands are decoded to `C`, the type that `apply` gets. The cast to `I` is right
-    // unless the schema transforms commands.
+    // The base class lists stored commands, which the codec decodes to `C`, the type that `apply`
+    // gets. The cast to the proposed type `I` is right unless the schema transforms commands.
     super(machine, definition.codec as CommandCodec<I> | undefined);
     this.#definition = definition;
     this.#machine = machine;

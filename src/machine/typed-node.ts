@@ -25,7 +25,8 @@ import { needsRegistry } from './open-command.ts';
 import type { StateMachineOptions } from './options.ts';
 
 /**
- * The methods of a node that typed calls use. The clients of `simulate` have only the first two.
+ * The methods of a node that typed calls use. The clients of `simulate` have only `propose` and
+ * `query`.
  */
 export interface MachineHost {
   propose(command: Uint8Array, options?: unknown): Promise<Uint8Array>;

@@ -24,7 +24,7 @@ export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
 export interface EffectNote {
   /** When the effect was requested, in ms since 1970. */
   readonly date: number;
-  /** The number of failed handler calls. `error` is the last error. */
+  /** The number of failed handler calls. The field `error` describes the last failure. */
   readonly attempts?: number;
   readonly error?: string;
 }

@@ -1,4 +1,4 @@
-/** A non-empty queue compacts its array only after more than this many `shift` calls. */
+/** A non-empty queue compacts its array only once it holds more than this many consumed items. */
 const MAX_TAKEN = 1024;
 
 /** A FIFO queue whose `shift` takes amortized constant time. */

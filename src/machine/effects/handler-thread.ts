@@ -117,7 +117,8 @@ class Handlers<E> implements HandlerCalls<E> {
       if (options.signal?.aborted === true) controller.abort();
       else if (!this.#thread.leads()) controller.abort(notLeading());
     });
-    // While this thread was stalled, the call may have waited and a new leader handled the effect.
+    // Skip a stale call: it may have waited for this thread while leadership moved, and the new
+    // leader may have handled the effect.
     signal.throwIfAborted();
     const call = { ...sent, signal };
     const settle = (isDone: boolean, error?: unknown): void => {

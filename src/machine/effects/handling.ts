@@ -42,7 +42,9 @@ export interface HandlingParts<E> {
   readonly leaderships: (options: {
     readonly signal: AbortSignal;
   }) => AsyncIterable<NodeLeadership>;
-  /** Returns the current state machine. Reinstalling a node replaces it. */
+  /**
+   * Returns the pending effects of the current state machine instance, which a reinstall replaces.
+   */
   readonly source: () => EffectSource<E>;
   readonly acknowledge: (ids: readonly string[]) => Promise<unknown>;
   /**
@@ -103,7 +105,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     const source = parts.source();
     const open = source.follow(
       (made) => runner.add(made),
-      // Deferred: the node is in the middle of applying a command, and aborting runs user code.
+      // Abort in a microtask: the node is in the middle of a command, and aborting runs user code.
       () => queueMicrotask(() => dropped.abort(new HoldfastError('no-such-machine', DROPPED))),
     );
     const runner = new EffectRunner({ ...shared, source, signal }, open);

@@ -5,7 +5,7 @@ import type { EffectTables } from '../state/state.ts';
 import type { CapturedPage, Table } from '../state/table.ts';
 import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
-/** A list of pending effects is capped at these sizes, regardless of the query's limit. */
+/** The most pending effects that a query returns, whatever limit it asks for. */
 const MAX_LISTED_EFFECTS = 10_000;
 const MAX_LISTED_BYTES = 4 * MIB;
 

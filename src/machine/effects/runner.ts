@@ -20,7 +20,10 @@ const WARNED_ATTEMPT = 3;
  */
 const SLOW_MS = 30_000;
 const WARN_AGAIN_MS = 600_000;
-/** An effect without attempts left is reported at this interval until it becomes a dead letter. */
+/**
+ * The interval for repeating the failure report of an effect without attempts left, until the
+ * cluster has set the effect aside as a dead letter.
+ */
 const REPORT_AGAIN_MS = 5_000;
 const UNSERVED_MS = 1_000;
 
@@ -41,7 +44,7 @@ export interface RunnerParts<E> {
 /** An effect that this runner has started to process. */
 interface Job<E> {
   readonly pending: PendingEffect<E>;
-  /** The number of failed calls. `error` is the last error. */
+  /** The number of failed handler calls. The field `error` describes the last failure. */
   attempts: number;
   error: string;
 }
@@ -66,7 +69,9 @@ export class EffectRunner<E> {
   #hasWarned = false;
   /** The functions that cancel the pending timers. */
   readonly #pauses = new Set<() => void>();
-  /** Resolves the promises of `ended` once no handler is running. */
+  /**
+   * The `resolve` functions of pending `ended` calls. They are called once no handler is running.
+   */
   readonly #idle: (() => void)[] = [];
 
   constructor(parts: RunnerParts<E>, open: Iterator<PendingEffect<E>>) {

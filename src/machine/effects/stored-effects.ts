@@ -20,7 +20,7 @@ type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
 
 export class StoredEffects<E> implements EffectSource<E> {
   readonly #tables: EffectTables;
-  /** The new effects of uncommitted commands. The listener gets them at `commit`. */
+  /** The effects that uncommitted commands have requested. `#listener` gets them at `commit`. */
   #made: PendingEffect<E>[] = [];
   #listener: Listener<E> | undefined = undefined;
   #onDropped: (() => void) | undefined = undefined;

@@ -4,11 +4,13 @@
  * level.
  */
 
-/** The hash of a longer text samples at most this many evenly spaced characters. */
+/**
+ * The most characters of a text that its hash covers. A longer text is sampled at even distances.
+ */
 const SAMPLED_CHARS = 64;
 /**
- * Minimum distance between sampled characters. In a text of up to 256 characters, every id or
- * timestamp still contains a sample.
+ * The minimum distance between the characters sampled for a long text's hash. It applies up to 256
+ * characters, and is small enough to hit every id or timestamp in the text.
  */
 const MIN_STEP = 4;
 const PRIME = 0x01000193;

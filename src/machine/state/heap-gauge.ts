@@ -12,7 +12,7 @@ const FULL_SHARE = 0.6;
  * heap is full, something else has filled it.
  */
 const MAP_SHARE = 1 / 32;
-/** Heap usage is measured again after this many bytes of long entries were stored. */
+/** The bytes of long map entries that may be stored between two measurements of heap usage. */
 const MEASURE_BYTES = 64 * KIB;
 
 class HeapGauge {

@@ -9,10 +9,10 @@ import { mayBeIndex } from './json.ts';
 /** The overhead of one map entry, in the map's pages and index. */
 export const ENTRY_BYTES = 112;
 const SLOT_BYTES = 8;
-/** A number that is not a small integer is a separate heap object. */
+/** The heap bytes of a number that is not a small integer, which V8 stores as a separate object. */
 const NUMBER_BYTES = 16;
 const STRING_BYTES = 24;
-/** V8 may store any string with two bytes per character, depending on where it came from. */
+/** The heap bytes per character. V8 may use two for any string, depending on where it came from. */
 const CHARACTER_BYTES = 2;
 const ARRAY_BYTES = 56;
 const OBJECT_BYTES = 64;
@@ -20,17 +20,22 @@ const PROPERTY_BYTES = 16;
 /** V8 stores an object with more properties than this as a hash table. */
 const FAST_PROPERTIES = 16;
 const HASHED_PROPERTY_BYTES = 72;
-/** Properties with integer names are stored in a separate table, which may be mostly holes. */
+/**
+ * The extra heap bytes of a property with an integer name. V8 stores such properties in a separate
+ * table, which may be mostly holes.
+ */
 const INDEXED_PROPERTY_BYTES = 256;
 
-/** One hidden class transition in V8, plus the meter's own `Shape` for it. */
+/**
+ * The heap bytes of one hidden class transition in V8, plus those of the meter's `Shape` for it.
+ */
 const SHAPE_BYTES = 160;
-/** V8 has no hidden classes for properties beyond this number. */
+/** The most properties of an object that V8 describes with hidden classes. */
 const SHAPE_PROPERTIES = 1024;
 /**
- * V8 stops sharing hidden classes once one of them has 1,536 transitions. So each object is also
- * charged for an unshared hidden class. The charge grows with the number of shapes, and is complete
- * at this many.
+ * The number of shapes at which every object is charged in full for a hidden class of its own. With
+ * fewer shapes the charge is proportional. It is needed because V8 stops sharing hidden classes
+ * once one of them has 1,536 transitions.
  */
 const MANY_SHAPES = 1024;
 const UNSHARED_OBJECT_BYTES = 160;
@@ -41,7 +46,7 @@ const UNSHARED_PROPERTY_BYTES = 80;
  * shapes form a trie.
  */
 interface Shape {
-  /** The last name of the sequence. */
+  /** The last property name of this shape's sequence. */
   readonly name: string;
   objects: number;
   /**
@@ -61,7 +66,7 @@ type Sign = 1 | -1;
  */
 export class HeapMeter {
   #bytes = 0;
-  /** The extra bytes that the objects take if none shares its hidden class. */
+  /** The extra heap bytes that the counted objects would take if each had its own hidden class. */
   #unsharedBytes = 0;
   #shapes = 0;
   readonly #root = newShape('');
@@ -93,7 +98,7 @@ export class HeapMeter {
       properties += 1;
       if (properties > SHAPE_PROPERTIES) bytes += scalarBytes(name);
       else shape = this.#step(shape, name, sign);
-      // Integer keys are enumerated before all other names.
+      // Integer keys are enumerated first, so stop testing for them after the first other name.
       isIndexed &&= mayBeIndex(name);
       if (isIndexed) bytes += INDEXED_PROPERTY_BYTES;
       const value = object[name];

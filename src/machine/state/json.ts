@@ -14,7 +14,9 @@ const MAX_MIB = 64;
  * them.
  */
 const COMPACTED_BYTES = 8 * MIB;
-/** Deeper values are rejected. A cyclic value would otherwise overflow the stack. */
+/**
+ * The maximum nesting depth of a value. Without a limit, a cyclic value would overflow the stack.
+ */
 export const MAX_DEPTH = 100;
 /** The size in JSON of a number, a boolean or null, roughly. */
 const SCALAR_BYTES = 5;
@@ -124,7 +126,7 @@ function visitArray(array: readonly unknown[], depth: number, purpose: Purpose):
     if (purpose === 'copy') copy.push(kept);
     isSame &&= isUnaltered;
   }
-  // `push` leaves spare capacity, which `slice` drops.
+  // `slice` drops the spare capacity that `push` has left in the copy, which saves heap.
   return finished(array, copy.length > 0 ? copy.slice() : copy, isSame, purpose);
 }
 
@@ -157,7 +159,7 @@ function visitObject(
     const kept = visit(item, key, depth, purpose);
     isSame &&= isUnaltered;
     if (purpose !== 'copy') continue;
-    // Integer keys are enumerated before all other names.
+    // Only the first key needs this test, since integer keys are enumerated before all other names.
     if (isFirst && mayBeIndex(key)) hashIndexes(copy);
     isFirst = false;
     if (key === '__proto__') define(copy, key, kept);

@@ -13,7 +13,10 @@ import { noteSource } from './strings.ts';
  * take as much heap as the value.
  */
 export const LONG_ENTRY_BYTES = 256;
-/** Limits the decode cache of a query, which may read all values and must not fill the heap. */
+/**
+ * The most bytes of decoded off-heap values that a query caches. A query may read all values, and
+ * must not fill the heap.
+ */
 export const QUERY_KEPT_BYTES: number = MIB;
 
 const encoder = new TextEncoder();

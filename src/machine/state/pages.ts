@@ -14,7 +14,7 @@ import type { SortedTable } from './sorted-table.ts';
 import { Table, type StateKey } from './table.ts';
 
 const MAX_ITEMS = 1_000;
-/** A page ends with the item that brings its total size to this limit. */
+/** The size limit of a page. The item that reaches the limit is still included. */
 const MAX_PAGE_BYTES = MIB;
 /**
  * The size limit of a cursor, which has to fit into a URL. Its first key is kept however long it
@@ -65,7 +65,7 @@ function* sortedAfter(table: SortedTable, mark: SortedKey | undefined): Entries 
   }
 }
 
-/** Builds a cursor from the last key, and earlier keys at doubling distances. */
+/** Builds a cursor from a page's keys: the last key, then the 2nd, 4th, 8th... from the end. */
 function cursorOf(keys: readonly SortedKey[]): string {
   const marks: SortedKey[] = [];
   for (let back = 1, bytes = 0; back <= keys.length; back *= 2) {

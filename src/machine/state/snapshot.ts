@@ -74,7 +74,8 @@ function* chunksOf(text: string): Generator<Uint8Array, undefined> {
 
 function* linesOf(captured: CapturedState): Generator<string, undefined> {
   const { values, maps, effects, effectNotes } = captured;
-  // An unused SortedMap writes no line, so release 0.2.0 can still read the snapshot.
+  // Use the newer format only if a SortedMap is in use, so that release 0.2.0 can otherwise still
+  // read the snapshot.
   const isSorted = maps.some(({ kind, isUnused }) => kind === 'sorted' && !isUnused);
   const format = isSorted ? SORTED_FORMAT : FIRST_FORMAT;
   yield JSON.stringify([MARK, effectNotes === undefined ? format : NOTES_FORMAT]);
@@ -150,12 +151,14 @@ export async function readSnapshot(
  */
 export class SnapshotReader {
   readonly #target: SnapshotTarget;
-  /** The pieces of the incomplete current line. */
+  /** The bytes read so far of a line whose end has not arrived yet, in parts. */
   #parts: Uint8Array[] = [];
   /** Number of lines read so far. */
   #count = 0;
   #isComplete = false;
-  /** Number of bytes of `BEGINNING` that were matched so far. */
+  /**
+   * How many of the snapshot's first bytes have been checked against the format prefix `BEGINNING`.
+   */
   #marked = 0;
 
   constructor(target: SnapshotTarget) {

@@ -11,7 +11,9 @@ type Part = StateKey | typeof ABOVE_ALL;
 /** A position in the key order: at a key, or between keys. */
 export type Bound = StateKey | readonly Part[];
 
-/** The size in JSON of a number, of the quotes around text, and of the brackets, roughly. */
+/**
+ * Approximate JSON sizes: of a number, and (`QUOTE_BYTES`) of the quotes or brackets around a key.
+ */
 const NUMBER_BYTES = 8;
 const QUOTE_BYTES = 3;
 const LAST_UNIT = 0xffff;
@@ -76,7 +78,7 @@ export function givenKey(key: SortedKey): SortedKey {
 }
 
 function copyOf(key: readonly StateKey[]): StateKey[] {
-  // A literal takes a tenth of the time of a general copy, and most tuples are pairs.
+  // Most tuples are pairs, and an array literal copies a pair ten times as fast as `Array.from`.
   return key.length === 2 ? [key[0]!, key[1]!] : Array.from(key);
 }
 

@@ -6,20 +6,20 @@ import { compareKeys, givenKey, type Bound, type SortedKey } from './sorted-key.
 
 /** Maximum number of entries in a page. A change after a `capture` copies one page. */
 const PAGE = 128;
-/** A page with fewer entries is merged with a neighbour that has space. */
+/** A page with fewer entries than this is merged with a neighbour that has space. */
 const SPARSE = PAGE / 4;
 const MERGED = (PAGE * 3) / 4;
 
 /** One entry of the table. It is immutable: setting a new value creates a new entry. */
 interface SortedEntry {
   readonly key: SortedKey;
-  /** The value in its stored form: see `valueOf`. */
+  /** The value as it is stored, possibly an `OffHeapValue`. Read it with `valueOf`. */
   readonly value: unknown;
   /** The size of key and value in a snapshot. */
   readonly size: number;
 }
 
-/** Sorted entries: at least one, except in the middle of a change. */
+/** A run of sorted entries. It has at least one, except in the middle of a change. */
 interface Page {
   /**
    * The page's lower bound, for binary search. It is greater than every key of the previous page,
@@ -59,7 +59,9 @@ export class SortedTable {
   #captures = 0;
   /** Incremented whenever entries may have changed position, so that iterators can reposition. */
   #moves = 0;
-  /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
+  /**
+   * The undo journal. Undefined for a map outside of a state machine, as in a unit test of `apply`.
+   */
   #journal: Journal | undefined = undefined;
 
   /** Records changes in this journal from now on, and rejects changes outside of commands. */
@@ -131,7 +133,7 @@ export class SortedTable {
     this.#moves += 1;
   }
 
-  /** Bypasses the journal. Returns the entry that had this key. */
+  /** Records nothing in the undo journal. Returns the entry that had this key before, if any. */
   put(entry: SortedEntry): SortedEntry | undefined {
     this.#count(entry, 1);
     const pageAt = this.#pageOf(entry.key);
@@ -168,7 +170,8 @@ export class SortedTable {
       else entries.splice(at, 0, entry);
       return;
     }
-    // Ascending keys, as in a snapshot, start a new page instead of splitting the full one.
+    // A key after all keys of a full page starts a new page instead of splitting it. So ascending
+    // inserts, as from a snapshot, leave full pages.
     if (at === PAGE) {
       this.#add(pageAt + 1, [entry]);
       return;
@@ -186,7 +189,7 @@ export class SortedTable {
     this.#pages.splice(pageAt, 0, { from: entries[0]!.key, entries, captures: this.#captures });
   }
 
-  /** Bypasses the journal. Returns the entry that had this key. */
+  /** Records nothing in the undo journal. Returns the entry that had this key before, if any. */
   remove(key: SortedKey): SortedEntry | undefined {
     const pageAt = this.#pageOf(key);
     const page = this.#pages[pageAt];

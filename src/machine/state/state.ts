@@ -346,7 +346,7 @@ export function mapIn(
   return undefined;
 }
 
-/** Copies an object if it is sealed, since its properties could not be redefined. */
+/** Returns `fields`, or a copy if `Object.isSealed`, since its properties must be redefined. */
 function unsealed(fields: Fields): Fields {
   if (!Object.isSealed(fields)) return fields;
   const prototype = Object.getPrototypeOf(fields) as object | null;

@@ -1,18 +1,22 @@
 /**
  * Keeps strings in the state from taking more heap than their length suggests. In V8 a slice keeps
- * its whole source string alive, and a concatenation keeps a node for each piece.
+ * its whole source string alive, and a concatenation keeps a node for each part.
  */
 
-/** V8 always copies slices and concatenations below this length, so they retain nothing else. */
+/** The shortest slice or concatenation that can retain other strings. V8 copies shorter ones. */
 const SHARED_LENGTH = 13;
 /**
- * Slices are copied only if the source may be this long. A shorter source retains little memory.
+ * The minimum length of a source string whose slices are copied. A shorter source that a slice
+ * keeps alive wastes little memory.
  */
 const LONG_SOURCE = 256;
 
 let longestSource = 0;
 
-/** Starts tracking for a new command of `length` bytes, from which `apply` may slice strings. */
+/**
+ * Starts a new command of `length` bytes: resets the length of the longest string from which
+ * `apply` may have taken slices.
+ */
 export function resetSources(length: number): void {
   longestSource = length;
 }

@@ -11,10 +11,10 @@ const PAGE = 1 << PAGE_BITS;
 /** A page with at most this many entries is merged with a neighbour that has space. */
 const SPARSE = PAGE / 4;
 const MERGED = PAGE / 2;
-/** Above this number of entries, the index is sharded into many small maps. */
+/** The most entries for which the key index is one `Map`. Above it, the index is sharded. */
 const SINGLE_MAP = 4096;
 const MAPS = 256;
-/** Number of trailing characters of a key that are hashed. */
+/** The number of trailing characters of a key that are hashed to choose its index shard. */
 const HASHED = 16;
 
 /** Entries in insertion order. A removed entry leaves a hole, whose key is undefined. */
@@ -65,7 +65,9 @@ export class Table {
   #heap = new HeapMeter();
   #captures = 0;
   #sparse: Page[] = [];
-  /** Absent for a map outside of a state machine, as in a unit test of `apply`. */
+  /**
+   * The undo journal. Undefined for a map outside of a state machine, as in a unit test of `apply`.
+   */
   #journal: Journal | undefined = undefined;
 
   /** Records changes in this journal from now on, and rejects changes outside of commands. */
@@ -261,7 +263,7 @@ export class Table {
   compact(): void {
     for (const page of this.#sparse) {
       const at = this.#order.indexOf(page);
-      // Since it was listed, the page may have been merged, cleared or refilled.
+      // Since it was added to `#sparse`, the page may have been merged, cleared or refilled.
       if (at === -1 || page.entries > SPARSE) continue;
       if (page.entries === 0) this.#drop(at);
       else if (this.#fits(at)) this.#merge(at);
@@ -360,7 +362,7 @@ class EntryChange implements Change {
   readonly #value: unknown;
   readonly #size: number;
 
-  /** Takes the slot's previous contents. */
+  /** `key`, `value` and `size` are the slot's contents before the change, which `undo` restores. */
   constructor(table: Table, slot: number, key: StateKey | undefined, value: unknown, size: number) {
     this.#table = table;
     this.#place = slot;
