@@ -29,7 +29,7 @@ const MEMORY_CODES: ReadonlyMap<unknown, string> = new Map([
 const RANGE_MESSAGES = [
   /^Array buffer allocation failed$/,
   /^Maximum call stack size exceeded$/,
-  // These two are the messages of Bun.
+  // The next two patterns match Bun's messages.
   /^Maximum call stack size exceeded\.$/,
   /^Out of memory$/,
   /^[\w.]+(?:\(\))?: (?:out of memory(?:: .*)?|could not allocate memory)$/i,
@@ -84,7 +84,7 @@ function someCause(error: unknown, test: (cause: Thrown) => boolean): boolean {
   }
 }
 
-/** The exception and its causes, since machines wrap the exceptions they catch. */
+/** Returns the exception and its chain of causes, since state machines may wrap what they catch. */
 function causes(error: unknown): Thrown[] {
   const found = new Set<Thrown>();
   // The chain of causes may be circular.

@@ -15,7 +15,7 @@ interface NativeLatin1 {
 
 const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeLatin1 } }).Buffer
   ?.prototype;
-/** For fewer bytes the loop is faster than a native call. */
+/** The fewest bytes that are converted natively. Below that, a loop in JavaScript is faster. */
 const MIN_NATIVE = 16;
 const CHUNK = 4096;
 

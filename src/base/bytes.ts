@@ -22,7 +22,10 @@ export class ByteWriter {
   #bytes: Uint8Array;
   #length = 0;
 
-  /** `memory` is the first buffer; by default a new one. */
+  /**
+   * `memory` is the buffer to write into until it is full; by default a new one of `capacity`
+   * bytes.
+   */
   constructor(capacity: number = INITIAL_CAPACITY, memory: Uint8Array = new Uint8Array(capacity)) {
     this.#bytes = memory;
   }
@@ -146,7 +149,10 @@ export class ByteWriter {
 export class ByteReader {
   readonly #bytes: Uint8Array;
   #offset: number;
-  /** The remaining budget of list items for this input. The list decoders decrement it. */
+  /**
+   * How many more list items may be decoded from this input, in all its lists together. Decoders of
+   * lists decrement it, and reject the input when it falls below 0.
+   */
   itemsLeft: number = 2 ** 30 - 1;
 
   constructor(bytes: Uint8Array, offset = 0) {

@@ -16,11 +16,11 @@ const LINEAGE = /^[0-9a-f]+-[0-9a-f]+-([0-9a-z]{1,11})((?:\.[0-9a-f]{12})+)-[0-9
 
 export interface Lineage {
   /**
-   * The first log index, or 0 if the id has no lineage. It grows with the date of the bootstrap,
-   * and is above the index of the backup.
+   * The log index at which the restored cluster began; 0 if the id names no ancestors. The index
+   * grows with the date of the bootstrap, and is above the index of the backup.
    */
   readonly bootstrappedAt: number;
-  /** The fingerprints of the ancestors, the parent first. */
+  /** The first 12 hex digits of each ancestor's cluster id, the parent first. */
   readonly ancestors: readonly string[];
 }
 

@@ -5,7 +5,7 @@ interface NativeCopy {
 
 const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeCopy } }).Buffer
   ?.prototype;
-/** For fewer bytes `set` is faster than a native call. */
+/** The fewest bytes that are copied with `Buffer.prototype.copy`. Below that, `set` is faster. */
 const MIN_NATIVE = 512;
 
 /**

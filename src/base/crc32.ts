@@ -31,7 +31,9 @@ interface MaybeNode {
 
 /** The native function of Node.js, if available: the pure modules also run elsewhere. */
 const native = (globalThis as MaybeNode).process?.getBuiltinModule?.('node:zlib')?.crc32;
-/** For fewer bytes the loop is faster than the native function. */
+/**
+ * The fewest bytes for which zlib's `crc32` is called. Below that, a loop in JavaScript is faster.
+ */
 const MIN_NATIVE = 64;
 
 /**

@@ -51,7 +51,7 @@ export function writeErrorFields(writer: ByteWriter, fields: ErrorFields): void 
   if (fields.limit !== undefined) record.text(Field.limit, fields.limit);
   for (const name of NUMBERS) {
     const value = fields[name];
-    // A limit of a node may be infinite, which has no encoding.
+    // Omit a number that has no encoding, such as a node's limit of `Infinity`.
     if (value !== undefined && Number.isSafeInteger(value) && value >= 0) {
       record.number(Field[name], value);
     }

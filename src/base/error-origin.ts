@@ -6,10 +6,13 @@ declare const WebAssembly: {
 };
 
 const ERROR_TAGS: ReadonlySet<string> = new Set(['[object Error]', '[object DOMException]']);
-/** Bun ends the message with a period. */
+/** Matches the message of a stack overflow. Bun ends it with a period. */
 const STACK_OVERFLOW = /^Maximum call stack size exceeded\.?$/;
 const FRAME = /\n +at (.*)/;
-/** Frames of built-in functions have no position, and those of Node.js are in `node:` modules. */
+/**
+ * Matches the line and column at the end of a stack frame. Frames of built-in functions have none,
+ * and those of Node.js are in `node:` modules.
+ */
 const POSITION = /:\d+:\d+\)?$/;
 const NODE_MODULE = /(?:^|[ (])node:[\w/]+:\d+:\d+\)?$/;
 
@@ -24,7 +27,7 @@ export function isMadeByPlatform(value: object): boolean {
   if (Object.prototype.propertyIsEnumerable.call(value, 'message')) return false;
   const { stack, message } = value as { stack?: unknown; message?: unknown };
   if (typeof stack !== 'string' || typeof message !== 'string') return true;
-  // The stack trace begins with the message, whose lines may look like frames.
+  // Search for frames only after the message, whose own lines may look like frames.
   const at = stack.indexOf(message);
   const frame = FRAME.exec(at === -1 ? stack : stack.slice(at + message.length))?.[1];
   // A `stack` with neither the message nor frames was assigned by the program.
@@ -55,7 +58,10 @@ function overflow(): unknown {
   }
 }
 
-/** `(module (import "m" "f" (func)) (func (export "run") try call 0 catch_all end))` */
+/**
+ * A WebAssembly module whose export `run` calls an imported function inside `catch_all`:
+ * `(module (import "m" "f" (func)) (func (export "run") try call 0 catch_all end))`
+ */
 const CATCH_ALL = Uint8Array.from([
   0, 97, 115, 109, 1, 0, 0, 0, 1, 4, 1, 96, 0, 0, 2, 7, 1, 1, 109, 1, 102, 0, 0, 3, 2, 1, 0, 7, 7,
   1, 3, 114, 117, 110, 0, 1, 10, 10, 1, 8, 0, 6, 64, 16, 0, 25, 11, 11,

@@ -1,6 +1,7 @@
 const EXHAUSTED_CODES: ReadonlySet<unknown> = new Set(['EMFILE', 'ENFILE']);
 /**
- * Matches the system's message only at the end, since a path before it may contain the same words.
+ * Matches the system's message for a lack of file descriptors. Anchored at the end, since a path
+ * before it may contain the same words.
  */
 const NONE_LEFT_TEXT = /: too many open files(?: in system)?\.?\s*$/i;
 

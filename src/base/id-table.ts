@@ -1,7 +1,7 @@
 /** Marks a free slot; ids are positive integers. */
 const FREE = 0;
 const FIRST_CAPACITY = 16;
-/** A larger table is discarded once it is empty. */
+/** The most slots that an empty table keeps. A larger table shrinks once its last slot is freed. */
 const IDLE_CAPACITY = 1024;
 
 /**

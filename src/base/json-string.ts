@@ -2,7 +2,7 @@
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** Beyond this length a native search finds the end of a string sooner than a loop. */
+/** The bytes of a string that a loop scans. Beyond them, a native search finds its end sooner. */
 const SHORT_STRING = 32;
 
 /** The offset of the quote that closes the string at `start`, or the length if there is none. */

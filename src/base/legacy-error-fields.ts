@@ -92,7 +92,10 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
   limit: '(?<limit>\\w+)',
   ttl: '(?<ttl>[-+.\\w]+)',
 };
-/** The registry adds this prefix to an error that a state machine did not catch. */
+/**
+ * Matches the optional prefix that the registry adds to the message of an error that a state
+ * machine did not catch.
+ */
 const OF_MACHINE = '(?:machine "[\\w.-]+": )?';
 
 function patternOf(template: string): RegExp {

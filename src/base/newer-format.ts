@@ -8,7 +8,7 @@ import { MalformedBytesError } from './malformed-bytes.ts';
  * they stop the node, see `needsNewerRelease`.
  */
 export class NewerFormatError extends MalformedBytesError {
-  /** The first release that can read them, if the bytes name it. */
+  /** The first release that can read the data, if the data name it. */
   readonly release: string | undefined;
 
   constructor(what: string, found: number, known: number, release?: string) {

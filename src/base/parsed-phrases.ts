@@ -4,12 +4,12 @@
  * those of errors.
  */
 
-/** Names a member in the `missing` text of a status. */
+/** Formats a member for `NodeStatus.missing`, the text that lists unresponsive members. */
 export function memberAt(id: string, address: string | undefined): string {
   return `${id} at ${address}`;
 }
 
-/** Whether a text names the member at this address, with `memberAt` and more words after it. */
+/** Whether a text contains the phrase of `memberAt` for this address, followed by a space. */
 export function namesMemberAt(text: string, address: string): boolean {
   return text.includes(`${memberAt('', address)} `);
 }
@@ -19,7 +19,7 @@ export function peerAt(id: string, address: string): string {
   return `peer '${id}' at ${address}`;
 }
 
-/** Whether a log line says that nothing listens at the address of a peer, or that it hung up. */
+/** Whether a log line reports `ECONNREFUSED` or `ECONNRESET` for the connection to a peer. */
 export function isAboutClosedPeer(line: string): boolean {
   return /peer '[^']+' .*ECONN(?:REFUSED|RESET)/.test(line);
 }

@@ -43,9 +43,9 @@ export interface BooleanSetting {
 export type Setting = NumberSetting | BooleanSetting;
 
 /**
- * A setting has two places: its member of the public interface `Values`, and its entry in the
- * table. The interface is written out, because it carries the comments that users read, and
- * `isolatedDeclarations` derives no type from the table's expressions.
+ * A table with one entry for each setting in the public interface `Values`. The interface is
+ * written out rather than derived from the table, because it carries the comments that users read,
+ * and `isolatedDeclarations` derives no type from the table's expressions.
  *
  * A table compiles only with exactly one entry for each member of `Values`, of the same type.
  */

@@ -1,5 +1,5 @@
 const SLAB_BYTES = 8 * 1024;
-/** Longer arrays are allocated separately. */
+/** The longest array that is taken from the shared buffer. Longer ones get their own memory. */
 const MAX_SHARED_BYTES = 1024;
 
 let slab = new Uint8Array(SLAB_BYTES);

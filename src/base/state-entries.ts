@@ -60,8 +60,8 @@ export interface StateVerification {
   readonly diverged: boolean;
   readonly members: readonly ComparedMember[];
   /**
-   * At most 100 entries in which replicas differ, shortly after `index`. Absent unless they
-   * `diverged`, and where the state machine has no `entriesToCompare`.
+   * At most 100 entries in which the replicas differ, as of a log index shortly after `index`.
+   * Present only if `diverged` is true and the state machine has `entriesToCompare`.
    */
   readonly differences?: readonly StateDifference[];
   /** Whether there are more differences than `differences` lists. */

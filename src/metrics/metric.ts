@@ -15,7 +15,7 @@ export interface Metric {
   readonly name: string;
   readonly help: string;
   readonly type: MetricType;
-  /** A metric with labels has one sample for each set of labels, and may have none. */
+  /** The current values. A metric with labels has one for each set of labels, and may have none. */
   readonly samples: readonly Sample[];
 }
 

@@ -7,7 +7,7 @@ import { isPromise } from 'node:util/types';
 import { messageOf } from '../base/index.ts';
 import { machineClock } from './machine-clock.ts';
 
-/** A callback may fail for every command, so each causes at most one warning per interval. */
+/** The minimum time between two warnings about one callback, which may fail for every command. */
 const WARNING_INTERVAL_MS = 60_000;
 
 /** When the last warning was emitted, by the name of the callback. The names are a fixed set. */
@@ -50,7 +50,7 @@ export function publishGuarded(channel: Channel, message: unknown): void {
     return;
   }
   const name = `a subscriber of ${String(channel.name)}`;
-  // A copy, because a subscriber may unsubscribe.
+  // Iterate over a copy, because a subscriber may unsubscribe during its call.
   for (const subscriber of subscribers.slice()) {
     callGuarded(name, () => subscriber(message, channel.name));
   }

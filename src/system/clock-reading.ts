@@ -1,7 +1,7 @@
 import { uptime } from 'node:os';
 import { dateNow } from './timers.ts';
 
-/** A moment as all clocks of this machine show it, in ms. Its processes share these clocks. */
+/** Simultaneous readings of this machine's clocks, in ms. All its processes share these clocks. */
 export interface ClockReading {
   readonly monotonicMs: number;
   readonly wallMs: number;
@@ -28,7 +28,7 @@ export function readClocks(): ClockReading {
 }
 
 /**
- * Returns the ms that have passed since a moment, which another process may have recorded. As in
+ * Returns the ms that have passed since a reading, which another process may have taken. As in
  * `MachineClock`, only a jump of both uptime and wall clock counts as suspended time.
  */
 export function elapsedMs(since: ClockReading, now: ClockReading = readClocks()): number {

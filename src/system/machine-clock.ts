@@ -4,7 +4,7 @@ import { dateNow } from './timers.ts';
 
 /** The clocks that a `MachineClock` reads, all in ms. */
 export interface ClockSources {
-  /** Never goes back. May stop while the machine is suspended. */
+  /** Reads a clock that never goes back, but may stop while the machine is suspended. */
   readonly monotonic: () => number;
   /** The time of day, which people and NTP set. Includes time spent suspended. */
   readonly wall: () => number;
@@ -94,7 +94,8 @@ export class MachineClock {
     if (hasSlept) this.#asleepMs += sleptMs;
     const aloneMs = Math.max(uptimeStepMs, wallStepMs) - (hasSlept ? sleptMs : 0);
     if (aloneMs >= MIN_JUMP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
-    // Keep the old uptime offset after a small step, so that rounding errors do not accumulate.
+    // If the uptime's offset from the monotonic clock barely changed, keep the old offset, so that
+    // rounding errors do not accumulate.
     const isSameUptime = Math.abs(uptimeStepMs) < MIN_SLEEP_MS;
     this.#ahead = { uptimeMs: isSameUptime ? before.uptimeMs : uptimeMs - this.#asleepMs, wallMs };
   }

@@ -7,7 +7,7 @@ type Export = string | (Record<'types' | 'module' | 'default', string> & { requi
 interface PackageEntry {
   /** The file in `dist/bundle` that Node.js loads. */
   readonly bundled: URL;
-  /** The compiled module from which that file is made. */
+  /** The compiled module from which the file `bundled` is built. */
   readonly module: URL;
 }
 
@@ -21,7 +21,8 @@ export function packageEntries(root: URL): readonly PackageEntry[] {
     module: new URL(module, root),
   });
   return [
-    // The condition `module` may name another file, so the path is derived from `types`.
+    // Derive the compiled module's path from `types`: the export condition `module` may name
+    // another file.
     ...all.map((one) => entry(one.default, one.types.replace(/\.d\.ts$/, '.js'))),
     ...all.flatMap((one) => (one.require === undefined ? [] : [entry(one.require, one.module)])),
   ];

@@ -15,7 +15,7 @@ export interface ProcessMemory {
 }
 
 export function processMemory(): ProcessMemory {
-  // 0, or more than the machine has, when the process is in no container with a limit.
+  // The container's memory limit. Without a limit, this is 0 or more than the machine has.
   const constrained = process.constrainedMemory();
   const machine = totalmem();
   return {
@@ -36,7 +36,7 @@ export function usedHeapBytes(): number {
  */
 function oldSpaceBytes(): number {
   const limit = getHeapStatistics().heap_size_limit;
-  // Only a worker thread has these limits.
+  // `resourceLimits` is set only in a worker thread.
   const ofThread = (resourceLimits.maxOldGenerationSizeMb ?? Infinity) * MIB;
   const old = Math.min(ofThread, optionBytes('old') ?? Infinity);
   if (old < Infinity) return Math.min(old, limit);

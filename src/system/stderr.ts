@@ -8,7 +8,7 @@ const ignore = (): void => undefined;
 /** Prints a line to standard error. A broken pipe does not end the process. */
 export function printToStderr(line: string): void {
   if (!isMainThread) {
-    // A worker's `console` writes through the main thread, which may be blocked.
+    // Write directly: a worker's `console` goes through the main thread, which may be blocked.
     try {
       writeSync(STDERR, `${line}\n`);
     } catch {

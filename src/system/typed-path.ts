@@ -9,7 +9,7 @@ import { warnOnce } from './warnings.ts';
 
 /** A path that was probably not meant literally. */
 export interface SuspectPath {
-  /** For messages, such as `'~/data' begins with ~`. */
+  /** What is suspect, as text for a message, such as `'~/data' begins with ~`. */
   readonly description: string;
   /** The path as a shell would have expanded it; undefined if that is unknown. */
   readonly meant: string | undefined;

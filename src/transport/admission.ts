@@ -28,7 +28,8 @@ export function checkPeer(question: AdmissionQuestion): Rejection | undefined {
     return { code: 'wrong-cluster', reason };
   }
   if (peer.id === own.id) {
-    // Call `admit` anyway: the node rejects this peer too, and may have to abort its start.
+    // The peer has this node's id, so it is rejected in any case. Still call `admit`, because this
+    // node may have to abort its own start.
     const reason = question.admit(peer) ?? sameId(own, peer);
     return { code: 'configuration-mismatch', reason };
   }

@@ -8,7 +8,7 @@ export interface ReleaseIdentity {
   readonly release: string;
   /** The highest cluster level that this release supports. */
   readonly newestLevel: number;
-  /** The node was started with `holdLevel`. */
+  /** Whether the node was started with `holdLevel`, which keeps the cluster level from rising. */
   readonly holdsLevel: boolean;
   /** The configuration that the node proposes: see `StateMachine.proposedConfiguration`. */
   readonly proposedConfiguration: string | undefined;
@@ -26,7 +26,9 @@ export interface ReleaseIdentity {
  * in order: the first greater one wins.
  */
 export interface StorePosition {
-  /** Term and index of the last entry. */
+  /**
+   * The term of the last log entry, whose index is `lastIndex`. `term` is the node's current term.
+   */
   readonly lastTerm: number;
   readonly lastIndex: number;
   readonly term: number;
@@ -41,8 +43,8 @@ export interface StartIdentity {
   /** The position of the node's store. */
   readonly position: StorePosition;
   /**
-   * The node promises not to vote for this long after it has heard from a leader. Leader leases
-   * rely on this value as long as the membership records no election timeout.
+   * How long the node promises not to vote after it has heard from a leader. Leader leases rely on
+   * this value as long as the membership records no election timeout.
    */
   readonly promisedMs: number;
   /**
@@ -50,13 +52,16 @@ export interface StartIdentity {
    * with the same value. Absent in release 0.2.
    */
   readonly electionTimeoutMs?: number;
-  /** The bootstrap agreement that the node has stored, as text; '' for none. */
+  /**
+   * What the initial members must agree on before they bootstrap, as this node has stored it: a
+   * `BootstrapAgreement` as text, or '' for none.
+   */
   readonly agreement: string;
   /** The log index at which a new cluster begins if this node proposes it: see `InitialMember`. */
   readonly firstIndex: number;
   /**
-   * The store id that this node's cluster has on record for the receiver of the hello: '' for a
-   * member whose store was never seen, undefined when the receiver is not a member.
+   * The store id that this node's cluster has on record for the peer that receives this identity:
+   * '' for a member whose store was never seen, undefined if that peer is not a member.
    */
   readonly listenerStoreId: string | undefined;
 }
@@ -81,7 +86,7 @@ export interface PeerIdentity extends Credentials {
   readonly id: NodeId;
   /** The cluster's name, set by the operator. Both ends must have the same. */
   readonly clusterName: string;
-  /** '' before the node knows its cluster. Nodes with different cluster ids reject each other. */
+  /** The cluster's id; '' until the node knows it. Nodes with different ids reject each other. */
   readonly clusterId: string;
   readonly storeId: string;
   /** The `host:port` at which this node can be reached. */
@@ -98,13 +103,13 @@ export interface PeerIdentity extends Credentials {
   readonly configuration: string;
   /** The bootstrap record (the metadata of the cluster's first snapshot), if this node has it. */
   readonly founding: SnapshotMeta | undefined;
-  /** Absent for release 0.1.0. */
+  /** Optional, because nodes of release 0.1.0 do not send this part of the identity. */
   readonly release?: ReleaseIdentity;
-  /** Absent for release 0.1.0. */
+  /** Optional, because nodes of release 0.1.0 do not send this part of the identity. */
   readonly start?: StartIdentity;
-  /** Absent when the node does not limit the size of the replicated state, as in release 0.1.0. */
+  /** The node's memory for the replicated state. Absent if it has no limit, as in release 0.1.0. */
   readonly stateBudget?: StateBudget | undefined;
-  /** Absent when the node skips no log entries. */
+  /** The log entries that the node is configured to skip; absent if there are none. */
   readonly skips?: SkipIdentity | undefined;
 }
 
@@ -138,8 +143,8 @@ export interface ForwardResponse {
 }
 
 /**
- * The hash of a replica's state at a marked log index, for comparing replicas. If the hash could
- * not be computed, `problem` holds the reason.
+ * The hash of a replica's state at the log index of a comparison, which `mark` identifies. If the
+ * hash could not be computed, `problem` holds the reason.
  */
 export interface StateHash {
   readonly type: 'stateHash';
@@ -152,9 +157,9 @@ export interface StateHash {
 }
 
 /**
- * The response to a query about a replica's state at a marked log index. If there is no result,
- * `problem` holds the reason. It is sent only to the member that asked, since releases up to 0.2 do
- * not know this message.
+ * The response to a query about a replica's state at the log index of a comparison. If there is no
+ * result, `problem` holds the reason. It is sent only to the member that asked, since releases up
+ * to 0.2 do not know this message.
  */
 export interface StateDetail {
   readonly type: 'stateDetail';

@@ -8,7 +8,7 @@ import type { NodeId } from '../raft/index.ts';
 export interface Credentials {
   /** The members that this node knows, as `id=address,...`. */
   readonly members?: string;
-  /** A token made by `makeToken`; '' for none. */
+  /** The join token that admits this node, made by `makeToken`; '' for none. */
   readonly joinToken?: string;
 }
 
@@ -20,7 +20,7 @@ export type MembersOnRecord = Readonly<
       readonly address: string;
       /** The id of the member's store; '' until that is known. */
       readonly storeId: string;
-      /** The member's address in this node's own peer list, if that differs. */
+      /** The member's address in this node's own peer list, if that differs from `address`. */
       readonly listed?: string;
       /**
        * True if this node only assumes that the peer is a member: no membership that it knows lists
@@ -31,7 +31,9 @@ export type MembersOnRecord = Readonly<
   >
 >;
 
-/** The field numbers in an encoded identity. The others are in `identity-codec.ts`. */
+/**
+ * The field numbers of the credentials in an encoded identity. `identity-codec.ts` has the rest.
+ */
 const Field = { members: 30, joinToken: 31 } as const;
 
 export function writeCredentials(fields: FieldWriter, { members, joinToken }: Credentials): void {

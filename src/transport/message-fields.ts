@@ -25,7 +25,7 @@ export interface MessageFields<M extends PeerMessage> {
    * Returns the bytes that follow the fields in the frame's head. Large payloads are not copied.
    */
   payload?(message: M): Uint8Array | undefined;
-  /** Returns the pieces of the frame's tail, which must carry their own checksums. */
+  /** Returns the parts of the frame's tail, which must carry their own checksums. */
   tail?(message: M): readonly Uint8Array[];
   read(reader: ByteReader, envelope: Envelope, tail: Uint8Array): M;
 }

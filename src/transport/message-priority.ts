@@ -1,6 +1,9 @@
 import type { PeerMessage } from './contract.ts';
 
-/** A response up to this size delays a heartbeat by less than a tick, even at 3 Mbit/s. */
+/**
+ * The largest response, in bytes, that shares the connection with heartbeats. It delays a heartbeat
+ * by less than a tick, even at 3 Mbit/s.
+ */
 const MAX_QUICK_RESPONSE = 4 * 1024;
 
 const BULK: ReadonlySet<PeerMessage['type']> = new Set([

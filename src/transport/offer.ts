@@ -8,17 +8,20 @@ import type { ReplicaSummary } from '../base/index.ts';
 export interface Offer {
   readonly id: string;
   readonly address: string;
-  /** '' while the replica belongs to no cluster. */
+  /** The id of the replica's cluster; '' while it belongs to none. */
   readonly clusterId: string;
   readonly zone: string;
   readonly uptimeMs: number;
-  /** How long the replica has been ready; absent before that. */
+  /** How long the replica has been ready; absent until it is ready. */
   readonly readyMs?: number | undefined;
-  /** `late`: the replica is leaving, and most of its time for the hand-over has passed. */
+  /**
+   * Whether the replica stays or leaves. `late`: it is leaving, and most of its time for the
+   * hand-over has passed.
+   */
   readonly state: 'up' | 'leaving' | 'late';
   /** Whether the replica runs a node that has caught up with the committed log. */
   readonly isFilled: boolean;
-  /** The replica's node cannot write, as with a full disk. */
+  /** Whether the replica's node cannot write to its store, as with a full disk. */
   readonly hasStoreFailed?: boolean | undefined;
   readonly release: string;
   readonly newestLevel: number;
@@ -50,12 +53,18 @@ export interface KnownAddress {
 export interface OfferResponse {
   readonly id: string;
   readonly address: string;
-  /** The responder belongs to a cluster, or is bootstrapping one, whose id it may not know yet. */
+  /**
+   * Whether the responder belongs to a cluster or is bootstrapping one, even if it does not know
+   * the cluster's id yet.
+   */
   readonly hasCluster: boolean;
   readonly clusterId: string;
   /** The members of the responder's cluster. If it has no cluster: all other addresses it knows. */
   readonly known: readonly KnownAddress[];
-  /** Sent only by a leader, and only to replicas of its own cluster or without a cluster. */
+  /**
+   * The leader's decision about the offering replica. Only a leader sends it, and only to a replica
+   * of its own cluster or without a cluster.
+   */
   readonly placement?: Placement | undefined;
 }
 

@@ -9,7 +9,9 @@ const DAY_MS = 24 * HOUR_MS;
 
 export interface ExpiryWatchOptions {
   readonly environment: Pick<TransportEnvironment, 'setTimer'>;
-  /** Read again at each check, since a renewal may replace the certificates. */
+  /**
+   * The certificates to watch. They are read again at each check, since a renewal may replace them.
+   */
   readonly tls: Pick<TlsOptions, 'cert' | 'ca'>;
   readonly notice: (line: string) => void;
   /** Returns the wall clock time in ms since 1970. */

@@ -34,7 +34,7 @@ export interface InboundOptions {
   readonly handlers: TransportHandlers;
   readonly notices: RejectionLog;
   /**
-   * Called when a peer's stream of the kind `peer` has closed, and no newer one has replaced it.
+   * Called when a peer's message stream (not its bulk stream) has closed without being replaced.
    */
   readonly ended: (id: NodeId) => void;
   readonly verifier: PeerVerifier;
@@ -206,7 +206,8 @@ export class InboundStreams {
       silentIntervals = socket.bytesRead === seenBytes ? silentIntervals + 1 : 0;
       seenBytes = socket.bytesRead;
       if (silentIntervals === 0) socket.write(PONG);
-      // Wait twice as long as the dialer does: it should time out first, and log the reason.
+      // Tolerate twice as much silence as the dialing node, which should time out first and log
+      // why.
       if (silentIntervals <= 2 * limits.missedPings) {
         cancel = environment.setTimer(untilPing(environment, limits), check);
         return;

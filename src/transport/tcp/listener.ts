@@ -27,7 +27,7 @@ export interface ListenerOptions {
 
 /**
  * How long to wait for the first bytes of a connection with a rejected certificate. They show
- * whether to respond in HTTP. Both clients and browsers send at once.
+ * whether to send the rejection in HTTP. Holdfast's clients and browsers both send them at once.
  */
 const FIRST_BYTES_MS = 500;
 

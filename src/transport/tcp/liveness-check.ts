@@ -3,7 +3,7 @@ import { encodeFrame, FrameKind } from '../../wire/index.ts';
 import type { StartIdentity } from '../contract.ts';
 import { readPosition, writePosition } from '../identity-codec.ts';
 
-/** The timeout of a probe. A running process responds sooner, unless it is stalled. */
+/** The timeout of a liveness probe. A running process responds sooner, unless it is stalled. */
 const RESPONSE_MS = 1_000;
 
 /** The uptime and store position of the process at the other end. */

@@ -27,7 +27,10 @@ const OFFER_FRAME = FIRST_FREE_KIND;
 const MAX_OFFER_BYTES = 64 * 1024;
 const MAX_RESPONSE_BYTES = 512 * 1024;
 const RESPONSE_TIMEOUT_MS = 1_000;
-/** A busy replica may need seconds for a TLS handshake, and a retry would add to its load. */
+/**
+ * The timeout for connecting to a replica. It is long because a busy replica may need seconds for a
+ * TLS handshake, and a retry would add to its load.
+ */
 const CONNECT_TIMEOUT_MS = 3_000;
 /**
  * The sender closes a stream that has been idle for this long. The receiver waits twice as long.
@@ -70,7 +73,8 @@ export class OfferServer {
     decoder.maxFrameBytes = MAX_OFFER_BYTES;
     receiveFrames(socket, decoder, {
       frame: ({ head }) => {
-        // A replica waits for each response, so unsent output means that the sender misbehaves.
+        // A replica reads each response before it sends the next offer. If the previous response is
+        // still unsent, the sender breaks that rule, so disconnect it.
         if (socket.writableLength > 0) socket.destroy();
         else socket.write(frameOf(this.#respond(decodeOffer(head))));
       },

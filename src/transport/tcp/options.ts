@@ -19,7 +19,7 @@ export interface TcpLimits {
   readonly handshakeTimeoutMs: number;
   /** How often each side of a peer's stream sends a keepalive. */
   readonly pingIntervalMs: number;
-  /** A stream is closed after this many intervals without a keepalive. */
+  /** A stream is closed after this many times `pingIntervalMs` without a keepalive. */
   readonly missedPings: number;
   /** The backoff before the first retry; doubles with each failure up to `maxRetryMs`. */
   readonly minRetryMs: number;
@@ -109,7 +109,7 @@ export type HttpHandler = (socket: Socket, rejection?: string) => void;
 export interface TcpTransportOptions {
   /** Interface to listen on. */
   readonly host: string;
-  /** 0 selects a free port; see `TcpTransport.address`. */
+  /** The port to listen on. 0 selects a free one: see `TcpTransport.address`. */
   readonly port: number;
   readonly environment: TransportEnvironment;
   readonly tls?: TlsOptions;

@@ -66,7 +66,7 @@ type State =
  *     stopped ──start──> dialing ──hello accepted──> open
  *                         ^   │                       │
  *                 timer,  │   │ failed, rejected      │ closed, or silent for too long
- *                 hurry   │   v                       │
+ *                 dialNow │   v                       │
  *                        waiting <────────────────────┘
  *
  * `stop` and `abort` lead from every state to `stopped`.
@@ -228,7 +228,8 @@ export class OutboundStream {
       giveUp(`no connection within ${limits.connectTimeoutMs} ms`);
     });
     this.#state = { type: 'dialing', socket, cancelTimer };
-    // These listeners are never removed. Once the hello was sent, `giveUp` does nothing.
+    // These listeners stay for the socket's lifetime. That is harmless, since `giveUp` does nothing
+    // once the hello was sent.
     socket.on('error', (error) => giveUp(failureText(error)));
     socket.on('close', () => giveUp('connection closed while it was being made'));
   }

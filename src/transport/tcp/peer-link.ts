@@ -14,7 +14,9 @@ export interface PeerLinkOptions {
   readonly tls: TlsOptions | undefined;
   readonly environment: TransportEnvironment;
   readonly handlers: TransportHandlers;
-  /** See `OutboundOptions.hasDuplicate`. */
+  /**
+   * Whether a different process on a copy of this peer's store is already connected to this node.
+   */
   readonly hasDuplicate: (peer: PeerIdentity) => boolean;
   /** Called when messages were lost although the peer remains connected. */
   readonly lostSome: () => void;

@@ -90,7 +90,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
    */
   renewed(): void {
     const own = this.#options.own();
-    // Keep the list if the names are unchanged: often only the CA or the dates are new.
+    // Record the new certificate only if its names differ: often only the CA or the dates are new.
     if (own !== undefined && !this.#isOwn(own)) this.#own = [own, ...this.#own.slice(0, 1)];
     this.#authorities = this.#options.authorities();
   }

@@ -1,6 +1,9 @@
 import { LogOnce } from '../log-once.ts';
 
-/** The most sources whose last log line is remembered. At this limit the map is cleared. */
+/**
+ * The most sources of rejected connections whose last log line is remembered. At this limit all are
+ * forgotten.
+ */
 const MAX_REMEMBERED = 256;
 
 /**

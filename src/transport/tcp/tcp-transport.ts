@@ -17,10 +17,14 @@ import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
 import { tryConnection } from './trial-connection.ts';
 
-/** An unknown peer is rejected about this many times before this node asks the members about it. */
+/**
+ * About how often an unknown peer is rejected before this node asks the other members whether the
+ * peer has joined.
+ */
 const REJECTIONS_BEFORE_ASKING = 5;
 /**
- * The delay before asking the members again backs off to at most this multiple of the first delay.
+ * The limit of the backoff between two requests for the peers' member lists, as a multiple of the
+ * first delay.
  */
 const MAX_ASKING_FACTOR = 1024;
 const TOO_EARLY: Rejection = { code: 'no-leader', reason: 'it is still opening its store' };
@@ -185,7 +189,7 @@ export class TcpTransport implements Transport {
 
   /**
    * Tests with trial connections whether these peers would admit this node again after a reinstall.
-   * Resolves to the first obstacle, or to undefined.
+   * Resolves to the first reason why one would not, or to undefined.
    */
   async whyCannotRejoin(ids: readonly NodeId[]): Promise<string | undefined> {
     const [handlers, verifier] = [this.#handlers, this.#verifier];
