@@ -79,14 +79,18 @@ const JSON_BYTES_PER_BYTE = 1.5;
 /** How long a stopping node waits for calls in flight to finish. */
 const LAST_RESPONSES_MS = 1_000;
 /**
- * Ends a stream whose token has expired. `unavailable` makes clients reopen it with a new token.
+ * The status that ends a stream whose token has expired. `unavailable` makes clients reopen the
+ * stream with a new token.
  */
 const TOKEN_ENDED: Status = {
   code: StatusCode.unavailable,
   message: 'etcdserver: the auth token of this stream has expired',
 };
 
-/** The entry point for etcd clients. It outlives its node, which may be absent at any time. */
+/**
+ * The entry point for etcd clients. It exists before its node has started, and after that node has
+ * stopped.
+ */
 export class EtcdApiServer {
   readonly #http2 = new GrpcServer({
     onConnection: (socket) => this.#accept(socket, protobufFormat),

@@ -7,7 +7,10 @@ const WAITS_FOR_CLUSTER = 'it waits for its founding peers, or to be added to a 
 /** The names of the readiness checks that depend on other members. */
 const CLUSTER_CHECKS: readonly string[] = ['leader', 'log'];
 
-/** The probed node; undefined before it takes part in its cluster. */
+/**
+ * The state that a probe checks: the node, or its startup work while it does not take part in its
+ * cluster yet.
+ */
 type Asked = Pick<Call, 'node' | 'preparing'>;
 
 /**

@@ -13,7 +13,8 @@ import { RequestBody } from './request-body.ts';
 import { MAX_OPEN_REQUESTS, REQUEST_HEAP_BYTES, type RequestHandler } from './request-handler.ts';
 
 /**
- * The idle timeout. It exceeds that of most scrapers and load balancers, so that they close first.
+ * The idle timeout of an HTTP connection. It exceeds that of most scrapers and load balancers, so
+ * that they close the connection first.
  */
 export const KEEP_ALIVE_MS = 65_000;
 /** Heap bytes per header name or value, in addition to its text. */

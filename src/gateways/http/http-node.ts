@@ -14,7 +14,7 @@ export interface MemberReport {
 
 /** One readiness check. */
 export interface Check {
-  /** One word, such as `leader`. */
+  /** The name of the check: one word, such as `leader`. */
   readonly name: string;
   /** A human-readable reason why the check fails; undefined when it passes. */
   readonly fault: string | undefined;
@@ -22,7 +22,9 @@ export interface Check {
 
 /** A user of the live page. */
 export interface PageUser {
-  /** The id of the login with which the registry is used; see `HttpLogins`. */
+  /**
+   * The id of the login whose permissions apply to this user's registry calls; see `HttpLogins`.
+   */
   readonly login: number;
   /** The token that authenticated the request; undefined for other credentials. */
   readonly token?: string | undefined;
@@ -59,7 +61,7 @@ export type Secret =
 
 /** Authenticates requests. A login is identified by a number. */
 export interface HttpLogins {
-  /** Access is open: every client has all permissions. */
+  /** True while authentication is disabled, so that every client has all permissions. */
   readonly isOpen: boolean;
   /** The revision of the last permission change; 0 before the first. */
   readonly changedAt: number;
@@ -110,9 +112,14 @@ export interface HttpNode {
   status(): StatusReport;
   /** The status of all members, this node first. */
   members(): Promise<readonly MemberReport[]>;
-  /** Absent on a spare, and on a node that runs a custom state machine instead of the registry. */
+  /**
+   * The node's registry. Absent on a spare, and on a node that runs a custom state machine instead.
+   */
   readonly registry?: Registry;
-  /** Present only with `registry`, as are `registryOf` and `throughLeader`. */
+  /**
+   * The node's authentication. Present only with `registry`, as are `registryOf` and
+   * `throughLeader`.
+   */
   readonly logins?: HttpLogins;
   /** The registry with the permissions of this user, who is named in the log and the audit file. */
   registryOf?(user: PageUser): PageRegistry;
@@ -120,6 +127,6 @@ export interface HttpNode {
    * Like `registryOf`, but reads from the leader, which alone knows the sessions' remaining TTLs.
    */
   throughLeader?(user: PageUser): Registry;
-  /** Ends what `registryOf` and `throughLeader` have opened. */
+  /** Closes the registry clients that `registryOf` and `throughLeader` have opened. */
   close?(): void;
 }

@@ -29,7 +29,8 @@ export async function openPort(
     tracker,
     isHttp: true,
     tls,
-    // Request one only with a configured CA, or Node.js would trust certificates of all public CAs.
+    // Request a client certificate only with a configured CA. Without one, Node.js would trust the
+    // certificates of all public CAs.
     requestCert: tls?.ca !== undefined,
     protocols: ['h2', 'http/1.1'],
     accepted: ({ socket }) => serve(socket),
@@ -39,7 +40,7 @@ export async function openPort(
     address: port.address,
     close: () => {
       void port.stop();
-      // Open connections would keep the process alive.
+      // Destroy the remaining connections after a delay, since they would keep the process alive.
       setTimeout(() => port.destroyAll(), CLOSE_MS).unref();
     },
   };

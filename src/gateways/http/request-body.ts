@@ -8,8 +8,9 @@ import { HttpError } from './reply.ts';
  */
 export const MAX_BODY_BYTES: number = 4 * 1024 * 1024;
 /**
- * Chunks that a body may have regardless of size, plus one per `MIN_CHUNK_BYTES`. More close the
- * connection, since each chunk costs a JavaScript call.
+ * The number of chunks that a body may have regardless of its size. It may have one more per
+ * `MIN_CHUNK_BYTES`. Beyond that the connection is closed, since each chunk costs a JavaScript
+ * call.
  */
 const FREE_CHUNKS = 8192;
 const MIN_CHUNK_BYTES = 128;
@@ -21,7 +22,10 @@ const EMPTY: Buffer = Buffer.alloc(0);
 export class RequestBody implements HttpBody {
   readonly maxBytes: number;
   readonly #connection: TrackedConnection;
-  /** One buffer that grows, since many small ones would take far more memory than their bytes. */
+  /**
+   * The body's bytes, in one growing buffer: many small buffers would take far more memory than
+   * their content.
+   */
   #buffer: Buffer = EMPTY;
   #length = 0;
   /**

@@ -26,9 +26,10 @@ const PROXY_HEADERS = /^(?:forwarded|via|x-(?:forwarded|envoy|original)-.*|x-(?:
 export type Trust = 'trusted' | 'stranger';
 
 /**
- * Throws `HttpError` when the request may not do this. Probes and metrics are open to any client
- * that reaches the port. Everything else requires a client certificate of the cluster's CA, or a
- * request from this machine. Any other request is untrusted: over TLS it may still log in.
+ * Returns whether the request is trusted, or throws `HttpError` if `right` is denied to it. Probes
+ * and metrics are open to any client that reaches the port. Everything else requires a client
+ * certificate of the cluster's CA, or a request from this machine. Any other request is untrusted:
+ * over TLS it may still log in.
  *
  * @param names host names of this node, without ports
  */

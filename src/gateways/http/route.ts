@@ -15,7 +15,8 @@ export interface Call {
   readonly etcdVersion: string | undefined;
   readonly live: LiveData | undefined;
   /**
-   * The request's identity; undefined for routes without a login, and while `live` is undefined.
+   * The request's identity; undefined for routes that need no login, and while the node is
+   * starting.
    */
   readonly principal: Principal | undefined;
   readonly query: URLSearchParams;

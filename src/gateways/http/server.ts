@@ -63,7 +63,9 @@ export class HttpApiServer implements RequestHandler {
     });
   }
 
-  /** `preparing` describes what the node is doing before `started` is called. */
+  /**
+   * Registers a callback that describes the node's startup work, for use until `started` is called.
+   */
   starting(preparing: () => string | undefined): void {
     this.#preparing = preparing;
   }
@@ -135,7 +137,8 @@ export class HttpApiServer implements RequestHandler {
         authorizeRequest(request, 'guest', names);
         const connection = this.#connections.get(request.socket);
         if (connection !== undefined) connection.protocol = 'json';
-        // Ignore the result: the mounted API reports a rejected connection in its own format.
+        // Ignore the result of `admit`: the mounted API (etcd's) reports a rejected connection in
+        // its own format.
         connectionOf(request.socket).admit();
         await mounted.handle(path, exchange);
         return undefined;

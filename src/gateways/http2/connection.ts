@@ -44,7 +44,8 @@ export interface ConnectionLimits {
 
 const NOTHING = new Uint8Array(0);
 /**
- * The connection's window is refilled after this many bytes, so only stream windows limit input.
+ * The number of received bytes after which the connection's flow control window is refilled. It is
+ * so large that only stream windows limit input.
  */
 const WINDOW_STEP_BYTES = 2 ** 30;
 /**
@@ -53,7 +54,7 @@ const WINDOW_STEP_BYTES = 2 ** 30;
 const PAUSE_BYTES = 1024 * 1024;
 /** A client that sends nothing for this long, not even a ping reply, is considered dead. */
 const IDLE_MS = 50_000;
-/** The heap sizes of a stream with its call, of a piece of queued data, and of a stream id. */
+/** The heap sizes of a stream with its call, of a chunk of queued data, and of a stream id. */
 const STREAM_HEAP_BYTES = 2048;
 const PIECE_HEAP_BYTES = 256;
 const NUMBER_HEAP_BYTES = 32;
@@ -63,7 +64,10 @@ const REJECTIONS = {
   'too-large': 'enhanceYourCalm',
   crowded: 'refusedStream',
 } as const;
-/** The reply to this ping shows that the client has read the GOAWAY. */
+/**
+ * The payload of the ping that follows the first GOAWAY. Its reply shows that the client has read
+ * the GOAWAY.
+ */
 const LAST_PING = Uint8Array.of(0, 0, 0, 0, 0, 0, 0, 1);
 const ALIVE_PING = new Uint8Array(8);
 
@@ -92,11 +96,16 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   #headerBytes = 0;
   /** The total DATA bytes received on open streams, as progress for the body deadline. */
   #dataBytes = 0;
-  /** The cost of the frames in the current chunk that was not reported to the pacer yet. */
+  /**
+   * The cost of the frames read from the current chunk, in units of small frames, that was not
+   * charged to `PacedRequests` yet.
+   */
   #uncounted = 0;
   /** True while further frames are deferred to a later event loop iteration. */
   #waitsForTurn = false;
-  /** `leaving`: the first GOAWAY was sent. `last`: no new streams are accepted. */
+  /**
+   * The shutdown state. `leaving`: the first GOAWAY was sent. `last`: no new streams are accepted.
+   */
   #state: 'open' | 'leaving' | 'last' | 'over' = 'open';
   #isHeld = false;
 
@@ -164,7 +173,10 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     return { phase: 'idle', step: incoming.frameCount };
   }
 
-  /** Called when the number of buffered bytes has changed. */
+  /**
+   * Recounts the connection's memory. `keptBytes` is the change in the bytes that stream handlers
+   * retain.
+   */
   count(keptBytes = 0): void {
     this.#keptBytes += keptBytes;
     if (keptBytes < 0) this.tracked.measure();
@@ -344,7 +356,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     this.#socket.resume();
   }
 
-  /** The socket has drained. */
+  /** Resumes reading and sending once the socket has drained. */
   #drained(): void {
     this.#resumeReading();
     this.outflow.resume();

@@ -8,7 +8,7 @@ import {
   MAX_WINDOW,
 } from './protocol.ts';
 
-/** Queued data. */
+/** A chunk of response data that waits for flow control. */
 interface Waiting {
   readonly bytes: Uint8Array;
   /** The bytes before this offset were sent. */
@@ -36,7 +36,7 @@ export interface Sender {
 /** Sends the data of all streams as the client's windows and the socket allow. */
 export class FlowControl {
   readonly #writer: FrameWriter;
-  /** The connection's window. */
+  /** The connection's send window, in bytes. */
   #window = INITIAL_WINDOW;
   #initialWindow = INITIAL_WINDOW;
   /** A round-robin queue of the streams with queued data. */
@@ -47,7 +47,7 @@ export class FlowControl {
   #hasNewWindow = false;
   /** The size of the queued data of all streams. */
   waitingBytes = 0;
-  /** The number of queued pieces. */
+  /** The number of queued chunks of all streams. */
   waitingPieces = 0;
   /** The running total of bytes sent from the queues. */
   releasedBytes = 0;
@@ -80,7 +80,7 @@ export class FlowControl {
     this.resume();
   }
 
-  /** Sends the last headers after all data. */
+  /** Ends a stream with these trailers, once all its queued data is sent. */
   end(stream: Sender, headers: Uint8Array): void {
     stream.last = headers;
     if (stream.waiting.length === 0) this.#end(stream, headers);

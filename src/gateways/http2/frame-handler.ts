@@ -8,12 +8,15 @@ import { readInitialWindow } from './settings.ts';
 
 /** Receives the client's validated frames. Every method may throw `ConnectionError`. */
 export interface FrameReceiver {
-  /** `isLast`: the client sends nothing more on this stream. */
+  /** Receives a stream's header block. `isLast`: the client sends nothing more on this stream. */
   headers(stream: number, request: Request | Rejection, isLast: boolean): void;
-  /** `size`: the flow-controlled length, padding included. `bytes` is valid during the call. */
+  /**
+   * Receives a DATA frame. `size` is its flow-controlled length, padding included. `bytes` is valid
+   * only during the call.
+   */
   data(stream: number, bytes: Uint8Array, size: number, isLast: boolean): void;
   reset(stream: number): void;
-  /** `initialWindow` is undefined if it is unchanged. */
+  /** Receives a SETTINGS frame. `initialWindow` is undefined if it is unchanged. */
   settings(initialWindow: number | undefined): void;
   ping(payload: Uint8Array): void;
   /** The client has acknowledged a ping. */
@@ -63,7 +66,7 @@ export class FrameHandler {
     return this.#frames.heldBytes + (this.#block?.length ?? 0);
   }
 
-  /** The size of the headers that are kept to decode later requests. */
+  /** The size of the decoded headers that are cached for later requests. */
   get knownBytes(): number {
     return this.#requests.knownBytes;
   }
@@ -195,7 +198,8 @@ export class FrameHandler {
   }
 
   /**
-   * Checks the frame's payload length, and that its stream id fits `about`: 0 for the connection.
+   * Checks that the frame's payload has `length` bytes, and that its stream id is 0 if `about` is
+   * `connection`, or above 0 if it is `stream`.
    */
   #checkFrame(length: number | undefined, about?: 'stream' | 'connection'): void {
     const { type, stream, start, end } = this.#frames;

@@ -23,7 +23,7 @@ export class FrameWriter {
   #memory: Uint8Array = Buffer.allocUnsafeSlow(MIN_MEMORY_BYTES);
   #from = 0;
   #to = 0;
-  /** Unflushed pieces, to be written before the range from `#from` to `#to` of `#memory`. */
+  /** Unflushed chunks, to be written before the range from `#from` to `#to` of `#memory`. */
   #pieces: Uint8Array[] = [];
   #bytes = 0;
   #sent: (() => void)[] = [];

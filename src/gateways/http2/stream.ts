@@ -22,7 +22,7 @@ export interface StreamHandler {
 /** A handler that discards all input, for a stream whose response was already sent. */
 export const IGNORED: StreamHandler = { data: () => undefined, closed: () => undefined };
 
-/** The connection, as its streams need it. */
+/** The part of `Connection` that its streams use. */
 export interface StreamOwner {
   readonly writer: FrameWriter;
   readonly outflow: FlowControl;
@@ -48,7 +48,8 @@ export class Stream implements Sender {
   /** The client has sent everything. */
   isHalfClosed = false;
   /**
-   * True if the rest of the response waits only for the client to read, so that a deadline applies.
+   * True if the client has to read the rest of the response within a deadline. False for an
+   * open-ended stream, such as a watch.
    */
   isEnding = false;
   /** The bytes of the request body received so far. */

@@ -1,7 +1,10 @@
 import { ItemCount, protobufChunks, type Chunks } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
-/** Decoded values allowed per transaction operation: twice as many as the largest operation has. */
+/**
+ * How many decoded field values a request may have per transaction operation: twice as many as the
+ * largest operation has.
+ */
 const ITEMS_PER_OPERATION = 32;
 const MIN_REQUEST_ITEMS = 32_768;
 
@@ -15,11 +18,13 @@ export interface MessageFormat {
    */
   encodeInChunks(name: MessageName, draft: object): Iterator<undefined, Chunks, undefined>;
   /**
-   * Merges two encoded messages that have disjoint fields. `other` may be just the first piece of a
+   * Merges two encoded messages that have disjoint fields. `other` may be just the first chunk of a
    * message.
    */
   join(one: Uint8Array, other: Uint8Array): Uint8Array;
-  /** Merges encoded messages whose only field is the same list. Returns one message in pieces. */
+  /**
+   * Merges encoded messages whose only field is the same list. Returns the chunks of one message.
+   */
   joinLists(messages: readonly Uint8Array[]): readonly Uint8Array[];
 }
 

@@ -3,9 +3,14 @@ import { bytesToByteString, byteStringToBytes } from '../../../base/index.ts';
 import type { Grant, KeyRange, Verb } from '../../../registry/schema/index.ts';
 import type { Draft } from '../api/index.ts';
 
-/** Indexed by etcd's permission type: read, write, both. */
+/**
+ * The operations that each of etcd's permission types allows, indexed by type: read, write, both.
+ */
 const VERBS: readonly (readonly Verb[])[] = [['read'], ['write'], ['read', 'write']];
-/** As a start key it means the first key. As a range end it means no upper bound. */
+/**
+ * The key of one zero byte. As the start of an etcd range it means the first key, and as the end it
+ * means no upper bound.
+ */
 const ZERO = '\0';
 
 /** Returns the verbs that an etcd permission type allows; undefined for an unknown type. */

@@ -16,7 +16,7 @@ import { StatusCode, StatusError } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
-/** A permission change, without the revision that it is conditional on. */
+/** A command that changes users or roles, without `at`: the revision that it is conditional on. */
 export type Change = WithoutAt<RightsCommand>;
 
 const ANY_TIME = 0 as Revision;
@@ -100,7 +100,7 @@ export function checkDecoded(what: 'name' | 'password', text: string): void {
   throw new StatusError(StatusCode.invalidArgument, rule);
 }
 
-/** Whether clients have to log in. */
+/** Whether authentication is enabled, so that clients have to log in. */
 export function isClosed({ guest }: RightsRecords): boolean {
   return !guest.includes(ROOT.id);
 }

@@ -29,7 +29,7 @@ import {
   type Change,
 } from './rights.ts';
 
-/** `AuthEnable` requires this user, with the role of the same name. */
+/** The name of the user that must exist, and have the role `root`, before `AuthEnable` succeeds. */
 const ROOT_USER = 'root';
 
 export const USERS: Service = {
@@ -42,7 +42,10 @@ export const USERS: Service = {
   UserRevokeRole: unary('AuthUserRevokeRoleRequest', 'HeaderResponse', revokeRole),
 };
 
-/** As in etcd, a client certificate whose common name is the user's name logs in as that user. */
+/**
+ * Serves `UserAdd`. As in etcd, a client certificate whose common name is the new user's name then
+ * logs in as that user.
+ */
 async function add(
   client: Client,
   { name, password, options, hashedPassword }: Message<'AuthUserAddRequest'>,
@@ -52,7 +55,7 @@ async function add(
   checkDecoded('name', name);
   const { rights } = await readRights(client, true, timeoutMs);
   if (findUser(rights, name) !== undefined) throw etcdError('userExists');
-  // An empty password means none: clients add certificate-only users that way too.
+  // Treat an empty password as no password: some clients add certificate-only users that way.
   const hasPassword = options?.no_password !== true && password + hashedPassword !== '';
   const passwords = hasPassword ? [await passwordLogin(client, password)] : [];
   const stored = utf8ToByteString(name);
@@ -140,7 +143,7 @@ function remove(
   return changeRights(client, drop, timeoutMs);
 }
 
-/** Unlike etcd, this also lets users change their own passwords. */
+/** Serves `UserChangePassword`. Unlike etcd, it also lets users change their own passwords. */
 async function changePassword(
   client: Client,
   { name, password }: Message<'AuthUserChangePasswordRequest'>,

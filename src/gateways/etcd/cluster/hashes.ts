@@ -22,7 +22,10 @@ export async function hash(
   return { header, hash: found };
 }
 
-/** Hashes this node's local state. A lagging node lacks the revision, and rejects the call. */
+/**
+ * Hashes this node's keys at the requested revision. Rejects if the node has not applied that
+ * revision yet.
+ */
 export async function hashKv(
   client: Client,
   { revision: wanted }: Message<'HashKVRequest'>,

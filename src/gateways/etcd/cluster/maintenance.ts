@@ -80,7 +80,7 @@ function isFull({ state }: StatusReport): boolean {
   return state !== undefined && state.usedBytes >= state.limitBytes;
 }
 
-/** A no-op, since nodes maintain their files themselves. */
+/** Serves `Defragment` as a no-op, since nodes maintain their files themselves. */
 async function defragment(client: Client): Promise<Draft<'HeaderResponse'>> {
   await requireOperator(client);
   return { header: client.headers.at() };

@@ -7,7 +7,7 @@ import type { BackupUpdate, Client, NodeCalls } from '../node/index.ts';
 import type { Send } from '../services/index.ts';
 
 const START_TIMEOUT_MS = 10_000;
-/** Some clients reject messages above 4 MiB. */
+/** The most bytes of a backup in one message. Some clients reject messages above 4 MiB. */
 const BLOB_BYTES = 1024 * 1024;
 
 export async function snapshot(

@@ -18,7 +18,7 @@ export const ELECTION: Service = {
 
 const notLeader = (): Error => failure('election: not leader');
 
-/** etcd returns its election errors with the code `Unknown`. */
+/** Creates an election error with the gRPC code `Unknown`, as etcd does. */
 function failure(message: string): StatusError {
   return new StatusError(StatusCode.unknown, message);
 }

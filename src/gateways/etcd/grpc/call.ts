@@ -4,7 +4,7 @@ import type { Status } from './status.ts';
 
 /** A call, as its handler sees it. No method throws, even if the client is gone. */
 export interface Call {
-  /** For example `/etcdserverpb.KV/Range`. */
+  /** The path of the gRPC method, for example `/etcdserverpb.KV/Range`. */
   readonly path: string;
   /** The headers of the call, with lowercase names. */
   readonly metadata: Readonly<Record<string, string>>;
@@ -22,7 +22,7 @@ export interface Call {
   /** Charges the connection's memory budget with bytes that stay in use until the call ends. */
   retain(bytes: number): void;
   /**
-   * Sends a message, which may consist of several pieces. `sent` is called once flow control has
+   * Sends a message, which may consist of several chunks. `sent` is called once flow control has
    * let all of it pass.
    */
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void;
@@ -56,9 +56,9 @@ export interface Peer {
   /** True if all calls of this connection are rejected. It is then closed after its first call. */
   readonly isRejected?: boolean;
   begin(call: Call): CallHandler;
-  /** The connection is gone. All its calls have already ended. */
+  /** Called when the connection has closed, after all its calls have ended. */
   closed(): void;
 }
 
-/** Called for each new connection. */
+/** Creates the `Peer` that serves the calls of a new connection. */
 export type ConnectionListener = (socket: Socket) => Peer;

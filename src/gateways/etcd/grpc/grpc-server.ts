@@ -16,7 +16,10 @@ import { LargeMessages } from './large-messages.ts';
 import { StreamCall, type CallOwner } from './stream-call.ts';
 
 const LIMITS = {
-  /** Clients silently queue streams beyond this limit. jetcd uses one stream per watch. */
+  /**
+   * The most concurrent streams per connection. It is high because clients silently queue streams
+   * beyond it, and jetcd uses one stream per watch.
+   */
   maxStreams: 16_384,
   maxHeaderBytes: 16 * 1024,
 } as const;
@@ -42,11 +45,11 @@ const MAX_GREETING_WAIT_MS = 5_000;
  */
 export type Availability = 'open' | 'pending' | 'closed';
 
-/** The server behind the connections. */
+/** The interface through which `GrpcServer` reaches the server that handles its calls. */
 export interface CallServer {
   readonly onConnection: ConnectionListener;
   maxMessageBytes(): number;
-  /** Polled while there are connections. */
+  /** Returns whether clients should use this server now. Polled while there are connections. */
   availability(): Availability;
   /**
    * Whether calls must be rejected. Runs for each call, so it has to be cheap, and may lag behind
@@ -155,10 +158,7 @@ class Calls implements ConnectionHandler, CallOwner {
     return this.#server.maxMessageBytes();
   }
 
-  /**
-   * Sends SETTINGS and admits the connection as a gRPC client. A connection that only sends HTTP
-   * probes does not count as a client.
-   */
+  /** Sends SETTINGS and admits the connection as a gRPC client. Idempotent. */
   admit(): Peer {
     if (this.#peer !== undefined) return this.#peer;
     this.#classify(this, 'client');

@@ -13,7 +13,7 @@ export function frameMessage(message: Uint8Array): Uint8Array {
 }
 
 /**
- * Prepends the header to the first piece of a message of this length.
+ * Prepends the gRPC header to the first chunk of a message of `length` bytes.
  *
  * @throws StatusError if the length does not fit into the header
  */
@@ -32,7 +32,7 @@ export function frameFirstPiece(first: Uint8Array, length: number): Uint8Array {
 /** Splits the body of a call into its messages. */
 export class MessageReader {
   readonly #maxBytes: number;
-  /** The unread bytes are from `#start` to `#end`. */
+  /** The input buffer. Its unread bytes are from `#start` to `#end`. */
   #bytes: Uint8Array = NOTHING;
   #start = 0;
   #end = 0;

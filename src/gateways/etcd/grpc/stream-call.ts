@@ -37,7 +37,10 @@ export class StreamCall implements Call, StreamHandler {
   /** True while the call waits for its first message, unless `allowSilence` was called. */
   #needsMessage = true;
   #retainedBytes = 0;
-  /** Releases the share of `largeMessages` that the incoming message holds. */
+  /**
+   * Releases the capacity that the incoming message has reserved in the connection's
+   * `LargeMessages`.
+   */
   #endAdmission: (() => void) | undefined = undefined;
 
   constructor(stream: Stream, owner: CallOwner, peer: Peer) {

@@ -17,7 +17,7 @@ export class JsonGateway {
   /** The admitted clients, by socket. */
   readonly #connections = new Map<Socket, JsonConnection>();
 
-  /** @param onConnection returns a peer whose calls use JSON messages */
+  /** @param onConnection creates the `Peer` that serves a connection's calls, with JSON messages */
   constructor(onConnection: ConnectionListener) {
     this.#onConnection = onConnection;
   }
@@ -48,7 +48,8 @@ export class JsonGateway {
 
   #connectionOf(socket: Socket): JsonConnection {
     const known = this.#connections.get(socket);
-    // On a replica, a connection can outlive the node that admitted it, and is then admitted again.
+    // Retry the admission of a rejected connection: on a replica, the node that rejected it may
+    // have been replaced.
     if (known !== undefined && known.peer.isRejected !== true) return known;
     const connection = new JsonConnection(this.#onConnection(socket));
     if (connection.peer.isRejected === true) return connection;

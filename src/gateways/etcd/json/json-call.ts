@@ -17,7 +17,7 @@ const AFTER_MESSAGE = Buffer.from('}\n');
 export class JsonCall implements Call {
   readonly path: string;
   readonly metadata: Readonly<Record<string, string>>;
-  /** JSON clients send no timeout. They close the connection instead. */
+  /** Always undefined: JSON clients send no timeout, but close the connection when they give up. */
   readonly timeoutMs: undefined;
   readonly #response: HttpResponse;
   readonly #connection: TrackedConnection;
@@ -57,7 +57,7 @@ export class JsonCall implements Call {
       );
     }
     if (!this.#response.hasBegun) this.#response.begin(200, HEADERS, true);
-    // Send one chunk, since some clients parse each chunk as a message.
+    // Send the message as one HTTP chunk, since some clients parse each chunk as a whole message.
     this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
   }
 

@@ -18,7 +18,9 @@ import { TextParts } from './text-parts.ts';
 
 /** The maximum nesting depth of messages. */
 const MAX_DEPTH = 100;
-/** Larger integers are clamped to this value. Clients send them to mean "no limit". */
+/**
+ * The value to which larger integers are clamped. Clients send such integers to mean "no limit".
+ */
 const LARGEST = Number.MAX_SAFE_INTEGER;
 const LONE_SURROGATE = /\p{Surrogate}/u;
 const RANGES = {
@@ -48,7 +50,9 @@ const LIST_END = Buffer.from(']}');
 interface JsonField {
   readonly plan: FieldPlan;
   readonly names: readonly string[] | undefined;
-  /** 32-bit integers are JSON numbers, and 64-bit integers are strings. */
+  /**
+   * The field's integer type. JSON has 32-bit integers as numbers, and 64-bit integers as strings.
+   */
   readonly numberType: keyof typeof RANGES;
 }
 
@@ -167,7 +171,10 @@ function* chunksOf(message: MessagePlan, draft: object): Generator<Uint8Array, v
   yield Buffer.from(end());
 }
 
-/** The JSON text between the previous value of a message and the next. */
+/**
+ * Returns the JSON punctuation and field name that precede a value of the field `next`. `last` is
+ * the field of the previous value.
+ */
 function beforeValue(last: FieldPlan | undefined, next: FieldPlan): string {
   if (last === next) return ',';
   const separator = last === undefined ? '{' : last.isRepeated ? '],' : ',';

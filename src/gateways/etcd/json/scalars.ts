@@ -2,7 +2,7 @@
 
 const STANDARD = /^[A-Za-z0-9+/]*$/;
 const URL_SAFE = /^[A-Za-z0-9_-]*$/;
-/** The length bounds keep parsing cheap. No 64-bit integer needs more digits. */
+/** Matches a decimal number. The digit limits keep parsing cheap, and fit every 64-bit integer. */
 const DECIMAL = /^(-?\d{1,40})(?:\.(\d{1,40}))?(?:[eE]([+-]?\d{1,2}))?$/;
 
 /**

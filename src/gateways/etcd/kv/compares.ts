@@ -36,7 +36,10 @@ export function compareOf(compare: Message<'Compare'>): TxnCompare {
   return { ...range, ...(holds ? ALWAYS : NEVER) };
 }
 
-/** Returns the range to compare. A single reserved key is replaced with a key that is absent. */
+/**
+ * Returns the key range of a compare. A key that is reserved for the registry's own use is replaced
+ * with one that never exists.
+ */
 function comparedRange({ key, range_end: end }: Message<'Compare'>): KeyRange {
   const range = keyRange(key, end);
   return range.end === range.start && end.length === 0 ? { start: '\0', end: '\0\0' } : range;

@@ -11,8 +11,8 @@ import { onlyRanges, readRanges } from './read-txn.ts';
 import { oldestKept, ofRevision } from './revisions.ts';
 
 /**
- * A transaction result of this size or more is decoded in steps, and counts as the connection's
- * backlog until it is sent.
+ * The size from which a transaction's result is decoded in steps, and counts against the
+ * connections' memory budget until it is sent.
  */
 const SHORT_RESULT_BYTES = 4096;
 const ONLY = { compare: [], failure: [] } as const;
@@ -94,7 +94,8 @@ export async function transact(
   // the node lags: a client's read would be rejected at once.
   if (client.node.revision() < result.revision && mayHaveUnknownLease(client.leases, result)) {
     await client.own.query('limits', { type: 'limits' }, 'linearizable', timeoutMs).catch(() => {
-      // The write is applied. Any other error would imply to the client that it is not.
+      // Report a timeout, whose outcome is unknown. The write was applied, and any other error
+      // would imply that it was not.
       throw etcdError('timeout');
     });
   }
@@ -135,7 +136,8 @@ async function compact(
     };
   }
   if (stats.compactRevision > 0 && revision <= oldestKept(stats)) throw etcdError('compacted');
-  // Compact to one revision earlier, since `oldestKept` is `compactRevision + 1`.
+  // Compact up to `revision - 1`, so that `revision` is the oldest that etcd clients can read: see
+  // `oldestKept`.
   const before = (revision - 1) as Revision;
   if (before > stats.compactRevision) {
     await calls.propose('done', { type: 'compact', revision: before }, timeoutMs);

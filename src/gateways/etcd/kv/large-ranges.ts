@@ -1,6 +1,6 @@
 /**
  * Reads ranges of any size. The responses refer to the records in the store, at one revision, and
- * are encoded from there piece by piece. So their memory does not depend on the size of the values.
+ * are encoded from there chunk by chunk. So their memory does not depend on the size of the values.
  */
 import type { RangeQuery } from '../../../registry/schema/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
@@ -71,7 +71,8 @@ async function openReader(
   for (;;) {
     const reader = client.node.openReader(queries.map(({ revision }) => revision));
     if (reader !== undefined) scope.use(reader);
-    // No reader opens while a long command is being applied. These queries also wait for its end.
+    // `reader` is undefined while a command is being applied over several event loop iterations.
+    // These queries wait until that command is done, so the loop does not spin.
     for (const query of queries) await authorize(client, query, timeoutMs).catch(rejectFor(query));
     if (reader !== undefined) return reader;
   }

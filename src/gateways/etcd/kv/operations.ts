@@ -92,8 +92,9 @@ function translateRange(request: Message<'RangeRequest'>): Translated {
       }),
     };
   }
-  // Count a current range even without a limit, since the registry may truncate it by size. At an
-  // earlier revision that would cost a long scan.
+  // At the latest revision, count the range's keys even if the request has no limit, since the
+  // registry may truncate the result by size. At an earlier revision, counting would need a long
+  // scan.
   const countsForFree = request.range_end.length > 0 && query.revision === 0;
   return {
     ops: leavesOut(query) || countsForFree ? [query, count] : [query],

@@ -32,7 +32,7 @@ export function countQuery(query: RangeQuery, revision: Revision): RangeQuery {
   return { ...query, revision, limit: 0, select: { ...PLAIN, countOnly: true } };
 }
 
-/** All keys, in key order. */
+/** The selection that has no filter and sorts by key. */
 const PLAIN: RangeSelection = {
   countOnly: false,
   sortBy: 'key',
@@ -43,7 +43,10 @@ const PLAIN: RangeSelection = {
   maxCreateRevision: 0 as Revision,
 };
 
-/** Returns undefined for an unfiltered range in key order, which the registry reads fastest. */
+/**
+ * Translates a request's sort order and revision filters. Returns undefined for an unfiltered range
+ * in key order, which the registry reads fastest.
+ */
 function selection(request: Message<'RangeRequest'>): RangeSelection | undefined {
   const sortBy = TARGETS[request.sort_target];
   const order = request.sort_order;

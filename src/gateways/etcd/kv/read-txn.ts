@@ -7,11 +7,17 @@ import { bytesOf, FEW_RECORDS } from './records.ts';
 
 type RangeRequest = Message<'RangeRequest'>;
 
-/** A transaction whose result exceeds either limit is read with `readLargeRanges`. */
+/**
+ * The most records and bytes that `readSmallRanges` returns. A larger result is read with
+ * `readLargeRanges`.
+ */
 const MAX_RECORDS = 2 * FEW_RECORDS;
 const MAX_BYTES = 1024 * 1024;
 
-/** Returns the ranges of an unconditional transaction that has no other operations. */
+/**
+ * Returns a transaction's range requests if it has no compares and only reads ranges; otherwise
+ * undefined.
+ */
 export function onlyRanges({
   compare,
   success,
@@ -39,7 +45,10 @@ export async function readRanges(
   };
 }
 
-/** Returns undefined if the combined result is too large. */
+/**
+ * Reads each range with one query, by default at the revision of the first read. Returns undefined
+ * if the combined result is too large.
+ */
 async function readSmallRanges(
   client: Client,
   requests: readonly RangeRequest[],

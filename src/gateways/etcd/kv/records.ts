@@ -29,13 +29,17 @@ export function keyValues(records: List<KeyRecord>, leases: LeaseNames): List<Dr
   return Array.from({ length }, (_, index) => keyValue(records.at(index)!, leases));
 }
 
-/** Converts each record lazily. Repeated reads return the same result. */
+/**
+ * Returns a list that converts each record to a `KeyValue` only when it is read. Reading an item
+ * again gives the same result.
+ */
 export function keyValuesOnDemand(
   records: List<KeyRecord>,
   leases: LeaseNames,
   keysOnly: boolean,
 ): List<Draft<'KeyValue'>> {
-  // Cache the ids: the node forgets a client-chosen id some time after the lease has ended.
+  // Cache the lease ids, since the node forgets a client-chosen id some time after its lease has
+  // ended.
   const chosen = new Map<SessionId, bigint>();
   const stable = {
     of: (session: SessionId): bigint => {

@@ -26,7 +26,10 @@ export async function checkKept(
   if (revision < oldestKept(stats)) throw etcdError('compacted');
 }
 
-/** The oldest revision that can be read. */
+/**
+ * Returns the oldest revision that etcd clients may read: the one after the registry's
+ * `compactRevision`, but at most the latest.
+ */
 export function oldestKept(stats: {
   readonly revision: number;
   readonly compactRevision: number;

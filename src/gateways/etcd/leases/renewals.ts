@@ -8,7 +8,7 @@ const TIMEOUT_MS = 5_000;
 const SECOND_MS = 1_000;
 /** The interval of `keepAlive`: a third of the shortest TTL of the leases that it renews. */
 const RENEWAL_MS = 20_000;
-/** With this many queued renewals, the stream is paused until the leader has responded. */
+/** The number of queued renewals at which the stream is paused, until the leader has responded. */
 const MAX_WAITING = 1_000;
 
 /** A `LeaseKeepAlive` stream. Renewals that arrive during a request to the leader are batched. */
@@ -71,7 +71,8 @@ export function keepAlive({ calls }: Client, lease: bigint): () => void {
   const wait = (): void => {
     stop = alarms.set(RENEWAL_MS, () => {
       const query = { type: 'leases', renew: true, areSessions: false, leases } as const;
-      // Ignore errors: if the lease expires, its key is deleted, which the caller notices.
+      // Ignore errors: if the lease expires, its lock queue entry is deleted, which the waiting
+      // call notices.
       calls.leaderQuery(query, TIMEOUT_MS).catch(() => undefined);
       wait();
     });

@@ -29,7 +29,9 @@ export interface Wanted {
   readonly value: Uint8Array;
 }
 
-/** The client's entry, once it is the first in the queue. */
+/**
+ * The client's queue entry once it is first in the queue, and so holds the lock or the leadership.
+ */
 export interface Acquired extends Place {
   readonly lease: bigint;
   readonly header: Draft<'ResponseHeader'> | undefined;
@@ -52,7 +54,8 @@ export async function acquire(
   try {
     return await awaitWith(client, { ...wanted, lease }, lost, gone);
   } catch (error) {
-    // No client knows this lease, so revoke it. If that fails, it expires.
+    // The node granted this lease for the call, and no client knows it, so revoke it. If that
+    // fails, the lease expires.
     await client.cleanUp((own) => revoke(own, { ID: lease }, STEP_MS)).catch(() => undefined);
     throw error;
   } finally {
@@ -74,8 +77,8 @@ async function awaitWith(
   const sharing = sharePlace(client.node, placeKey(name, lease));
   try {
     while (!gone.aborted) {
-      // Await the result even if the connection ends. Without it the entry could not be removed,
-      // and would block the queue until its lease ends.
+      // Await the enqueue's result even if the connection ends. Without the result, the entry could
+      // not be removed, and would block the queue until its lease ends.
       const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
       sharing.took(taken);
       const { key, created, isFirst } = taken;

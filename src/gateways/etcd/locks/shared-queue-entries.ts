@@ -11,7 +11,7 @@ interface SharedPlace {
 
 export interface PlaceShare {
   took(taken: Taken): void;
-  /** Returns the queue entry if this was the last call that waited for it. */
+  /** Ends this call's share of the queue entry. Returns the entry if no other call waits for it. */
   leave(): Taken | undefined;
 }
 

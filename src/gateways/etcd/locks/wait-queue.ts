@@ -21,7 +21,7 @@ export interface Place {
 /** The result of enqueueing. */
 export interface Taken extends Place {
   readonly isFirst: boolean;
-  /** The lease already had this entry, so another call may rely on it. */
+  /** True if the lease already had this queue entry, so that another call may rely on it. */
   readonly wasFound: boolean;
   /** The revision at which this call wrote the key. */
   readonly written: number;

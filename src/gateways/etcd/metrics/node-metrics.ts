@@ -11,7 +11,8 @@ const ALIASES: readonly (readonly [string, string, string?])[] = [
   ['etcd_server_proposals_committed_total', 'commit_index'],
   ['etcd_server_proposals_applied_total', 'applied_index'],
   ['etcd_server_proposals_pending', 'pending_commands'],
-  // Both metrics show the log store's writes, since there is no separate backend database.
+  // The next two metrics both show the log store's writes, since Holdfast has no separate backend
+  // database.
   ['etcd_disk_wal_fsync_duration_seconds', 'disk_write_seconds'],
   ['etcd_disk_backend_commit_duration_seconds', 'disk_write_seconds'],
   ['etcd_network_active_peers', 'peer_connected', 'Remote'],
@@ -48,7 +49,7 @@ function info(name: string, label: string, value: string): Metric {
   return gauge(name, 'Always 1.', [{ labels: { [label]: value }, value: 1 }]);
 }
 
-/** The figures that the method `Status` also returns. */
+/** Returns, as metrics, figures that etcd's `Status` method also reports. */
 export function statusMetrics(node: EtcdNode): readonly Metric[] {
   const report = node.status();
   const { dbSize, dbSizeQuota } = sizesOf(node, report);

@@ -24,14 +24,19 @@ type Open = (command: OpenSession, timeoutMs: number) => Promise<SessionId>;
 /** Renews sessions, whichever client opened them. */
 type Renew = (sessions: readonly SessionId[], timeoutMs: number) => Promise<unknown>;
 
-/** Holds the author session of one client. */
+/**
+ * Holds one client's author session, by which the history of keys attributes the client's writes.
+ */
 export class Author {
   readonly #client: ClientInfo;
   readonly #writing: (author: Author) => void;
   #session: SessionId | Promise<SessionId> | undefined = undefined;
   #wasUsed = false;
 
-  /** @param writing is called once a session was opened, which then has to be renewed */
+  /**
+   * @param writing called when this author has opened a session, so that the caller starts renewing
+   * it
+   */
   constructor(client: ClientInfo, writing: (author: Author) => void) {
     this.#client = client;
     this.#writing = writing;
@@ -77,7 +82,7 @@ export class Author {
   }
 }
 
-/** Holds the authors of all clients of a node, and renews their sessions. */
+/** Holds the `Author` of each etcd client of a node, and renews their sessions. */
 export class Authors {
   readonly #renew: Renew;
   /** The authors by the key given to `find`. Connections with the same key share an author. */
@@ -123,7 +128,7 @@ export class Authors {
     for (const [key, author] of this.#shared) {
       if (!this.#writing.has(author)) this.#shared.delete(key);
     }
-    // If the renewal fails, clients open new sessions.
+    // Ignore a failed renewal: an author whose session has expired opens a new one.
     if (sessions.length > 0) this.#renew(sessions, TIMEOUT_MS).catch(() => undefined);
     if (this.#writing.size > 0) this.#renewLater();
   }

@@ -2,12 +2,15 @@ import { alarms, machineClock } from '../../../system/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 20;
-/** How long after the node's start calls are held. Shorter than the 5 s timeout of `etcdctl`. */
+/**
+ * The longest time after the node's start for which calls are delayed. It is shorter than the 5 s
+ * timeout of `etcdctl`.
+ */
 const MAX_WAIT_MS = 4_000;
 
 /**
- * Holds calls while a new cluster elects its first leader and raises its level. Scripts call right
- * after the start, since etcd accepts no connections until it is ready.
+ * Delays calls while a new cluster elects its first leader and raises its level. Scripts written
+ * for etcd call right after the start, since etcd accepts no connections until it is ready.
  */
 export class BootstrapWait {
   readonly #node: EtcdNode;

@@ -33,8 +33,8 @@ export class CallScope {
   }
 
   /**
-   * Ties the reader to this scope, which closes it. If the node drops the reader's revision before
-   * then, the next `step` rejects.
+   * Registers a reader, which is closed with this scope. If the node compacts the reader's revision
+   * before then, the next `step` rejects.
    */
   use(reader: RangeReader): void {
     this.#reader = reader;

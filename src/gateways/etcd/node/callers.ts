@@ -92,7 +92,8 @@ export class Callers {
     const software = softwareIn(headers);
     const admitted = this.#admitted;
     const { address, authors, node } = this.#common;
-    // A certificate user has no `login` to key its author on, so its connection is the key.
+    // Choose the key by which connections share an `Author`. A user identified by certificate has
+    // no `login` here, so its connection is the key.
     const isNamed = login !== undefined || admitted.isGuest;
     const key = isNamed ? JSON.stringify([login, address, software]) : admitted;
     const author = authors.find(key, { name: software, host: address, pid: 0 });

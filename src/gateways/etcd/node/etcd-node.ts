@@ -29,8 +29,8 @@ export interface EtcdNode {
   takeoverRevision(): number;
   status(): StatusReport;
   /**
-   * Returns the node's state. `outside`: it is not a member, or has stopped. `behind`: it is still
-   * applying its log.
+   * Returns the node's state. `outside`: it is not a member, or has stopped. `behind`: it is
+   * catching up with the leader. `current`: it has a leader, and has caught up.
    */
   condition(): 'outside' | 'behind' | 'leaderless' | 'current';
   readonly isQuarantined: boolean;
@@ -46,13 +46,14 @@ export interface EtcdNode {
   /** Whether the members' addresses use TLS. */
   readonly usesTls: boolean;
   /**
-   * Opens a reader for ranges at these revisions; undefined while a long command is being applied.
+   * Opens a reader for ranges at these revisions. Returns undefined while a command is being
+   * applied over several event loop iterations.
    */
   openReader(revisions: readonly Revision[]): RangeReader | undefined;
   /** A watch's flow control window: the most bytes that the node sends without acknowledgement. */
   readonly watchWindowBytes: number;
   readonly logins: EtcdLogins;
-  /** Opens a channel with the node's own permissions. */
+  /** Opens an in-process request channel to the node, with the node's own permissions. */
   readonly openChannel: OpenChannel;
   /** Admits the client on a socket, or returns the reason for rejecting it. */
   admit(socket: Socket): AdmittedConnection | string;
@@ -72,8 +73,8 @@ export interface RangeReader {
   read(query: RangeQuery): Steps<{ records: readonly KeyRecord[]; more: boolean }>;
   count(query: RangeQuery): Steps<number>;
   /**
-   * Resumes a watch that is behind the compact revision, at which the reader must have been opened.
-   * The result is undefined if the watch has lost events.
+   * Computes how to resume a watch whose start revision was compacted. The reader must have been
+   * opened at the compact revision. The result is undefined if the watch has lost events.
    */
   resume(watch: OutdatedWatch): Steps<Resumption | undefined>;
   close(): void;
@@ -114,7 +115,7 @@ export interface ClientConnection extends Pick<
   readonly work: Pick<TrackedConnection['work'], 'run'>;
 }
 
-/** A connection that was admitted. */
+/** A connection that the node has accepted as a client, within its limits on clients. */
 export interface AdmittedConnection {
   readonly connection: ClientConnection;
   /** The client has no certificate that identifies a user. */

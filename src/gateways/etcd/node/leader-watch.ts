@@ -7,7 +7,7 @@ const CHECK_MS = 500;
  * is unlikely to come soon.
  */
 const TIMEOUTS = 3;
-/** The default if the cluster reports no election timeout. */
+/** The election timeout to assume if the cluster reports none. */
 const ELECTION_TIMEOUT_MS = 1_000;
 
 /** Notifies streams that require a leader when the node has had none for a long time. */

@@ -3,8 +3,8 @@ import { leaseNumber } from '../api/lease-numbers.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
 /**
- * Maps sessions to lease ids, since the registry stores only the owning session with each key. A
- * client that may read a key may know its lease.
+ * Maps sessions to etcd lease ids, since the registry stores only the owning session with each key.
+ * It checks no permissions: a client that may read a key may know its lease.
  */
 export class LeaseNames {
   readonly #node: Pick<EtcdNode, 'shownLease' | 'level'>;

@@ -42,7 +42,7 @@ const GONE = 'the client is gone';
 type WithoutId<One> = One extends unknown ? Omit<One, 'id'> : never;
 /** A request before it has its id. */
 type Asked = WithoutId<Request>;
-/** An operator's request. */
+/** A request to change the membership, transfer the leadership, or inspect a node. */
 type Operation = Extract<Request, { type: 'member' | 'transfer' | 'examine' }>;
 type ResultOf<Type extends RegistryResult['type']> = Extract<RegistryResult, { type: Type }>;
 type Read<Result> = (payload: Uint8Array) => Result;
@@ -56,7 +56,7 @@ export type WatchUpdate = Extract<
 
 export interface WatchReceiver {
   onUpdate(update: WatchUpdate): void;
-  /** The watch was rejected, or the node is gone. Nothing follows. */
+  /** Called when the watch was rejected, or the node is gone. No further update follows. */
   failed(error: Error): void;
 }
 
@@ -110,7 +110,10 @@ export class NodeCalls {
   #channel: Channel | undefined = undefined;
   #lastId = 0;
   #isClosed = false;
-  /** The number of tasks that delay `close`, and whether `close` was called. */
+  /**
+   * The number of running `holding` tasks, which delay `close`. `#isLeaving` is set once `close`
+   * was called.
+   */
   #holds = 0;
   #isLeaving = false;
 
@@ -165,8 +168,9 @@ export class NodeCalls {
   }
 
   /**
-   * Opens an author session, except for a user with a session limit, whose sessions are saved for
-   * leases. The history names the user even without a session.
+   * Opens the session by which the history attributes this client's writes. A user with a session
+   * limit gets none, so that its whole limit is left for leases. The history names the user even
+   * without a session.
    */
   readonly #openSession = async (
     command: RegistryCommand,
@@ -195,8 +199,8 @@ export class NodeCalls {
       this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
         if (!(error instanceof HoldfastError)) return undefined;
         if (error.code === 'session-expired' && session !== NO_SESSION) {
-          // Either the author session or a lease in the command has expired. If a retry without the
-          // author session succeeds, it was the author session.
+          // Either the author session (see `authors.ts`) or a lease in the command has expired. If
+          // a retry without the author session succeeds, it was the author session.
           return this.#propose(read, command, timeoutMs, NO_SESSION).then((result) => {
             this.#caller.author?.lost(session);
             return result;
@@ -316,7 +320,8 @@ export class NodeCalls {
     }
     this.#channel ??= this.#openChannel({
       response: (response) => this.#received(response),
-      // The next call opens a new channel, since a reinstalled node has a new service.
+      // After the channel has closed, the next call opens a new one. That is how calls reach a node
+      // that was reinstalled.
       closed: (reason) => this.#closed(reason),
     });
     this.#waiting.set(id, waiting);

@@ -15,7 +15,7 @@ import { FieldReader, WireType } from './reader.ts';
 /** The maximum nesting depth of messages. */
 const MAX_DEPTH = 100;
 
-/** Encodes and decodes the messages of a table. */
+/** Encodes and decodes, in protobuf, the messages that a `MessageTable` describes. */
 export class MessageCodec<Table extends MessageTable> {
   /** The message layouts by name. Public, so that the JSON codec can use them. */
   readonly plans: ReadonlyMap<string, MessagePlan>;

@@ -1,7 +1,8 @@
 import { MalformedBytesError } from '../../../base/index.ts';
 
 /**
- * Limits the values in one message, at all depths, since two bytes can decode to a whole object.
+ * Limits the number of values in one message, at all depths, since two bytes can decode to a whole
+ * object.
  */
 export class ItemCount {
   readonly #max: number;

@@ -60,7 +60,7 @@ export type Draft<Table, Name extends keyof Table> = {
   readonly [Field in keyof Table[Name]]?: WrittenField<Table, Table[Name][Field]> | undefined;
 };
 
-/** One field, as the codec uses it. */
+/** The parsed description of one field of a message. */
 export interface FieldPlan {
   readonly name: string;
   readonly number: number;
@@ -73,7 +73,7 @@ export interface MessagePlan {
   /** The fields, sorted by field number. */
   readonly fields: FieldPlan[];
   readonly byNumber: Map<number, FieldPlan>;
-  /** All fields with their defaults. */
+  /** The default value of each field, by name. */
   readonly initial: Record<string, unknown>;
 }
 

@@ -11,7 +11,10 @@ const EXACT_GROUPS = 7;
 const MAX_GROUPS = 10;
 const utf8 = new TextDecoder();
 
-/** Reads the parts of encoded messages. Throws `MalformedBytesError` at the end of the bytes. */
+/**
+ * Reads the fields of a protobuf message. Throws `MalformedBytesError` for a field that is invalid
+ * or goes beyond the end of the message.
+ */
 export class FieldReader {
   readonly #bytes: Uint8Array;
   readonly #end: number;

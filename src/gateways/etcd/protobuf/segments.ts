@@ -14,7 +14,10 @@ export type Segment =
   /** The next value of a field is a long message, whose segments follow until `close`. */
   | { readonly type: 'open' | 'close'; readonly field: FieldPlan };
 
-/** The number of items in all lists of a message. Lazy lists are not traversed. */
+/**
+ * Returns the number of items in all lists of a message. A list that makes its items on demand
+ * counts as more than `MAX_ITEMS`.
+ */
 export function itemsIn(plan: MessagePlan, draft: object): number {
   const values = draft as Readonly<Record<string, unknown>>;
   let items = 0;
@@ -24,7 +27,8 @@ export function itemsIn(plan: MessagePlan, draft: object): number {
     if (!isRepeated) {
       if (typeof type !== 'string') items += itemsIn(type, value as object);
     } else if (!Array.isArray(value)) {
-      // A lazy list counts as long, since its items are many or large.
+      // A list that makes its items on demand always counts as long, since its items are many or
+      // large.
       items += MAX_ITEMS + 1;
     } else {
       items += value.length;

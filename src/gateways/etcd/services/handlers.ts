@@ -11,7 +11,7 @@ import type { StreamMethod, UnaryMethod } from './method.ts';
 /** The upper limit for the timeout of a unary call, even if the client allows more. */
 const TIMEOUT_MS = 7_000;
 
-/** The client's own deadline has passed. */
+/** The status of a call that failed after the client's own deadline had passed. */
 const TOO_LATE: Status = {
   code: StatusCode.deadlineExceeded,
   message: 'context deadline exceeded',
@@ -70,7 +70,7 @@ class UnaryHandler implements CallHandler {
   readonly #method: UnaryMethod;
   readonly #any: AnyCall;
   readonly #scope: CallScope;
-  /** When the client stops waiting. */
+  /** The client's deadline, by `machineClock`; `Infinity` if the client sent no timeout. */
   readonly #lateAtMs: number;
 
   constructor(client: Client, method: UnaryMethod, any: AnyCall) {
@@ -86,8 +86,8 @@ class UnaryHandler implements CallHandler {
     const { call, format } = this.#any;
     const { response } = this.#method;
     try {
-      // Small messages skip `pace`: the connection already limits the number of requests that it
-      // handles per event loop iteration.
+      // Small messages skip `Call.pace`, since the connection already limits the number of requests
+      // that it handles per event loop iteration.
       const result = await (bytes.length < SMALL_MESSAGE_BYTES
         ? this.#respond(bytes)
         : Promise.resolve(call.pace(bytes.length, () => this.#respond(bytes))));
@@ -126,7 +126,7 @@ function streaming(client: Client, method: StreamMethod, { call, format }: AnyCa
   const inlet = method.open(client, {
     format,
     send: (response, sent) => call.send(format.encode(method.response, response), sent),
-    // A copy, since a view would keep its whole buffer in memory.
+    // Copy the encoded fields, since a view would keep the encoder's whole buffer in memory.
     part: (fields) => Uint8Array.from(format.encode(method.response, fields)),
     share: (response, own, sent) => {
       const first = format.join(own, response[0]!);

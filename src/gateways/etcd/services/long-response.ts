@@ -1,10 +1,10 @@
-/** Sends a long response in pieces. Each is encoded after the previous one was sent. */
+/** Sends a long response in parts. Each part is encoded after the previous one was sent. */
 import { codec, type MessageFormat, type MessageName } from '../api/index.ts';
 import type { Call } from '../grpc/index.ts';
 import type { CallScope } from '../node/index.ts';
 import { itemsIn } from '../protobuf/index.ts';
 
-/** A piece ends as soon as it reaches this length. */
+/** The length at which a part of the response is complete, and is sent. */
 const PIECE_BYTES = 32 * 1024;
 /** The heap size of a list item, such as a lease or a key. */
 const ITEM_HEAP_BYTES = 100;

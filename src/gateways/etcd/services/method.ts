@@ -3,7 +3,7 @@ import type { Draft, Message, MessageFormat, MessageName } from '../api/index.ts
 import type { Status } from '../grpc/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 
-/** One message in, one message out. */
+/** A method with one request and one response. */
 export interface UnaryMethod {
   readonly type: 'unary';
   readonly request: MessageName;
@@ -31,13 +31,13 @@ export function unary<Request extends MessageName, Response extends MessageName>
 /** The outgoing side of a stream. */
 export interface StreamSink<Response> {
   readonly format: MessageFormat;
-  /** `sent` is called once flow control has let the message pass. */
+  /** Sends one response. `sent` is called once flow control has let the message pass. */
   send(response: Response, sent?: () => void): void;
-  /** Encodes fields for `share`. */
+  /** Encodes the fields that differ per client, to be passed to `share` as `own`. */
   part(fields: Response): Uint8Array;
   /**
-   * Like `send`, for a response that was encoded once, in pieces, for several clients. `own` is a
-   * `part` with the per-client fields, which `response` lacks.
+   * Like `send`, for a response that was encoded once, in chunks, for several clients. `own` comes
+   * from `part`, and has the per-client fields, which `response` lacks.
    */
   share(response: readonly Uint8Array[], own: Uint8Array, sent?: () => void): void;
   end(status: Status): void;
@@ -54,7 +54,7 @@ export interface StreamReceiver<Request> {
   closed(): void;
 }
 
-/** A bidirectional stream, open for as long as the client likes. */
+/** A streaming method, whose call stays open for as long as the client likes. */
 export interface StreamMethod {
   readonly type: 'stream';
   readonly request: MessageName;

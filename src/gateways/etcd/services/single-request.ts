@@ -4,7 +4,7 @@ import { OK, StatusCode } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, type StreamReceiver, type StreamMethod, type StreamSink } from './method.ts';
 
-/** Resolves once flow control has let the response pass, or the client is gone. */
+/** Sends one response. Resolves once flow control has let it pass, or the client is gone. */
 export type Send<Response> = (response: Response) => Promise<void>;
 
 /**
@@ -64,7 +64,9 @@ class OneRequest<Request, Response> implements StreamReceiver<Request> {
     this.#handler = handler;
   }
 
-  /** Does not await the handler, so that the end of the call is noticed. */
+  /**
+   * Starts the method without awaiting it, so that the end of the call is noticed while it runs.
+   */
   message(request: Request): void {
     if (this.#hasBegun) return;
     this.#hasBegun = true;

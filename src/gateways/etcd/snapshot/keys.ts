@@ -9,8 +9,8 @@ import type { BoltDatabase } from './bolt.ts';
 
 const REVISION_BYTES = 17;
 /**
- * The keys in the bucket `meta` that hold a compaction's revision. It can be the latest revision,
- * if the compaction has removed the last changes.
+ * The keys in the bucket `meta` that hold a compaction's revision. That may be the only record of
+ * the snapshot's latest revision, if the compaction removed the last changes.
  */
 const COMPACTION_KEYS = ['finishedCompactRev', 'scheduledCompactRev'];
 

@@ -18,7 +18,7 @@ import { rangeOf, verbsOf } from '../auth/permissions.ts';
 import type { BoltDatabase } from './bolt.ts';
 import { records } from './records.ts';
 
-/** The users of a snapshot, before they have logins. */
+/** The users and roles of an etcd snapshot, before `withLogins` gives the users credentials. */
 export interface StoredAccess {
   readonly isEnabled: boolean;
   readonly roles: readonly ImportedRole[];
@@ -73,7 +73,8 @@ export function lostPasswords(
 }
 
 /**
- * Gives each user a login by the common name of a certificate, as in etcd, and its password.
+ * Gives each user a certificate login by common name, as in etcd, and a password login if
+ * `passwords` has a password for the user.
  *
  * @throws HoldfastError `invalid-argument`
  */

@@ -14,7 +14,10 @@ import { bytesOfEvent, eventOf } from './events.ts';
 import { completed, lacksPrevious } from './previous-records.ts';
 
 const FRAGMENT_BYTES = 1024 * 1024;
-/** One encoding step ends as soon as it reaches either limit. */
+/**
+ * One call of `Batch.step` stops encoding once it has reached this many events, or
+ * `BYTES_PER_STEP`.
+ */
 const EVENTS_PER_STEP = 256;
 const BYTES_PER_STEP = 1024 * 1024;
 /**
@@ -96,8 +99,8 @@ async function finishAndSend(
  */
 export class Batch {
   /**
-   * The encoded messages, each in pieces and without the watch id. Empty for a progress mark, or if
-   * all events are filtered out.
+   * The encoded messages, each in chunks and without the watch id. Empty for a progress
+   * notification, or if all events are filtered out.
    */
   messages: readonly (readonly Uint8Array[])[] = [];
   /** All events up to this revision are in this batch or an earlier one. */
@@ -118,7 +121,10 @@ export class Batch {
     this.#parts = decodeEventsInParts(payload, EVENTS_PER_STEP);
   }
 
-  /** Encodes some events. Returns false if `lookUp` has to come first. */
+  /**
+   * Encodes the next events. Returns false if the caller must first fetch their previous records
+   * with `lookUp`.
+   */
   step(client: Client): boolean {
     if (this.isFinished) return true;
     if (this.#events.length === 0) this.#decode();

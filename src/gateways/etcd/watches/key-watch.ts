@@ -19,7 +19,7 @@ export interface WatchOwner {
   readonly sink: StreamSink<Draft<'WatchResponse'>>;
   /** Called when a watch's `sentUpTo` has increased. */
   advanced(): void;
-  /** The client was notified that this watch has ended. */
+  /** Called once the client was notified that the watch `id` has ended. */
   ended(id: bigint): void;
 }
 
@@ -48,7 +48,7 @@ export class KeyWatch implements WatchReceiver {
   #isCreated = false;
   #isOver = false;
   #wasQuiet = true;
-  /** All events up to this revision were sent to the client. */
+  /** The revision up to which all events were sent to the client. */
   sentUpTo = 0;
   /**
    * The revision after which the client would resume: that of the latest message sent to it, or
@@ -160,13 +160,14 @@ export class KeyWatch implements WatchReceiver {
     if (update.type === 'watchEvents') return this.#events(update.payload);
     if (update.code === 'compacted') return this.#resume(update.resumeFrom);
     if (update.code !== 'stopped') return this.#lostUpTo(update.resumeFrom);
-    // `stopped` also follows a revoked permission. `unavailable` makes clients reopen the watch,
-    // after a new login if needed.
+    // The node also ends a watch with `stopped` when its permission was revoked. `unavailable`
+    // makes clients reopen the watch, after a new login if needed.
     return this.#failed(new StatusError(StatusCode.unavailable, `etcdserver: ${update.message}`));
   }
 
   /**
-   * Resumes the watch after the compacted revisions, or cancels it if it has lost events in them.
+   * Handles a watch that fell behind the compaction. Resumes it if it has lost no events, and
+   * otherwise cancels it.
    */
   async #resume(oldestKept: number): Promise<void> {
     const from = Math.max(this.#from, this.sentUpTo + 1);
@@ -248,8 +249,8 @@ export class KeyWatch implements WatchReceiver {
 
   /**
    * Cancels the watch as compacted: its events are no longer in the history, or a revision was too
-   * large to send. Unlike in etcd, that may be the latest revision, since continuing would miss its
-   * deletions.
+   * large to send. Unlike in etcd, this can affect the latest revision, since a watch that
+   * continued would miss that revision's deletions.
    */
   #lostUpTo(resumeFrom: number): undefined {
     this.#create();

@@ -12,7 +12,8 @@ import type { Client } from '../node/index.ts';
 const LOCAL = { consistency: 'local', timeoutMs: 7_000 } as const;
 
 /**
- * Whether an event's previous record is missing. The node omits them from a very large revision.
+ * Whether an event's previous record is missing. The node omits the previous records from the
+ * events of a very large revision.
  */
 export function lacksPrevious({ type, record, previous }: KeyEvent): boolean {
   return previous === undefined && (type === 'delete' || record.version > 1);

@@ -20,7 +20,8 @@ export function resumptionOf(
         scope.use(reader);
         return await scope.run(reader.resume(watch));
       }
-      // No reader opens while a long command is being applied. This query waits for its end.
+      // No reader opens while a command is being applied over several event loop iterations. This
+      // query waits until that command is done.
       await calls.query('limits', { type: 'limits' }, 'local', TIMEOUT_MS);
     }
   });

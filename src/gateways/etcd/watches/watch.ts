@@ -20,7 +20,8 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
   readonly #watches = new Map<bigint, KeyWatch>();
   #nextId = 0n;
   /**
-   * The number of pending progress requests, and the lowest revision that their response may have.
+   * The number of pending progress requests. `#wanted` is the lowest revision that their response
+   * may have.
    */
   #requests = 0;
   #wanted = 0;
@@ -114,8 +115,8 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
       this.#wanted,
     );
     if (ahead > this.client.node.revision()) {
-      // A watch starts after this node's revision. Wait for its next progress notification, which
-      // shows that the node has caught up.
+      // One watch starts at a revision that this node has not reached. Wait for that watch's next
+      // progress notification, which shows that the node has caught up.
       watches.find(({ reportedUpTo }) => reportedUpTo === ahead)?.askProgress(ahead + 1);
       return;
     }

@@ -8,7 +8,8 @@ export const LOCAL_SECONDS = 3600;
 
 interface LocalLogin {
   /**
-   * The login id of the password. The cookie ends when the password changes or its user is removed.
+   * The id of the password login that created the cookie. The cookie ends when the password changes
+   * or its user is removed.
    */
   readonly login: number;
   /** The expiry date, in ms since 1970. */

@@ -10,7 +10,7 @@ import { isLocalCookie, LOCAL_SECONDS, LocalLogins } from './local-logins.ts';
 import { PageTokens } from './page-tokens.ts';
 import { cookieFor, cookieIn, cookieName, loginBy, secretIn } from './secrets.ts';
 
-/** The identity of a request, and what it may see. */
+/** The identity behind a request, and what that identity may see. */
 export interface Principal extends PageUser, LoginAccess {
   /** A cache key: principals with the same key may share responses. */
   readonly key: string;

@@ -42,7 +42,9 @@ export interface ClusterView {
   readonly hasOwnMachine?: true;
   /** Present in a cluster of identical replicas. */
   readonly replicas?: ReplicasView;
-  /** The responding replica holds no data. It has no `nodes`, keys, locks or sessions. */
+  /**
+   * Set if the responding replica holds no data. It then has no `nodes`, keys, locks or sessions.
+   */
   readonly isSpare?: true;
   /** The responding node was removed from the cluster. */
   readonly removed?: true;
@@ -85,7 +87,7 @@ export interface MachineView {
   /** The size of the machine's state on the responding node. */
   readonly bytes: number;
   readonly timers: number;
-  /** The number of pending effects. Like `deadLetters`, it is absent instead of 0. */
+  /** The number of pending effects; absent if there are none. The same holds for `deadLetters`. */
   readonly effects?: number;
   readonly deadLetters?: number;
   /**
@@ -147,7 +149,10 @@ export interface PulseView {
 /** The measurements of one interval. Latencies are null when nothing was measured in it. */
 export interface PulsePoint {
   readonly at: number;
-  /** Per second: the commands that the cluster committed, and the reads that this node served. */
+  /**
+   * The commands that the cluster committed per second. `reads` is the reads that this node served
+   * per second.
+   */
   readonly writes: number;
   readonly reads: number;
   readonly writeMs50: number | null;
@@ -192,7 +197,7 @@ export interface LocksView {
 export interface LockView {
   readonly name: Text;
   readonly mode: 'exclusive' | 'shared' | 'semaphore';
-  /** The permits of a semaphore, and how many of them are taken. */
+  /** A semaphore's total number of permits. `permits` is the number that are taken. */
   readonly limit?: number;
   readonly permits?: number;
   readonly holders: readonly PlaceView[];
@@ -209,15 +214,15 @@ export interface PlaceView {
   readonly label?: string;
   /** The fencing token. */
   readonly token: number;
-  /** When the session joined the queue; when `delayed`, when it ended. */
+  /** When the session joined the lock's queue or, if `delayed` is true, when the session ended. */
   readonly since: number;
   /** The mode that this session requested, which may differ from that of the holders. */
   readonly mode?: 'exclusive' | 'shared' | 'semaphore';
   /** The number of semaphore permits that the session holds or requests. */
   readonly permits?: number;
   /**
-   * Time until the session ends unless it is renewed; when `delayed`, until the lock is free.
-   * Absent for past times, and if the responding node does not know it.
+   * The time until the session ends unless it is renewed or, if `delayed` is true, until the lock
+   * is free. Absent for past times, and if the responding node does not know it.
    */
   readonly remainingMs?: number;
   /** The session's TTL. Together with `remainingMs` it gives the time of the last renewal. */
@@ -253,19 +258,22 @@ export interface SessionView {
  */
 export interface KeysView {
   readonly revision: number;
-  /** The number of all keys that match, where it is cheap to know. */
+  /** The number of matching keys in all pages; absent if counting them would be expensive. */
   readonly count?: number;
   readonly keys: readonly KeyView[];
-  /** The folders of this page, with `fold` only. `limit` counts them with the keys. */
+  /**
+   * The folders of this page; present only with the parameter `fold`. Folders and keys both count
+   * towards `limit`.
+   */
   readonly folders?: readonly FolderView[];
   /** The cursor of the next page. A search with few matches may set it even on a short page. */
   readonly next?: string;
 }
 
 export interface FolderView {
-  /** The common prefix of its keys, with the `/`. */
+  /** The common prefix of the folder's keys, including the final `/`. */
   readonly prefix: Text;
-  /** The number of its keys, where it is cheap to know. */
+  /** The number of keys in the folder; absent if counting them would be expensive. */
   readonly count?: number;
 }
 
@@ -309,7 +317,7 @@ export interface KeyWrite {
   readonly modRevision?: number;
 }
 
-/** The response to `PUT` and `DELETE`. */
+/** The response to `PUT /ui/key` and `DELETE /ui/key`. */
 export interface WriteResponse {
   readonly revision: number;
 }
@@ -323,14 +331,17 @@ export interface ChangesView {
   /** The registry's newest revision at the time of the response. */
   readonly revision: number;
   readonly changes: readonly ChangeView[];
-  /** The `before` of the next, older page; absent when there are no more above `after`. */
+  /**
+   * The parameter `before` that fetches the next, older page; absent if no more changes lie above
+   * `after`.
+   */
   readonly next?: number;
 }
 
 export interface ChangeView {
   readonly revision: number;
   readonly at: number;
-  /** As in `RegistryChange`. */
+  /** The kind of change, with the same meanings as in `RegistryChange`. */
   readonly type: 'put' | 'delete' | 'locked' | 'unlocked' | 'waits' | 'left' | 'delayed';
   /** The key, or the name of the lock. */
   readonly key: Text;
@@ -348,6 +359,9 @@ export interface ChangeView {
   readonly session?: number;
   readonly client?: ClientView;
   readonly node?: string;
-  /** On the last listed change of a revision: how many further changes were truncated. */
+  /**
+   * How many further changes of the same revision were left out. Set only on the last listed change
+   * of that revision.
+   */
   readonly omitted?: number;
 }

@@ -68,7 +68,7 @@ export class DetailsPanel {
   }
 }
 
-/** The latest changes, or the latest before the shown moment. */
+/** Renders the latest changes or, when a past time is shown, the latest before that time. */
 function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
   const items = changes.map((change, i) => {
     const address = addressOfEntry('changes', changeId(changes, i), route.at);

@@ -31,12 +31,13 @@ export class ListView {
   readonly #head = find('columns');
   #shown: Shown;
   /**
-   * The list being loaded after the time or search has changed. `#shown` stays until it arrives.
+   * The list that is being loaded after the time or search has changed. `#shown` stays on screen
+   * until this list has loaded.
    */
   #coming: Shown | undefined;
   #message = 'Loading …';
   #isLoading = false;
-  /** The user may not see the list. */
+  /** True if the user lacks the permission to see the list. */
   #isDenied = false;
   #loadedAt = 0;
   /** The index of the first item that is rendered. */
@@ -99,7 +100,8 @@ export class ListView {
       if (!(error instanceof Rejection)) throw error;
       ({ message, isDenied } = error);
     }
-    // While the slider moves, the list may lag behind it, but never reverts to an older request.
+    // While the time slider moves, responses may arrive out of order. Never replace the list with
+    // one that was requested earlier.
     const isLate = shown.order < this.#shown.order;
     if (isLate || !isSameFolder(shown.route, this.#model.route)) return false;
     if (shown !== this.#shown) this.#active = 0;

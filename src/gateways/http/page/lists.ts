@@ -184,7 +184,7 @@ function keyEntry(key: KeyView, parent: Text): Entry {
   };
 }
 
-/** The part of the name after the folder. */
+/** Returns a name for display, without the prefix of its folder `parent`. */
 function shortName(name: Text, parent: Text): string {
   const isInside = typeof name === 'string' && typeof parent === 'string' && name !== parent;
   return nameText(isInside && name.startsWith(parent) ? name.slice(parent.length) : name);

@@ -32,6 +32,9 @@ export interface Settlement {
 }
 
 export interface SettledView {
-  /** The number of dead letters that were retried or discarded; 0 if it no longer existed. */
+  /**
+   * The number of dead letters that were retried or discarded; 0 if the requested one no longer
+   * existed.
+   */
   readonly found: number;
 }

@@ -40,7 +40,7 @@ export class MachineDetails implements Details {
   readonly #name: string;
   #choice: Choice = { part: 'state', cursors: [] };
   #view: MachineItemsView | undefined;
-  /** Why the list is not shown. */
+  /** The error message that is shown instead of the list; '' if there is none. */
   #problem = '';
   /** The outcome of the last retry or discard. */
   #outcome = '';

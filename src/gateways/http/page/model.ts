@@ -34,7 +34,10 @@ export class Model {
   respondedAt: number | undefined;
   /** Whether the last request got no response. */
   isCut = false;
-  /** Why the node does not show its cluster; undefined when it does. */
+  /**
+   * The error with which the node rejected the request for the cluster's status; undefined if that
+   * request succeeded.
+   */
   #rejected: Rejection | undefined;
   #aheadMs = 0;
   readonly #askQueues = withDenialBackoff(queuesOf);
@@ -48,7 +51,9 @@ export class Model {
     addEventListener('hashchange', () => this.#setRoute(readAddress(location.hash)));
   }
 
-  /** The node's error message if it does not show its cluster; otherwise ''. */
+  /**
+   * The message with which the node rejected the request for the cluster's status; otherwise ''.
+   */
   get rejection(): string {
     return this.#rejected?.message ?? '';
   }

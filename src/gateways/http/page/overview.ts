@@ -70,7 +70,10 @@ function currentHeadline(model: Model): Headline {
   return headlineOf(cluster);
 }
 
-/** Links to the same view on other nodes, for when this one does not respond. */
+/**
+ * Renders links to the same view on other nodes, for when the node that served the page does not
+ * respond.
+ */
 function otherPages({ cluster, isCut, route }: Model): Child[] {
   if (!isCut || cluster === undefined) return [];
   return (cluster.replicas?.all ?? cluster.nodes)
@@ -115,7 +118,7 @@ function nodeRow(model: Model, node: NodeView): Tree {
   const problem = problemOf(node, nodes);
   const role = node.reachable ? ROLES[node.role] : 'no answer';
   const tone = node.reachable ? node.role : 'lost';
-  // The member has never responded to this node's status requests for the page.
+  // Level 0 marks a member whose status the serving node has never received.
   const isUnknown = node.level === 0;
   return h(
     'tr',

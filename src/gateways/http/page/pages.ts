@@ -1,8 +1,10 @@
-/** A long list that the server gives in pages. Only the pages that are looked at are loaded. */
+/**
+ * A long list that the server returns in pages. Only the pages that the user scrolls to are loaded.
+ */
 
 export interface ListPage<T> {
   readonly items: readonly T[];
-  /** The `after` of the following page. */
+  /** The cursor of the following page, sent as `after`; undefined on the last page. */
   readonly next: string | undefined;
   /** The number of items in all pages, if known. */
   readonly count?: number | undefined;
@@ -46,8 +48,9 @@ export class Pages<T> {
   }
 
   /**
-   * Reloads the pages that hold the items from `from` to `to`. If a page then ends with another
-   * item, the pages after it are dropped, since they would miss or repeat items.
+   * Reloads the pages that hold the items from `from` to `to`. If a reloaded page ends with a
+   * different item than before, the pages after it are dropped, since they would miss or repeat
+   * items.
    */
   async refresh(from: number, to: number): Promise<void> {
     let start = 0;

@@ -3,7 +3,8 @@ import type { LockView, PlaceView } from './data.ts';
 import { clientText, countText, durationText, lineText, plural } from './text.ts';
 
 /**
- * A session counts as late after this share of its TTL without renewal. Clients renew every third.
+ * The share of its TTL after which a session that was not renewed counts as late. Clients renew
+ * after a third of the TTL.
  */
 const LATE_SHARE = 0.5;
 

@@ -60,8 +60,8 @@ export function countText(value: number): string {
 const POSITION_LENGTH = 11;
 
 /**
- * Formats a log index. After a restore, indexes have 16 digits, of which only the last ones differ
- * between nodes.
+ * Formats a log index, and shortens a long one to its last digits. After a restore, indexes have 16
+ * digits, of which only the last ones differ between nodes.
  */
 export function positionText(index: number): string {
   const text = countText(index);

@@ -33,7 +33,9 @@ export class TimeBar {
     this.#show();
   }
 
-  /** Moves the shown time. In the live view, it starts from now. */
+  /**
+   * Moves the shown time by `byMs`. If the page shows the present, it moves from the current time.
+   */
   step(byMs: number): void {
     const { route, now, timeline } = this.#model;
     const at = Math.max((route.at ?? now) + byMs, timeline?.oldest.at ?? 0);
@@ -77,11 +79,12 @@ export class TimeBar {
     this.draw();
   }
 
-  /** Advances the scale as time passes. */
+  /** Redraws the slider and its plot of writes, whose time range grows as time passes. */
   draw(): void {
     const { timeline, route, now, points } = this.#model;
     const oldest = Math.min(timeline?.oldest.at ?? now - STEP_MS, now - STEP_MS);
-    // `oldest` is at least one step back: with an empty range the slider would sit at its left end.
+    // `oldest` is at least `STEP_MS` before now, since with an empty range the slider would sit at
+    // its left end.
     this.#slider.min = String(Math.floor(oldest / STEP_MS) * STEP_MS);
     this.#slider.max = String(Math.floor(now / STEP_MS) * STEP_MS);
     this.#slider.value = String(route.at ?? now);

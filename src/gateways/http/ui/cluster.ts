@@ -22,7 +22,9 @@ export class ClusterWatch {
     this.#nearlyFull = new NearlyFull(node);
   }
 
-  /** `socket` is the connection of the requesting page. */
+  /**
+   * Builds the response of `GET /ui/cluster`. `socket` is the connection of the requesting page.
+   */
   async view(socket: Socket, principal: Principal): Promise<ClusterView> {
     const own = this.#node.status();
     const reports = await this.#node.members();

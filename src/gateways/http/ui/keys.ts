@@ -8,7 +8,9 @@ import { keyAt, keyIn, limitIn, markOf, plainText, textOf } from './parameters.t
 
 const PREVIEW_CHARS = 200;
 const PREVIEW_BYTES = 64;
-/** A search reads keys in pieces of this size, and scans at most `MAX_SEARCHED` for one page. */
+/**
+ * The number of keys that a search reads per query. It scans at most `MAX_SEARCHED` for one page.
+ */
 const PIECE = 1_000;
 const MAX_SEARCHED = 20_000;
 
@@ -43,7 +45,10 @@ export async function keysView(
   };
 }
 
-/** Merges folders with the same prefix, since a folder may contain several readable parts. */
+/**
+ * Merges folders with the same prefix. A folder is listed once for each key range in it that the
+ * user may read.
+ */
 function joined(folders: readonly FolderView[]): FolderView[] {
   const counts = new Map<string, FolderView>();
   for (const { prefix, count = 0 } of folders) {
@@ -80,7 +85,9 @@ interface ReaderOptions {
   readonly moment: PointInTime;
   /** The folder that is listed; undefined for all keys. */
   readonly folder: Uint8Array | undefined;
-  /** The readable part of the folder that this reader lists. */
+  /**
+   * The prefix or single key within the folder that this reader lists, and that the user may read.
+   */
   readonly part: Part;
   readonly limit: number;
 }
@@ -100,7 +107,9 @@ class KeyReader {
     this.#limit = limit;
   }
 
-  /** Lists a readable part that is a single key instead of a prefix. */
+  /**
+   * Lists the one key, for a user whose read permission covers a single key instead of a prefix.
+   */
   async one(search: string, separator: string): Promise<KeysView> {
     const record = await this.#registry.get(this.#prefix, readAt(this.#moment));
     const revision = this.#moment.revision ?? this.#moment.timeline.newest.revision;
@@ -184,7 +193,7 @@ class KeyReader {
     return record === undefined ? [] : [keyViewOf(record, this.#moment)];
   }
 
-  /** Counts the keys in `folder` that lie within this reader's readable part. */
+  /** Counts the keys in `folder` that lie within this reader's `part`, which the user may read. */
   #count(folder: Uint8Array): Promise<number> {
     const prefix = folder.length > this.#prefix.length ? folder : this.#prefix;
     return this.#registry.count({

@@ -27,7 +27,7 @@ export class KnownSessions {
   }
 }
 
-/** The fields by which the page names a session. */
+/** Returns the label and the client of a session, by which the page names it. */
 export function namesOf(session: Pick<SessionDetails, 'label' | 'client'> | undefined): {
   readonly label?: string;
   readonly client?: ClientView;

@@ -4,7 +4,7 @@ import { HttpError } from '../reply.ts';
 
 const MAX_PAGE = 500;
 const DEFAULT_PAGE = 100;
-/** Keeps a byte order mark at the start of a key. */
+/** A strict UTF-8 decoder that keeps a byte order mark at the start of a key. */
 const decoder = new TextDecoder('utf-8', { fatal: true, ignoreBOM: true });
 
 /** Reads a query parameter as a non-negative integer; undefined if it is absent. */

@@ -2,7 +2,10 @@
 import type { Registry, Timeline } from '../../../client/index.ts';
 import { numberIn } from './parameters.ts';
 
-/** The node that serves the page reads its local state, so the page works without a quorum. */
+/**
+ * Options that read a node's local state, so that the page works without a quorum. That node is the
+ * one that serves the page, unless `LiveData.ask` sends the read to the leader.
+ */
 export const LOCAL = { consistency: 'local' } as const;
 
 export interface PointInTime {
@@ -11,7 +14,7 @@ export interface PointInTime {
   readonly timeline: Timeline;
 }
 
-/** Determines the moment from the query parameter `revision`, or else from `at`. */
+/** Determines the point in time from the query parameter `revision`, or else from `at`. */
 export async function pointInTimeIn(
   query: URLSearchParams,
   registry: Registry,
@@ -23,7 +26,7 @@ export async function pointInTimeIn(
   return { revision, timeline };
 }
 
-/** Options of a read at this moment. */
+/** Returns the options of a local read at this point in time. */
 export function readAt({ revision }: PointInTime): {
   readonly consistency: 'local';
   revision?: number;

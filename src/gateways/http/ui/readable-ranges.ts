@@ -17,8 +17,8 @@ export interface Part {
 /** The most parts in one listing. A range with arbitrary bounds could split into very many. */
 const MAX_PARTS = 1_000;
 /**
- * A prefix plus this suffix sorts after all keys with the prefix, unless one has as many 0xff
- * bytes.
+ * A suffix of 64 bytes 0xff. Appended to a prefix, it sorts after all keys with that prefix, except
+ * keys that continue with as many 0xff bytes.
  */
 const LAST = new Uint8Array(64).fill(0xff);
 
@@ -61,7 +61,7 @@ function partsBetween(start: string, end: string | undefined): Part[] {
   return parts;
 }
 
-/** The cursor after all keys of a part. */
+/** Returns a list cursor that sorts after all keys of a `Part`. */
 export function endOf({ name, isKey }: Part): Uint8Array {
   return isKey ? name : Buffer.concat([name, LAST]);
 }
@@ -71,7 +71,7 @@ interface Page {
   readonly next?: string;
 }
 
-/** Reads one part after the other until the page is full. */
+/** Lists the readable prefixes and keys one after the other, until the page is full. */
 export async function readParts<View extends Page>(
   parts: readonly Part[],
   { after, limit }: { readonly after: Uint8Array | undefined; readonly limit: number },

@@ -18,7 +18,10 @@ export class NearlyFull {
     this.#node = node;
   }
 
-  /** Returns undefined while the limit is not near. */
+  /**
+   * Returns the number of open sessions and their limit; undefined unless the limit is nearly
+   * reached.
+   */
   async sessions(): Promise<SessionUse | undefined> {
     const metrics = new Map(this.#node.metrics().map((metric) => [metric.name, metric]));
     const open = valueOf(metrics, 'holdfast_sessions');

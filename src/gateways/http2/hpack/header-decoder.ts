@@ -6,7 +6,10 @@ import { decodeHuffman } from './huffman.ts';
 
 /** The default size of the dynamic table, which applies unless SETTINGS changes it. */
 const TABLE_BYTES = 4096;
-/** Integers with more continuation bytes are above 2^28, and so beyond every limit. */
+/**
+ * The most continuation bytes of an HPACK integer. A longer integer is above 2^28, and so beyond
+ * every limit.
+ */
 const MAX_NUMBER_BYTES = 4;
 
 const NOTHING = new Uint8Array(0);

@@ -1,7 +1,8 @@
 /**
  * Decodes strings in the Huffman code of HPACK (RFC 7541, 5.2 and appendix B). The code is
  * canonical: codes of one length are consecutive numbers in the order of their symbols, and the
- * first of each length follows the last of the shorter ones. So the lengths say everything.
+ * first of each length follows the last of the shorter ones. So the code lengths alone define the
+ * code.
  */
 import { bytesToByteString } from '../../../base/index.ts';
 import { ConnectionError } from '../protocol.ts';
@@ -63,7 +64,10 @@ const { symbols, first, begin, quick } = makeCodes();
 /** A reused output buffer. The shortest code has 5 bits, so it fits inputs of up to 160 bytes. */
 const scratch = new Uint8Array(256);
 
-/** @throws ConnectionError for bytes that no encoder makes */
+/**
+ * Decodes a Huffman-coded string.
+ * @throws ConnectionError for an invalid encoding
+ */
 export function decodeHuffman(bytes: Uint8Array, from: number, to: number): string {
   const longest = Math.ceil(((to - from) * 8) / 5);
   const text = longest <= scratch.length ? scratch : new Uint8Array(longest);
