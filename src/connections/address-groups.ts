@@ -27,7 +27,7 @@ export class AddressGroups<Member extends { readonly host: string }> {
     if (group.size === 0) this.#byHost.delete(member.host);
   }
 
-  /** The oldest member from the address that has the most. */
+  /** Returns the oldest connection of the IP address that has the most connections. */
   oldestOfLargest(): Member | undefined {
     let largest: ReadonlySet<Member> = new Set();
     for (const group of this.#byHost.values()) if (group.size > largest.size) largest = group;

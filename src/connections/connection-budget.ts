@@ -9,7 +9,10 @@ const SMALL_BYTES = 64 * 1024;
 /** One connection's use of a budget. */
 export interface Account {
   bytes: number;
-  /** A sequence number of the connection's last progress. The lowest has stalled longest. */
+  /**
+   * A sequence number, renewed whenever the connection frees memory or holds only little. The
+   * connection with the lowest number has stalled longest.
+   */
   progressAt: number;
   /** Closes the connection, which sets `bytes` to 0. */
   readonly cut: (reason: string) => void;
@@ -22,7 +25,7 @@ export class ConnectionBudget {
   #usedBytes = 0;
   #changes = 0;
 
-  /** @param rule names the exceeded limit in the log */
+  /** @param rule the text that the log shows when the budget is exceeded */
   constructor(maxBytes: number, rule: string) {
     this.maxBytes = maxBytes;
     this.#rule = rule;

@@ -7,7 +7,10 @@ import type { ConnectionLimits } from './limits.ts';
 
 const HEADERS_MS = 10_000;
 const CLOSING_MS = 2_000;
-/** Replaces `clientStallMs` while more than `maxOutputBytes` are unread. */
+/**
+ * A shorter deadline than `clientStallMs`, for a client with more than `maxOutputBytes` of unread
+ * responses.
+ */
 const OVERFULL_STALL_MS = 5_000;
 /**
  * The minimum transfer rate. A slower transfer eventually times out, so that trickling bytes cannot
@@ -83,7 +86,7 @@ export class WaitClock {
   #last: Activity | undefined = undefined;
   waitedMs = 0;
 
-  /** Whether the activity is still the same wait as at the last check. */
+  /** Whether the connection is still in the same phase and step as at the last check. */
   continues({ phase, step }: Activity): boolean {
     return phase === this.#last?.phase && step === this.#last.step;
   }

@@ -11,10 +11,13 @@ const MAX_LINE_CHARS = 1_000;
 
 export interface DisconnectEntry {
   readonly level: 'info' | 'warn';
-  /** Entries of one kind are summarized together. */
+  /** The rate-limiting key. Entries with the same key are summarized in one log line. */
   readonly kind: string;
   readonly line: string;
-  /** This many lines of this kind are logged at once; further ones are only summarized. */
+  /**
+   * How many lines of this kind are logged individually. Further ones are only counted in a
+   * summary.
+   */
   readonly burst: number;
 }
 

@@ -8,19 +8,21 @@ export type Protocol = 'unknown' | 'native' | 'grpc' | 'json' | 'http' | 'peer';
  * `deadlines.ts`.
  */
 export type Phase =
-  /** The end of the TLS handshake. */
+  /** Waiting for the end of the TLS handshake. */
   | 'handshake'
-  /** The hello, or the first bytes of HTTP. */
+  /**
+   * Waiting for the hello (the first message of Holdfast's protocol), or the first bytes of HTTP.
+   */
   | 'hello'
-  /** The rest of a request's headers. */
+  /** Waiting for the rest of a request's headers. */
   | 'headers'
-  /** The rest of a request. */
+  /** Waiting for the rest of a request's body. */
   | 'body'
-  /** Nothing: the node is working on a request or serving a watch. */
+  /** Not waiting for the client: the node is working on a request or serving a watch. */
   | 'busy'
   /** Waiting for the client to read a response. */
   | 'response'
-  /** The next request. */
+  /** Waiting for the next request. */
   | 'idle'
   /** Waiting for the other side to close a connection that the node has rejected or ended. */
   | 'closing';
@@ -32,7 +34,7 @@ export interface Activity {
    * deadline.
    */
   readonly step: number;
-  /** A count of bytes whose growth extends the deadline. */
+  /** The bytes transferred so far. Each increase extends the deadline of the current phase. */
   readonly progressBytes?: number;
 }
 

@@ -1,7 +1,9 @@
 /** One HTTP request with its response, as handlers see it in either version of the protocol. */
 import type { IncomingMessage } from 'node:http';
 
-/** In HTTP/2, the header `host` stands for `:authority`. */
+/**
+ * A request of HTTP/1.1 or HTTP/2. In HTTP/2, the header `host` holds the value of `:authority`.
+ */
 export type HttpRequest = Pick<
   IncomingMessage,
   'method' | 'url' | 'httpVersion' | 'headers' | 'socket'
@@ -40,7 +42,7 @@ export interface HttpResponse {
    * control
    */
   begin(status: number, headers: Readonly<Record<string, string>>, isStream?: boolean): void;
-  /** `sent` is called once the bytes have been sent. */
+  /** Writes bytes of the body. `sent` is called once they have been sent. */
   write(bytes: Uint8Array, sent?: () => void): void;
   end(bytes?: Uint8Array, sent?: () => void): void;
   /** Signals to the client that the response is incomplete. */

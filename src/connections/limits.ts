@@ -13,8 +13,8 @@ export interface ConnectionLimits {
   /** The heap that streams, open requests and watches of all connections may take. */
   readonly maxHeapBytes: number;
   /**
-   * The most connections that are neither admitted clients nor peers. Beyond it, old ones are
-   * closed.
+   * The most connections that are neither admitted clients nor peers. At this limit, each new
+   * connection closes an old one.
    */
   readonly maxPendingConnections: number;
   /**

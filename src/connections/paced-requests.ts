@@ -20,13 +20,13 @@ export const GROUP_SIZE = 32;
 /** The budget for query results in one event loop turn, for all clients. */
 const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
 /**
- * Smaller results are not charged to the budget: the limit on waiting reads already bounds their
- * total size.
+ * The size from which a query result counts against `RESULT_BYTES_PER_TURN`. Smaller results need
+ * no budget: the limit on the number of pending reads bounds their total size.
  */
 const LARGE_RESULT_BYTES = 4096;
 /**
  * The time budget for queries in one event loop turn. Queries faster than `SLOW_QUERY_MS` are not
- * charged: the limit on waiting reads already bounds their total time.
+ * charged: the limit on the number of pending reads bounds their total time.
  */
 const QUERY_MS_PER_TURN = 10;
 const SLOW_QUERY_MS = 0.02;
@@ -71,14 +71,20 @@ export class PacedRequests {
     }
   }
 
-  /** Counts the result of a query, which may be a million times as long as the query. */
+  /**
+   * Charges the size of a query's result to this event loop turn. A short query may have a result a
+   * million times its size.
+   */
   spendResult(bytes: number): void {
     if (bytes < LARGE_RESULT_BYTES) return;
     this.#schedule();
     this.#resultBytes += bytes;
   }
 
-  /** Counts the time of a query, which may visit many keys for a short result. */
+  /**
+   * Charges a query's run time to this event loop turn. A query may visit many keys even if its
+   * result is short.
+   */
   spendQueryMs(elapsedMs: number): void {
     if (elapsedMs < SLOW_QUERY_MS) return;
     this.#schedule();

@@ -21,9 +21,12 @@ interface Job {
 export class PacedWork {
   readonly #pace: PacedRequests;
   readonly #queue: Job[] = [];
-  /** The last turn in which a small message went ahead of other connections. */
+  /**
+   * The last event loop turn in which this connection ran a small message although the turn's
+   * budget was spent.
+   */
   #aheadInTurn = -1;
-  /** The size of the queued messages. */
+  /** The total size of the messages that wait to be parsed. */
   waitingBytes = 0;
 
   constructor(pace: PacedRequests) {

@@ -32,8 +32,8 @@ export interface PortOptions {
   readonly isHttp: boolean;
   readonly tls: PortTls | undefined;
   /**
-   * Whether to request a client certificate. `accepted` must verify it, since a rejection by TLS
-   * itself would give the client no reason.
+   * Whether to request a client certificate. The callback `accepted` must verify it, since a
+   * rejection by TLS itself would give the client no reason.
    */
   readonly requestCert: boolean;
   /** The ALPN protocols to offer, in order of preference. */
@@ -172,7 +172,7 @@ export class Port {
   }
 }
 
-/** OpenSSL's message, or its most likely meaning. */
+/** Describes a failed TLS handshake by its most likely cause, or else by OpenSSL's message. */
 function tlsFailureText(error: Error): string {
   if (!/wrong version number|http request/.test(error.message)) return error.message.trim();
   return 'plain speech to a port with TLS';

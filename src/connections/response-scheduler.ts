@@ -2,16 +2,18 @@ import { MIB } from '../base/index.ts';
 import type { ConnectionBudget } from './connection-budget.ts';
 
 /**
- * The bytes of the backlog budget that one large response reserves: enough for the largest value in
+ * The bytes that one large response reserves of `maxBacklogBytes`: enough for the largest value in
  * base64.
  */
 const PIECE_BYTES = 2 * MIB;
-/** The share of each budget that all large responses may reserve. */
+/**
+ * The share of each memory budget (backlog and heap) that all large responses together may reserve.
+ */
 const SHARE = 1 / 2;
-/** The share that the large responses of one connection may reserve. */
+/** The share of each memory budget that the large responses of one connection may reserve. */
 const CONNECTION_SHARE = 1 / 8;
 
-/** A response that is read, encoded and sent in pieces. */
+/** A response that is read, encoded and sent in chunks. */
 export interface LargeResponse {
   /** The heap that the response takes until it is sent. */
   readonly heapBytes: number;
@@ -21,7 +23,7 @@ export interface LargeResponse {
   abort(): void;
 }
 
-/** The reservations of the responses that have begun. */
+/** The number of large responses that are being sent, and the heap that they reserve. */
 interface Reserved {
   count: number;
   heapBytes: number;

@@ -13,10 +13,11 @@ import { queuedWrites, sentBytes } from './socket-queue.ts';
 
 /** The heap that a write takes while it waits in a socket. */
 const QUEUED_WRITE_BYTES = 200;
-/** An idle client is probed after this fraction of its deadline. */
+/** The fraction of the idle deadline after which the node pings an idle client. */
 const PROBE_AT = 0.6;
 /**
- * In these phases a client that makes no progress counts as hung. In the others it may be healthy.
+ * The phases in which a client that makes no progress counts as hung. In other phases, such as
+ * `idle`, a silent client may be healthy.
  */
 const HANGING_PHASES: ReadonlySet<Phase> = new Set(['headers', 'body', 'response', 'closing']);
 const HANGING_AFTER_MS = 1_000;
@@ -70,7 +71,10 @@ export class TrackedConnection {
   readonly backlog: Account;
   readonly heap: Account;
   readonly tally: Tally = { backlogBytes: 0, eventBytes: 0, heapBytes: 0 };
-  /** Called when `measure` finds that the connection's backlog has changed. */
+  /**
+   * Called when `measure` finds a change in the connection's backlog: its buffered input and
+   * output.
+   */
   onBacklog: (() => void) | undefined = undefined;
   readonly #owner: ConnectionOwner;
   readonly #tcp: Socket;
@@ -78,7 +82,7 @@ export class TrackedConnection {
   readonly #clock = new WaitClock();
   #socket: Socket;
   #handler: ProtocolHandler | undefined = undefined;
-  /** The phase while there is no handler. */
+  /** The connection's phase until `serve` attaches a protocol handler. */
   #opening: 'handshake' | 'hello' | 'busy';
   #isPeer = false;
   #isRejected = false;
@@ -125,12 +129,15 @@ export class TrackedConnection {
     return this.#owner.responses.maxHeapBytes;
   }
 
-  /** Names the client, if its protocol knows more than the address. */
+  /** The client's name for the log; undefined if its protocol handler provides none. */
   get description(): string | undefined {
     return this.#handler?.describe?.();
   }
 
-  /** Whether the client has kept the node waiting for a while, in the middle of an exchange. */
+  /**
+   * Whether the client has kept the node waiting for `HANGING_AFTER_MS` or more, in one of
+   * `HANGING_PHASES`.
+   */
   get hangs(): boolean {
     if (this.#clock.waitedMs < HANGING_AFTER_MS) return false;
     const activity = this.#activity();
@@ -161,7 +168,7 @@ export class TrackedConnection {
     this.#owner.admitPeer(this);
   }
 
-  /** From now on, `handler` reports what the node waits for. */
+  /** Attaches the protocol handler, which from now on reports the connection's phase and memory. */
   serve(handler: ProtocolHandler): void {
     this.#handler = handler;
   }
@@ -201,7 +208,10 @@ export class TrackedConnection {
     this.#owner.enforceBudgets();
   }
 
-  /** Adds `bytes` to the tally, and recounts the memory. An increase may close any connection. */
+  /**
+   * Adds `bytes` to one counter of `Tally`, and recounts the memory. An increase may exceed a
+   * budget, and so close any connection.
+   */
   count(what: keyof Tally, bytes: number): void {
     this.tally[what] += bytes;
     if (bytes > 0) this.account();
@@ -242,7 +252,8 @@ export class TrackedConnection {
     const { tally } = this;
     const handler = this.#handler;
     const { unreadBytes } = this;
-    // Without a handler, at most a hello is buffered: input after a rejection is discarded.
+    // Without a protocol handler, the socket buffers at most one hello. Input that arrives after a
+    // rejection is discarded.
     const keptBytes = handler?.inputBytes ?? Math.min(socket.bytesRead, MAX_HELLO_BYTES);
     const inputBytes = keptBytes + socket.readableLength;
     const queuedBytes = this.work.waitingBytes + tally.backlogBytes + tally.eventBytes;

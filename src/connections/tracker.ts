@@ -25,8 +25,8 @@ const MAX_CHECK_INTERVAL_MS = 250;
 const MIN_CHECK_INTERVAL_MS = 5;
 const CHECKS_PER_DEADLINE = 8;
 /**
- * Disconnects of one kind that are logged individually for admitted clients, whose lines name the
- * client. Other connections get one line before the summary.
+ * How many disconnects of one kind are logged individually for admitted clients, since each line
+ * names a client. For other connections only the first is, and the rest are summarized.
  */
 const LINES_FOR_CLIENTS = 5;
 
@@ -42,7 +42,7 @@ export class ConnectionTracker implements ConnectionOwner {
   readonly #all = new Set<TrackedConnection>();
   readonly #pending = new AddressGroups<TrackedConnection>();
   readonly #clients = new AddressGroups<TrackedConnection>();
-  /** The clients that hung at the last check. */
+  /** The clients that were stalled in the middle of a request or response at the last check. */
   readonly #hanging = new Set<TrackedConnection>();
   /** Counts of forced closes, keyed by protocol and cause with a space between them. */
   readonly #cuts = new Map<string, number>();
@@ -184,7 +184,7 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#timer = undefined;
   }
 
-  /** Logs the forced closes that were only counted so far. Call it when the node has stopped. */
+  /** Logs the pending summaries of rate-limited lines. Call it when the node has stopped. */
   flushLog(): void {
     this.#log.flush();
   }

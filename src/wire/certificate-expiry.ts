@@ -40,7 +40,8 @@ export function firstExpiry(cert: string, ca: string = ''): CertificateExpiry | 
 }
 
 /**
- * Returns an expiry warning, phrased to follow "this node's"; undefined until `WARN_MS` before it.
+ * Returns an expiry warning, phrased to follow "this node's"; undefined while the expiry is more
+ * than `WARN_MS` away.
  */
 export function expiryWarning(end: CertificateExpiry | undefined, now: number): string | undefined {
   if (end === undefined || end.at - now > WARN_MS) return undefined;

@@ -187,7 +187,7 @@ export function decodeClientWelcome(
   };
 }
 
-/** Why a client may not use a node of this cluster; undefined when it may. */
+/** Returns why this cluster's node rejects the client's hello; undefined if it accepts it. */
 export function checkClient(hello: ClientHello, clusterName: string): Rejection | undefined {
   const { clientProtocolVersion } = hello;
   if (!isSupported(clientProtocolVersion)) {

@@ -35,9 +35,15 @@ export interface HandshakeOptions extends HelloOptions {
 }
 
 export type AcceptResult =
-  /** Respond with `acceptHello` or `rejectHello`, then call `receiveFrames`. */
+  /**
+   * The hello has arrived. The caller responds with `acceptHello` or `rejectHello`, then calls
+   * `receiveFrames`.
+   */
   | { readonly type: 'hello'; readonly hello: Hello; readonly decoder: FrameDecoder }
-  /** The caller closes the socket. `silent`: the other side has sent nothing. */
+  /**
+   * No valid hello arrived, and the caller must close the socket. `silent`: the other side has sent
+   * nothing.
+   */
   | { readonly type: 'failed'; readonly error: WireError; readonly silent: boolean };
 
 export type HelloResult =
@@ -156,7 +162,10 @@ export function readHello(
 /** The fields of a hello that are needed to respond to it. */
 export type AcceptedHello = Pick<Hello, 'streamKind' | 'version'>;
 
-/** A stand-in for a hello that was not read. Every release can read a rejection sent with it. */
+/**
+ * The value to pass to `rejectHello` when the other side's hello was not read. It selects the
+ * oldest protocol version, so that every release can read the rejection.
+ */
 export const UNKNOWN_HELLO: AcceptedHello = {
   streamKind: 'client',
   version: FIRST_PROTOCOL_VERSION,
@@ -238,7 +247,7 @@ export interface FrameHandlers {
   partial?(reservedBytes: number): void;
 }
 
-/** A connection whose frames are being delivered. */
+/** Lets a receiver resume the delivery of a connection's frames after backpressure. */
 export interface FrameFlow {
   /** Delivers the frames that were buffered while the receiver was full, and continues reading. */
   resume(): void;

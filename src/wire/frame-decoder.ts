@@ -24,7 +24,7 @@ export interface FrameDecoderOptions {
 }
 
 /**
- * Splits a stream that arrives in arbitrary pieces into frames: `push` a chunk, then call `next`
+ * Splits a stream that arrives in arbitrary chunks into frames: `push` a chunk, then call `next`
  * until it returns undefined. A frame within one chunk is returned as views of it. Any other frame
  * is copied into a buffer of its own, which grows as bytes arrive. After `next` has thrown a
  * `WireError` the stream cannot be used any more, since the start of the next frame is unknown.

@@ -49,8 +49,8 @@ export const FIRST_FREE_KIND = 16;
 export interface Frame {
   readonly kind: number;
   /**
-   * The bytes that the frame's checksum has verified. A view into the received chunk, if the frame
-   * arrived in one piece.
+   * The first part of the frame's content, which the frame's checksum has verified. It is a view of
+   * the received chunk if the frame arrived within one chunk.
    */
   readonly head: Uint8Array;
   /**
@@ -64,7 +64,7 @@ export type WireRule =
   /** The header's own checksum does not match: this is not a frame, or a damaged one. */
   | 'header-checksum'
   | 'head-checksum'
-  /** The head would be longer than the frame. */
+  /** The header gives a head size that exceeds the frame's size. */
   | 'impossible-length'
   /** The frame exceeds this stream's size limit. */
   | 'too-large'
@@ -150,7 +150,10 @@ export function readFrameHeader(bytes: Uint8Array, at: number, maxBytes: number)
   return header;
 }
 
-/** Writes the header of a frame that is added to a series. */
+/**
+ * Writes the short header (size and kind) of a frame that joins a series of frames with one
+ * checksum.
+ */
 export function writeBatchedHeader(
   bytes: Uint8Array,
   at: number,

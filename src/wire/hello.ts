@@ -34,7 +34,10 @@ export type StreamKind =
   /** Large messages between nodes. Releases 0.1.0 and 0.2.0 send only snapshot chunks here. */
   | 'bulk'
   | 'client'
-  /** Offers between replicas that discover each other; from release 0.4.0 on. */
+  /**
+   * Connections on which replicas that discover each other offer to become members; from release
+   * 0.4.0 on.
+   */
   | 'offer';
 
 export interface Hello {
@@ -122,7 +125,7 @@ export interface Opening {
   readonly decoder: FrameDecoder;
 }
 
-/** Reads the other side's hello, which may arrive in pieces. */
+/** Reads the other side's hello, which may arrive in several chunks. */
 export class HelloReader {
   readonly #wantedKind: number;
   readonly #maxBytes: number;

@@ -15,7 +15,7 @@ export interface TokenClaims {
   readonly members: readonly string[];
   /** The member that issued the token. */
   readonly by: string;
-  /** When it was issued, by the member's clock, in ms since 1970. */
+  /** When the token was issued, by the issuing member's clock, in ms since 1970. */
   readonly madeAt: number;
 }
 
@@ -71,7 +71,7 @@ export function readToken(token: string): ReadToken | undefined {
 
 /**
  * Whether the certificates chain to one of the CAs, and none had expired when the token was issued.
- * A certificate may become valid after that moment, since the member's clock may be behind.
+ * A certificate may become valid after that time, since the issuing member's clock may be behind.
  */
 export function isIssuedBy(
   certificates: readonly X509Certificate[],

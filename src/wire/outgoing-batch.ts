@@ -7,13 +7,13 @@ import {
 } from './frame.ts';
 
 /**
- * Payloads and tail pieces below this size are copied into the buffer, which is cheaper than
+ * Payloads and parts of a tail below this size are copied into the buffer, which is cheaper than
  * passing a separate chunk to the socket.
  */
 const COPY_BELOW_BYTES = 2048;
 /**
- * A series is closed once it exceeds this size. A longer series would more often span two socket
- * reads, and the receiver would have to copy it.
+ * The size above which a series (small frames that share one header) is ended. A longer series
+ * would more often span two socket reads, and the receiver would have to copy it.
  */
 const LONG_SERIES_BYTES = 8 * 1024;
 const MIN_CAPACITY = 512;
@@ -85,7 +85,7 @@ export class OutgoingBatch {
   }
 
   /**
-   * Completes the frame. `payload` ends the head and is covered by the frame's checksum; the pieces
+   * Completes the frame. `payload` ends the head and is covered by the frame's checksum; the chunks
    * of `tail` are not. Returns the frame's size, or 0 when it exceeds the limit and was left out.
    */
   end(kind: number, payload: Uint8Array = NOTHING, tail: readonly Uint8Array[] = NO_TAIL): number {
@@ -123,7 +123,7 @@ export class OutgoingBatch {
     return chunks;
   }
 
-  /** The fast path of `take` for a batch without borrowed pieces, which is the common case. */
+  /** The fast path of `take` for the common case: all bytes of the batch are in its own buffer. */
   #takeRun(): Uint8Array[] {
     const isEmpty = this.#writer.length === this.#runFrom;
     const chunks = isEmpty ? [] : [this.#writer.finishFrom(this.#runFrom)];
