@@ -1,6 +1,9 @@
 import type { NodeId } from './types.ts';
 
-/** Tracks which followers respond to heartbeats fastest. A read round is sent to these first. */
+/**
+ * Tracks which followers respond to heartbeats fastest. A heartbeat that confirms reads is sent to
+ * these followers first.
+ */
 export class ResponseOrder {
   /** The last heartbeat round that was sent to all followers at once. */
   #round = 0;
@@ -17,8 +20,8 @@ export class ResponseOrder {
   }
 
   /**
-   * Records a heartbeat response. One for a later round counts too, since the follower's response
-   * to `#round` may be lost.
+   * Records a heartbeat response. A response to a round after `#round` counts too, since the
+   * follower's response to `#round` itself may be lost.
    */
   onResponse(id: NodeId, round: number): void {
     if (round >= this.#round && !this.#responded.includes(id)) this.#responded.push(id);

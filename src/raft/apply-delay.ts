@@ -11,7 +11,10 @@ import type { LogIndex } from './types.ts';
 export class ApplyDelay {
   /** The last reported applied index, if any. Nodes of release 0.2.0 do not report one. */
   applied: LogIndex | undefined = undefined;
-  /** Invariant: every entry that was committed at this tick is applied. */
+  /**
+   * The latest tick at which the state machine is known to have been current. Invariant: every
+   * entry that was committed at this tick is applied.
+   */
   #currentTick: number;
   /**
    * The pending sample: a tick after `#currentTick`, and the commit index at that tick. It replaces

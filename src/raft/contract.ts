@@ -9,7 +9,10 @@ export interface TickSettings {
    */
   readonly electionTicks: number;
   readonly heartbeatTicks: number;
-  /** Leases end this many ticks early, because clocks drift and ticks are coarse. */
+  /**
+   * The number of ticks by which a leader's lease ends early, because clocks drift and ticks are
+   * coarse.
+   */
   readonly leaseMarginTicks: number;
 }
 
@@ -18,7 +21,10 @@ export interface TickSettings {
  * after it last heard from a leader. Lease reads rely on these promises.
  */
 export interface AnnouncedPromises {
-  /** Returns undefined for a node that has announced no promise. */
+  /**
+   * Returns how many ticks this voter withholds its vote after it last heard from a leader, or
+   * undefined if it has not announced that.
+   */
   ticksOf(voter: NodeId): number | undefined;
   readonly longestTicks: number;
 }

@@ -37,7 +37,7 @@ export interface LastChunk {
   handedOut: boolean;
 }
 
-/** The role and the leader that were last reported in `events`. */
+/** The role and the leader that were last reported in `Output.events`. */
 interface Announced {
   readonly role: Role;
   readonly leader: NodeId | undefined;
@@ -58,11 +58,20 @@ export class Core {
   readonly memberships: MembershipHistory;
   readonly out: Outbox = new Outbox();
 
+  /** The current term. Invariant: never decreases, and is at least the term of the last entry. */
   term: Term;
+  /**
+   * The candidate that got this node's vote in `term`, if any.
+   * Invariant: once set, it changes only when `term` rises, so a node votes at most once per term.
+   */
   votedFor: NodeId | undefined;
   /** Whether `term` or `votedFor` has changed since the last write was issued. */
   metadataChanged = false;
   role: RoleState = followerRole(undefined);
+  /**
+   * The highest index known to be committed. It is not stored, and restarts at the snapshot.
+   * Invariant: never decreases while the node runs, and is at most `log.lastIndex`.
+   */
   commitIndex: LogIndex;
   /**
    * The last index returned in `Output.committed` or covered by an `Output.restore`.
@@ -105,7 +114,10 @@ export class Core {
   handover: Handover | undefined = undefined;
   /** The pending fetch of committed entries that are no longer in memory. */
   applyFetch: FetchRequest | undefined = undefined;
-  /** Fetched entries for the next `committed`. Invariant: they start at `appliedIndex + 1`. */
+  /**
+   * Entries fetched from the store for the next `Output.committed`. Invariant: they start at
+   * `appliedIndex + 1`.
+   */
   fetchedToApply: readonly Entry[] | undefined = undefined;
   /**
    * The last chunk of an incoming snapshot, until the whole snapshot is durable.
@@ -286,7 +298,7 @@ export class Core {
     this.sinceLeader = Math.max(this.sinceLeader, electionTicks);
   }
 
-  /** Adds the changes of role and leader to `events`. */
+  /** Adds any change of role or leader to `Output.events`. */
   announceRole(): void {
     const { role, leader, term } = this;
     if (role.type !== this.announced.role) {

@@ -45,7 +45,7 @@ function ignored(reason: string): Ignored {
 
 const notAsked = ignored('the response came too late: this node has another role now');
 
-/** Follows the sender, which is the leader of this term. A campaign of this node is lost. */
+/** Follows the sender, which is the leader of this term. This ends any campaign of this node. */
 function leaderIsKnown(core: Core, message: Message): void {
   becomeFollower(core, core.term, message.from);
 }

@@ -78,7 +78,8 @@ function startElection(core: Core, transfer: boolean): void {
   becomeCandidate(core);
   const { lastIndex, lastTerm } = core.log;
   for (const to of otherVoters(core)) {
-    // Sent once the new term and vote are durable, since they must survive a crash.
+    // The vote request is sent once the new term and vote are durable, since they must survive a
+    // crash.
     core.out.sendAfterPersist.push({
       type: 'voteRequest',
       from: core.id,
@@ -111,8 +112,9 @@ export function handlePreVoteRequest(core: Core, message: PreVoteRequest): void 
 
 /**
  * Whether this node rejects a pre-vote from a sender with an equal log, in order to lead itself.
- * When two such nodes request pre-votes from each other at once, only the node with the lower id
- * gets a grant, unless its state machine alone lags. Granting both would split the vote.
+ * When two such nodes request pre-votes from each other at once, granting both would split the
+ * vote. So the node with the lower id gets the grant, unless its state machine lags and the other
+ * node's does not.
  */
 function hasPriorityOver(core: Core, message: PreVoteRequest): boolean {
   const { log, role } = core;
@@ -171,7 +173,7 @@ export function rejectVote(core: Core, message: VoteRequest): void {
 }
 
 function respondToVote(core: Core, message: VoteRequest, granted: boolean): void {
-  // Sent once the vote is durable.
+  // The response is sent once the vote is durable, so that a crash cannot lead to a second vote.
   core.out.sendAfterPersist.push({
     type: 'voteResponse',
     from: core.id,
@@ -189,8 +191,8 @@ export function handleVoteResponse(core: Core, role: CandidateRole, message: Vot
 export function handleTimeoutNow(core: Core, message: TimeoutNowRequest): void {
   const { role } = core;
   if (role.type !== 'follower' || role.leader !== message.from || !core.mayCampaign) return;
-  // Decline while this node lags, if the leader chose it without knowing its applied index, as a
-  // leader of release 0.2.0 does.
+  // Decline the transfer if this node's state machine lags, and the leader chose this node without
+  // knowing that. A leader of release 0.2.0 does not track applied indexes.
   if (message.informed !== true && yields(core)) return;
   role.campaignWhenDurable = true;
   campaignIfDurable(core);

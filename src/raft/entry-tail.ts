@@ -14,7 +14,7 @@ export class EntryTail {
    */
   #head = 0;
   #first: LogIndex;
-  /** Entries through this index may be evicted to save memory. Invariant: at least `#first - 1`. */
+  /** The last index that may be evicted from memory. Invariant: at least `#first - 1`. */
   #evictableThrough: LogIndex;
   #evictableBytes = 0;
   /** The total size of the data of all entries in memory. */

@@ -131,8 +131,9 @@ export function rejectStaleAppend(core: Core, message: AppendRequest): void {
  */
 export function handleHeartbeat(core: Core, message: HeartbeatRequest): void {
   core.heardFromLeader();
-  // An entry of the leader's own term proves that the log matches up to there (section 5.3). The
-  // leader's match index is not enough: this node may have lost its disk since.
+  // Adopt the commit index only if the entry there has the leader's term, which proves that the
+  // logs match up to it (section 5.3). The leader's match index proves nothing: this node may have
+  // lost its disk since it acknowledged those entries.
   if (core.log.matches(message.commit, message.term)) followCommit(core, message.commit);
   respondToHeartbeat(core, message);
 }

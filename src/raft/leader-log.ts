@@ -34,8 +34,8 @@ export function propose(core: Core, commands: readonly Uint8Array[], time: numbe
   let count = 0;
   for (const command of commands) {
     const uncommitted = role.uncommittedBytes + command.length;
-    // Accept a single command above the limit if nothing else is uncommitted, or it could never be
-    // appended.
+    // Accept a single command above the limit if nothing else is uncommitted. Otherwise it could
+    // never be appended.
     if (uncommitted > limit && role.uncommittedBytes > 0) break;
     role.uncommittedBytes = uncommitted;
     appendOwn(core, role, 'command', command, time);

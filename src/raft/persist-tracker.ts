@@ -52,7 +52,7 @@ export class PersistTracker {
   }
 
   /**
-   * Records a truncation from `index` on. Entries that reuse these indexes must be written anew.
+   * Records a truncation from `index` on. Entries that reuse these indexes must be written again.
    */
   truncateFrom(index: LogIndex): void {
     if (index > this.#issuedIndex) return;

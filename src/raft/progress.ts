@@ -12,7 +12,10 @@ import type { FetchRequest, LogIndex, SnapshotMeta } from './types.ts';
 
 export interface ProbeState {
   readonly type: 'probe';
-  /** A probe is in flight. The next one waits for its response, or for a heartbeat response. */
+  /**
+   * Whether a probe is in flight. The next probe waits for its response, or for a heartbeat
+   * response.
+   */
   waiting: boolean;
   /**
    * Whether a probe with entries was sent. It may still be in transit on a slow link, so further
@@ -150,7 +153,8 @@ export class Progress {
     }
     switch (this.state.type) {
       case 'probe':
-        // Start pipelining, unless the match index is so low that it belongs to an earlier probe.
+        // Start pipelining, unless the match index is so low that the response belongs to an
+        // earlier probe.
         if (match >= this.next - 1) this.becomeReplicate(tick);
         break;
       case 'replicate':

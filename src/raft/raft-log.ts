@@ -95,7 +95,7 @@ export class RaftLog {
     return this.#tail.first;
   }
 
-  /** The size of the entries in memory that have not been returned in `committed` yet. */
+  /** The size of the entries in memory that have not been returned in `Output.committed` yet. */
   get unappliedBytes(): number {
     return this.#tail.neededBytes;
   }
@@ -153,8 +153,9 @@ export class RaftLog {
   install(snapshot: SnapshotMeta): void {
     const { index, term, time } = snapshot;
     const keepsSuffix = this.matches(index, term);
-    // Writes pause while a snapshot is installed. Entries after a matching snapshot are exempt:
-    // this node may have appended them while it was briefly the leader.
+    // No entries are written while a snapshot is installed, so the log must be durable. If the log
+    // matches the snapshot, later entries need not be: this node may have appended them while it
+    // was briefly the leader.
     invariant(
       this.persistedIndex >= (keepsSuffix ? index : this.lastIndex),
       'no entries are written while a snapshot is',

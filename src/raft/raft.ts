@@ -96,7 +96,7 @@ export class Raft {
     return this.#core.log.lastIndex;
   }
 
-  /** The size of the entries in memory that `committed` has not returned yet. */
+  /** The size of the entries in memory that have not been returned in `Output.committed` yet. */
   get unappliedBytes(): number {
     return this.#core.log.unappliedBytes;
   }
@@ -201,7 +201,10 @@ export class Raft {
     return isAppended;
   }
 
-  /** Requests a linearizable read index. The result comes in `reads`, with the same `context`. */
+  /**
+   * Requests a linearizable read index. The result comes in `Output.reads`, with the same
+   * `context`.
+   */
   read(context: number): void {
     requestRead(this.#core, context);
   }

@@ -224,8 +224,8 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
 function promiseStartTick({ memberships }: Core, role: LeaderRole, id: NodeId): number {
   const progress = role.progress.get(id);
   if (progress === undefined) return -Infinity;
-  // A follower that matches through `termStart` has no later entries from other leaders, and so no
-  // membership that overrides this leader's.
+  // Count the follower only if it has this leader's membership. A follower that matches through
+  // `termStart` has no later entries from other leaders, so no other membership overrides it.
   const knows = progress.match >= role.termStart && progress.match >= memberships.index;
   return knows ? progress.ackedRoundTick : -Infinity;
 }

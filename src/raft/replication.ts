@@ -227,8 +227,8 @@ export function handleAppendResponse(core: Core, role: LeaderRole, message: Appe
   noteReply(core, role, progress, message.round);
   progress.applyDelay.note(message.applied, core.commitIndex, core.tickCount);
   const { result, unobserved = false } = message;
-  // The follower has started to wait for commits. The last commit index sent to it may still be
-  // deferred (`mayWait`), so send it again without delay.
+  // A watch or a call on the follower has started to wait for commits. The last commit index sent
+  // to it may still be deferred (`mayWait`), so send it again without delay.
   if (progress.isUnobserved && !unobserved) progress.sentCommit = NO_INDEX;
   progress.isUnobserved = unobserved;
   switch (result.type) {

@@ -8,10 +8,12 @@ import type { LogIndex, NodeId } from './types.ts';
 export interface FollowerRole {
   readonly type: 'follower';
   leader: NodeId | undefined;
-  /** Set by a `timeoutNowRequest`: this node campaigns as soon as its whole log is durable. */
+  /**
+   * Whether this node campaigns as soon as its whole log is durable. Set by a `timeoutNowRequest`.
+   */
   campaignWhenDurable: boolean;
   /**
-   * Ticks since this node began to follow without learning the leader's commit index, which may be
+   * For how many ticks this follower has waited to learn the leader's commit index, which may be
    * far beyond its own log. Reset by each snapshot chunk or partly received message. Infinity once
    * an append has brought the commit index.
    */
@@ -86,7 +88,7 @@ export interface LeaderRole {
   lastHeartbeatTick: number;
   /** Whether there may be something to send to a follower. */
   replicationDue: boolean;
-  /** Invariant: the total data size of the uncommitted entries after `termStart`. */
+  /** The total data size of the uncommitted entries after `termStart`. */
   uncommittedBytes: number;
   readonly reads: LeaderReads;
   transfer: Transfer | undefined;

@@ -34,12 +34,15 @@ export function transferTargetOf({ role }: Core): NodeId | undefined {
   return role.type === 'leader' ? role.transfer?.to : undefined;
 }
 
-/** See `Raft.successor`. */
+/** On a leader, returns the best target for a leadership transfer: see `Raft.successor`. */
 export function successorOf(core: Core): NodeId | undefined {
   return core.role.type === 'leader' ? bestSuccessor(core, core.role) : undefined;
 }
 
-/** See `Raft.isFollowerBehind`. */
+/**
+ * Whether a follower's state machine lags by more than an election timeout: see
+ * `Raft.isFollowerBehind`.
+ */
 export function isFollowerBehind(core: Core, id: NodeId): boolean {
   const progress = core.role.type === 'leader' ? core.role.progress.get(id) : undefined;
   return progress !== undefined && isLate(core, progress.applyDelay);

@@ -38,7 +38,7 @@ export class TermRuns {
   #runOf(index: LogIndex): number {
     let low = 0;
     let high = this.#runs.length - 1;
-    // Most calls ask for the end of the log.
+    // Check the last run first: most calls ask for an index at the end of the log.
     if (this.#runs[high]!.first <= index) return high;
     while (low < high) {
       const middle = (low + high + 1) >>> 1;

@@ -10,7 +10,7 @@ import type { NodeId, Term } from './types.ts';
 
 /**
  * Cleans up the current role: rejects its pending reads, and remembers a pending leadership
- * transfer. A caller that changes the term must do so first.
+ * transfer. A caller that changes the term must change it before this call.
  */
 function leaveRole(core: Core): void {
   const { role } = core;

@@ -28,10 +28,10 @@ export interface Entry {
    */
   data: Uint8Array;
   /**
-   * Marks the entry as encoded: the entry codec sets it to the same view as `data`. The record,
-   * with its checksum, is then reused for both sending and storing. If it is not `data`, as in a
-   * copy of the entry with another payload, the entry must be encoded. The core never reads this
-   * field.
+   * The same view as `data` once the entry codec has encoded the entry. The encoded record, with
+   * its checksum, is then reused for both sending and storing. If this differs from `data`, as in a
+   * copy of the entry with another payload, the entry still has to be encoded. The core never reads
+   * this field.
    */
   recorded: Uint8Array | undefined;
 }
@@ -189,7 +189,10 @@ export interface AppendResponse extends MessageBase {
     | { readonly type: 'rejected'; readonly hintIndex: LogIndex; readonly hintTerm: Term };
   /** The sender's applied index. Absent: unknown, as in messages of release 0.2.0. */
   readonly applied?: LogIndex;
-  /** No watch or call on the sender waits for commits. Only transmitted together with `applied`. */
+  /**
+   * Whether no watch or call on the sender waits for commits, so that the leader may delay a new
+   * commit index. Only transmitted together with `applied`.
+   */
   readonly unobserved?: boolean;
 }
 /** Keeps followers from campaigning, and carries `round`, while there is nothing to append. */
@@ -245,7 +248,7 @@ export interface ReadIndexRequest extends MessageBase {
 export interface ReadIndexResponse extends MessageBase {
   readonly type: 'readIndexResponse';
   readonly context: number;
-  /** Undefined if the read was rejected: retry later, or on another node. */
+  /** The read index, or undefined if the read was rejected: retry later, or on another node. */
   readonly index: LogIndex | undefined;
 }
 
@@ -363,11 +366,11 @@ export interface MembershipTarget {
   readonly learners: readonly NodeId[];
   readonly promotable: readonly NodeId[];
   readonly members: Readonly<Record<NodeId, Member>>;
-  /** Raises the cluster's level if it is higher. The level never falls. */
+  /** The new cluster level. Ignored unless it is above the current one. */
   readonly level?: number;
-  /** Raises the version of the state machine if it is higher. It never falls. */
+  /** The new version of the state machine. Ignored unless it is above the current one. */
   readonly machineVersion?: number;
-  /** Replaces the cluster's election timeout. Absent: it stays. */
+  /** The new election timeout of the cluster. Absent: the timeout is unchanged. */
   readonly electionTimeoutMs?: number;
 }
 

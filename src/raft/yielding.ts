@@ -9,19 +9,19 @@ import { logIndex } from './entry.ts';
 import type { LogIndex, PreVoteRequest } from './types.ts';
 
 /**
- * Nodes stop yielding this many election timeouts after they last heard from a leader. Every
- * up-to-date node has campaigned at least once by then.
+ * A lagging node stops postponing its campaign this many election timeouts after it last heard from
+ * a leader. Every up-to-date node has campaigned at least once by then.
  */
 const YIELDING_TIMEOUTS = 3;
 /**
- * The ticks until a yielding node campaigns after all, once it learns that its log may be the only
+ * The ticks until a lagging node campaigns after all, once it learns that its log may be the only
  * one that can win: see `noteIfNeeded`.
  */
 const NEEDED_TICKS = 3;
 /**
  * For how many election timeouts a follower counts as behind while it has not learned the leader's
- * commit index. An append brings that index within this time. If none comes, the follower only
- * missed some heartbeats while nothing was written.
+ * commit index. If the follower lacks entries, an append brings that index within this time. If no
+ * append comes, the follower only missed some heartbeats while nothing was written.
  */
 const COMMIT_WAIT_TIMEOUTS = 3;
 
@@ -80,8 +80,8 @@ function hadRecentLeader({ sinceLeader, options }: Core): boolean {
 }
 
 /**
- * Whether this node postpones its campaign because it lags. After a restart of the whole cluster,
- * no node has heard from a leader. All nodes then lag, and none yields.
+ * Whether this node postpones its campaign because its state machine lags. False until it has heard
+ * from a leader: after a restart of the whole cluster all nodes lag, and none should wait.
  */
 export function yields(core: Core): boolean {
   return core.hasFollowed && !core.isNeeded && hadRecentLeader(core) && isBehind(core);
