@@ -334,7 +334,8 @@ export class Engine {
         const isNew = this.level.isUnused();
         this.machines.tick();
         this.level.tick();
-        // The note holds the wall-clock date, which a new cluster needs before its first command.
+        // Log the wall-clock date in a no-op entry: a new cluster needs it before its first
+        // command.
         if (isNew) this.notes.tick(stamp());
       },
       machines: () => this.machines.ready(),
@@ -348,7 +349,7 @@ export class Engine {
   #createCalls(unavailable: UnavailableResult): LeaderCalls {
     const { runtime, startTerm } = this.context;
     const { raft, peers, proposals, capacity, leaderSide, changes, transfers } = this;
-    // Commands that the leader proposes by itself bypass these admission checks.
+    // Clients' commands pass these admission checks. The leader's own commands bypass them.
     const propose: LeaderService = {
       lead: (waiters) => proposals.lead(capacity.admit(leaderSide.admit(waiters))),
       failAll: (result) => proposals.failAll(result),

@@ -71,7 +71,7 @@ export class Lifecycle {
   #mainLoop: MainLoop | undefined;
   #fatal: HoldfastError | undefined;
   #campaignBlocker: string | undefined;
-  /** Set when a peer reports that this store is out of date. */
+  /** Why this store is out of date, once a peer has reported that it is. */
   #outdatedBy: OutdatedBy | undefined;
 
   constructor(options: NodeOptions, clock: CallTiming) {
@@ -122,7 +122,7 @@ export class Lifecycle {
     return this.#hasRestored;
   }
 
-  /** "Opens its store" as a phrase to follow the node's name; undefined at any other time. */
+  /** A status phrase to follow the node's name while it opens its store; otherwise undefined. */
   get opening(): string | undefined {
     return this.#phase === 'starting' && this.#storeId === '' ? OPENS_STORE : undefined;
   }
@@ -132,7 +132,7 @@ export class Lifecycle {
     return this.#engine;
   }
 
-  /** The bootstrap record, until a newer snapshot replaces it. */
+  /** The cluster's first snapshot (the bootstrap record), until a newer snapshot replaces it. */
   get bootstrap(): SnapshotMeta | undefined {
     return this.#bootstrapRecord;
   }
@@ -207,7 +207,7 @@ export class Lifecycle {
     const seeksCluster = seed !== undefined || !knowsCluster(recovered);
     if (seeksCluster) {
       await transport.start(this.#handlers());
-      // `stop` can abort `#find`, but not the steps before it, so check here.
+      // Check for a `stop` during the steps above, which it cannot abort, unlike `#find`.
       this.#checkStillStarting();
       recovered = await this.#find(recovered, seed, isNew);
     }
@@ -293,7 +293,7 @@ export class Lifecycle {
       for (const line of lines) environment.log('warn', line);
     }
     checkVersion(stateMachine, raft.membership);
-    // Only the empty bootstrap snapshot needs this: a restore announces the level itself.
+    // Announce the versions for the empty first snapshot only: a restore announces them itself.
     const isBootstrap = snapshot?.index === 0;
     const version = isBootstrap ? notifyVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
     const engine = new Engine({

@@ -18,7 +18,8 @@ export interface MainLoopHooks {
 const LEADER_SLEEP_MS = 80;
 /**
  * The longest sleep of a follower. With the default settings it exceeds the heartbeat interval, and
- * each heartbeat postpones the timer. So an idle follower runs half as many iterations.
+ * each heartbeat postpones the timer. So the timer of an idle follower never fires, which halves
+ * its iterations.
  */
 const FOLLOWER_SLEEP_MS = 120;
 /**

@@ -9,11 +9,13 @@
 import type { Neighbor } from './neighbors.ts';
 
 /**
- * A replica bootstraps only after this long without an obstacle, so that replicas that start
- * together find each other.
+ * How long nothing must have prevented a bootstrap before a replica starts one, so that replicas
+ * that start together find each other.
  */
 export const SETTLE_MS = 3_000;
-/** An older response is stale: the replica that sent it may have joined a cluster since. */
+/**
+ * The age from which a replica's response is stale: the replica may have joined a cluster since.
+ */
 const FRESH_MS = 2_500;
 const MAX_NAMED = 3;
 
@@ -49,7 +51,7 @@ export function bootstrapBlocker(view: BootstrapView): string | undefined {
   if (!view.mayCreate) {
     return 'no cluster was found, and the option `create` does not allow a new one';
   }
-  // Discovery may list this replica under another name.
+  // Discovery may list this replica under another address, which then responds with this id.
   const aliases = neighbors.filter(({ result }) => result && 'id' in result && result.id === id);
   const own = [address, ...aliases.map((alias) => alias.address)];
   if (!own.some((one) => discovered.includes(one))) {

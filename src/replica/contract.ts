@@ -26,7 +26,7 @@ export type NodeStart =
 
 /** A node that starts or runs. If it fails, the host calls `Replica.fail`. */
 export interface HostedNode {
-  /** The Raft node; undefined for a moment after the call of `startNode`. */
+  /** The Raft node; briefly undefined after `startNode` returns. */
   readonly raft: RaftNode | undefined;
   /** Stops the node and closes the store. A node that was removed need not save its state. */
   stop(isRemoved: boolean): Promise<void>;
@@ -37,8 +37,8 @@ export interface ReplicaHost {
   /** The addresses of all replicas, as far as discovery knows them. */
   discover(): Promise<readonly string[]>;
   /**
-   * Sends an offer, and calls `done` once, asynchronously, within seconds. Each address gets one
-   * offer at a time.
+   * Sends an offer (this replica's address, versions and state), and calls `done` once,
+   * asynchronously, within seconds. Each address gets one offer at a time.
    */
   send(address: string, offer: Offer, done: (result: OfferResult) => void): void;
   /** Starts a node. Like `emptyStore`, it is called only while no node runs. */

@@ -21,13 +21,13 @@ const DIAL_MS = 1_000;
 /** After the leader is lost, only the members are polled for this long. */
 const MEMBERS_FIRST_MS = 2_000;
 const DISCOVER_MS = 1_000;
-/** A leader looks this often for other clusters among the discovered addresses. */
+/** How often a leader scans the discovered addresses for other clusters. */
 const FOREIGN_SCAN_MS = 10_000;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 /**
- * A discovered address counts as listed for this long, since a name service may return only a few
- * random replicas each time. This is shorter than the time for which `Neighbors` remembers the
- * other addresses of the same result.
+ * How long an address counts as listed after discovery returned it, since a name service may return
+ * only a few random replicas each time. It is shorter than the time for which `Neighbors` remembers
+ * an address.
  */
 const LISTED_MS = 15_000;
 
@@ -62,8 +62,8 @@ export class Search {
   offer(members: readonly string[]): void {
     const nowMs = this.#host.environment.now();
     for (const address of members) this.neighbors.heard(address, nowMs);
-    // Drop silent addresses before polling: one with an offer in flight cannot be dropped, and one
-    // that times out is polled again at once.
+    // Drop silent addresses before polling. Afterwards they could never be dropped: an address with
+    // an offer in flight is kept, and one that times out is polled again at once.
     this.neighbors.forgetSilent(nowMs);
     const leader = this.leader === undefined ? undefined : this.neighbors.get(this.leader);
     if (leader !== undefined) {

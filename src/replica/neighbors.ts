@@ -1,7 +1,7 @@
 /** The addresses at which other replicas may run, and the last response from each. */
 import type { KnownAddress, OfferResult } from '../transport/index.ts';
 
-/** A silent address may be that of a member, so it is kept this long after discovery drops it. */
+/** How long a silent address is kept after discovery drops it, since it may belong to a member. */
 const FORGET_MS = 30_000;
 const MAX_ADDRESSES = 2_000;
 
@@ -11,7 +11,7 @@ export interface Neighbor {
    * When the address last responded, sent an offer or was discovered, here or at another replica.
    */
   heardAtMs: number;
-  /** Undefined until the first offer to this address has a result. */
+  /** The result of the last offer to this address; undefined until there is one. */
   result: OfferResult | undefined;
   /** When the offer that produced `result` was sent. */
   resultAtMs: number;

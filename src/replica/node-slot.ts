@@ -60,7 +60,7 @@ export class NodeSlot {
 
   async #drop(node: HostedNode, removedAt: number): Promise<void> {
     await node.stop(true);
-    // The node may have received entries while it stopped.
+    // Check the log again: the node may have received entries while it was stopping.
     const isOutside = (node.raft?.status().lastIndex ?? 0) <= removedAt;
     if (isOutside) await this.#host.emptyStore();
     this.#dropping = undefined;

@@ -1,7 +1,10 @@
 /** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
 
-/** Warnings wait this long, since an ordinary start or hand-over takes less. */
+/**
+ * How long a condition lasts before it is logged as a warning. An ordinary start or hand-over takes
+ * less.
+ */
 const WARN_AFTER_MS = 8_000;
 const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;
@@ -19,7 +22,7 @@ export class Notices {
     this.#environment = environment;
   }
 
-  /** Names another cluster that was seen recently, or is ''; see `ReplicaStatus`. */
+  /** Describes another cluster that was seen recently; '' if there is none. See `ReplicaStatus`. */
   get otherCluster(): string {
     return this.#environment.now() - this.#other.atMs < SEEN_MS ? this.#other.text : '';
   }

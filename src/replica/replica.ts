@@ -14,7 +14,10 @@ import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
 
-/** The interval between offers, and the shorter one while a change is under way. */
+/**
+ * The interval between this replica's offers to the leader. The quick one applies while a change is
+ * in progress.
+ */
 const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
 /**
@@ -36,7 +39,10 @@ export class Replica {
    * this replica ends first.
    */
   readonly ready: Promise<void>;
-  /** Resolves when its node has stopped for good: to undefined, or to the error that ended it. */
+  /**
+   * Resolves when the replica and its node have stopped for good: to undefined, or to the error
+   * that ended the replica.
+   */
   readonly ended: Promise<HoldfastError | undefined>;
   readonly #settings: ReplicaSettings;
   readonly #host: ReplicaHost;
@@ -56,7 +62,7 @@ export class Replica {
   #placedAtMs: number;
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
-  /** Since when nothing has prevented a bootstrap. */
+  /** The time since which nothing has prevented a bootstrap; Infinity while something does. */
   #unblockedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
   #cancelTimer: () => void = () => undefined;
@@ -80,7 +86,7 @@ export class Replica {
     this.ended = new Promise((resolve) => (this.#settleEnded = resolve));
   }
 
-  /** To be called once the replica's port is open. */
+  /** Starts the replica. Call it once the replica's port is open. */
   start(): void {
     if (this.#clusterId !== '') this.#slot.start({ type: 'resume' });
     this.#tick();
@@ -134,8 +140,8 @@ export class Replica {
   }
 
   /**
-   * Hands this replica's role over, and then ends. Ends after `handOverMs` even if that is not
-   * done.
+   * Waits until other replicas have taken over this replica's role, and then ends the replica. It
+   * ends after `handOverMs` at the latest.
    */
   leave(handOverMs: number): void {
     const sinceMs = this.#host.environment.now();
@@ -231,7 +237,8 @@ export class Replica {
     this.#placedAtMs = environment.now();
     this.#waitsFor = waitsFor;
     if (this.#leaving !== undefined) {
-      // The store is kept: it shows the next start on this host that a cluster exists.
+      // A leaving replica ends once it is removed. It keeps its store, from which the next start on
+      // this host learns that a cluster exists.
       const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
       if (isRemoved) this.#end(undefined, true);
       return;
@@ -263,9 +270,9 @@ export class Replica {
   }
 
   /**
-   * Whether the leader rejects offers, because the cluster is still migrating from fixed peers. A
-   * proxy in front of a leader that has just died closes connections too, so the rejection must
-   * persist.
+   * Whether the leader rejects offers, because the cluster is still migrating from a fixed peer
+   * list to discovery. The rejections must have lasted for `SETTLE_MS`, since a proxy in front of a
+   * leader that has just died closes connections too.
    */
   get #hasFixedLeader(): boolean {
     if (this.#host.environment.now() - this.#placedAtMs <= SETTLE_MS) return false;

@@ -15,7 +15,7 @@ export class StoreLock {
     this.#environment = environment;
   }
 
-  /** Rejects with `data-in-use` if another process has the store open. */
+  /** Opens the store, which locks it. Rejects with `data-in-use` if another process has it open. */
   async take(): Promise<void> {
     await this.#store.open({ newStoreId: this.#environment.newId() });
     this.#isHeld = true;

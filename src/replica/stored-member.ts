@@ -13,13 +13,13 @@ import {
 import { decodeMembership, givenUp, type Membership } from '../raft/index.ts';
 
 /**
- * The address in a seed that a replica writes for its own bootstrap. A seed with it is not a
- * restored backup, and may be discarded at the next start.
+ * The placeholder address in a seed (a new cluster's initial state) that a replica writes for its
+ * own bootstrap. Such a seed is not a restored backup, and may be discarded at the next start.
  */
 export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
 
 export interface StoredMember {
-  /** '' for a store without data. */
+  /** The id of the store's cluster; '' for a store without data. */
   readonly clusterId: string;
   /** The node id; undefined if no membership in the store names this store. */
   readonly id: string | undefined;
@@ -60,8 +60,9 @@ function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membershi
 }
 
 /**
- * Writes an empty state as the seed of a new cluster. Its revisions, tokens and terms then start
- * from the date, above those of any cluster that was lost before.
+ * Writes an empty state as the seed (initial state) of a new cluster. The cluster's first revision,
+ * fencing token and term then derive from the date, so they exceed those of any cluster that was
+ * lost before.
  */
 export function writeEmptySeed(
   store: LogStore,

@@ -22,7 +22,8 @@ const BUDGET_MS = 10;
 /** The state machine gets at most this many commands at once. */
 const MAX_BATCH = 256;
 /**
- * How many commands the state machine may prefetch data for: few enough that it fits in the cache.
+ * How many commands the state machine may prefetch data for: few enough that their data fits in the
+ * processor's cache.
  */
 const READ_AHEAD = 64;
 /**
@@ -43,7 +44,7 @@ export interface ApplierHandlers {
   isAwaited(index: LogIndex): boolean;
   /** Called after each batch of entries, and after a restore. */
   batchApplied(index: LogIndex): void;
-  /** The state was replaced by this snapshot. */
+  /** Called once this snapshot has replaced the state. */
   restored(snapshot: SnapshotMeta): void;
   failed(error: HoldfastError): void;
 }
@@ -74,7 +75,7 @@ export class Applier {
   #version: number;
   /** The total time spent applying entries since the node started. */
   #workedMs = 0;
-  /** `batchApplied` was last called for this index. */
+  /** The index for which `batchApplied` was last called. */
   #notifiedIndex: LogIndex;
   #restoring = false;
   #restoreBegunAt = 0;
@@ -230,7 +231,8 @@ export class Applier {
     if (!this.hasWork) return false;
     const { environment } = this.#runtime;
     const calls = this.#calls;
-    // After a command that took several iterations, reads run before the next command.
+    // If a long command is resumed, stop after it, so that waiting reads run before the next
+    // command.
     const isResumed = calls.isUnfinished;
     let now = environment.now();
     const until = now + BUDGET_MS;
@@ -239,7 +241,8 @@ export class Applier {
       const results = calls.isUnfinished
         ? calls.resume(this.#queue[this.#head]!)
         : this.#applyNext();
-      // Read the clock before the callers get their results, which also takes time.
+      // Read the clock before the results are delivered, so that the callbacks do not count as time
+      // spent in the state machine.
       now = environment.now();
       this.#took(now - begunAt);
       if (results !== undefined) this.#finished(results);

@@ -9,8 +9,8 @@ import {
 } from '../../base/index.ts';
 
 /**
- * The cause is shortened to this, so that the skip token after it survives the truncation of log
- * lines.
+ * The maximum length of the cause in an error message, so that the `--skip-entry` token after it
+ * survives the truncation of log lines.
  */
 const MAX_CAUSE_CHARS = 1000;
 
@@ -35,15 +35,17 @@ export function kindOf(result: unknown): string {
 }
 
 /**
- * The error that stops the node at this entry, with the remedy. `tokens` are the skip tokens for
- * the failing part; undefined when a batch has failed, and any of its entries may be the cause.
+ * Returns the error that stops the node at this entry, with the remedy. `tokens` are the values for
+ * `skipEntries` that skip the failing part of the entry. They are undefined when a batch has
+ * failed, since any of its entries may be the cause.
  */
 export function applyFailure(
   index: number,
   error: unknown,
   tokens: readonly string[] | undefined,
 ): Error {
-  // Skipping a command of a newer program would make this replica differ from the others.
+  // Do not suggest a skip if the command is from a newer or different program: the other replicas
+  // apply it, so this one would diverge.
   if (error instanceof NewerFormatError || error instanceof WrongProgramError) return error;
   const skip =
     tokens === undefined

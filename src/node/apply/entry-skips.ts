@@ -25,8 +25,8 @@ export class EntrySkips implements EntryParts {
   #entry: Entry | undefined;
   #part: number | string = WHOLE_COMMAND;
   /**
-   * Computes the token of a part of the current entry. Set only if `concerns` is true for that
-   * entry, since checksums take time.
+   * Computes the skip token of a part of the current entry. Set only if the entry may be skipped or
+   * is traced (see `concerns`), since checksums take time.
    */
   #tokenOf: ((part: number | string) => string) | undefined;
 

@@ -28,10 +28,10 @@ export class MachineCalls {
   readonly #machine: StateMachine;
   readonly #environment: Environment;
   readonly #skips: EntrySkips;
-  /** Whether the machine skips the parts of an entry by itself. */
+  /** Whether the machine implements `skipEntries` itself, for single parts of an entry. */
   readonly #hasParts: boolean;
   #hasLoggedResult = false;
-  /** False once `readAhead` has thrown. */
+  /** Whether the machine's `readAhead` is still called; false once it has thrown. */
   #mayReadAhead = true;
   /** The remaining steps of a partly applied command. */
   #rest: Iterator<unknown, unknown, undefined> | undefined;

@@ -33,10 +33,14 @@ export class ReplayTarget {
     this.#isAdmitted = this.#namesStore(raft.membership);
   }
 
-  /** See `RaftNode.replayTarget`. */
+  /**
+   * The highest index that this node may have applied before its restart: see
+   * `RaftNode.replayTarget`.
+   */
   get target(): number {
     const { index } = this.#applier;
-    // Below the snapshot, `membershipAt` returns the membership of the snapshot.
+    // Wait until the snapshot's index is applied: for a lower index, `membershipAt` would return
+    // the snapshot's membership too early.
     this.#isAdmitted ||=
       index >= this.#raft.snapshotIndex && this.#namesStore(this.#raft.membershipAt(index));
     return this.#isAdmitted ? this.#raft.inheritedIndex : Infinity;
@@ -47,7 +51,7 @@ export class ReplayTarget {
     return recorded === this.#storeId || recorded === givenUp(this.#storeId);
   }
 
-  /** See `RaftNode.unreplayed`. */
+  /** Reads the entries up to `target` that are not applied yet: see `RaftNode.unreplayed`. */
   async *unreplayed(): AsyncGenerator<readonly Entry[]> {
     for (let read = 0; ;) {
       const from = (Math.max(read, this.#applier.index) + 1) as LogIndex;

@@ -15,18 +15,18 @@ const BATCH_BYTES = 4 * 1024 * 1024;
 
 export interface ReplayedLog {
   readonly storeId: string;
-  /** Undefined for a store that never belonged to a cluster. */
+  /** The last membership; undefined for a store that never belonged to a cluster. */
   readonly membership: Membership | undefined;
-  /** The last entry of the log. */
+  /** The index of the last entry of the log. */
   readonly index: LogIndex;
   readonly term: Term;
 }
 
 /**
- * Replays a stopped node's store into a state machine, to the end of the log, and passes the
- * leaders' notes to `notes`. It is unknown which of the last entries were committed: all are
- * applied, since dropping them could lose acknowledged writes. The store stays open. Only a machine
- * that has `skippedEntries` honours `skipEntries`.
+ * Replays a stopped node's store into a state machine, to the end of the log, and passes the data
+ * that leaders put into no-op entries to `notes`. It is unknown which of the last entries were
+ * committed: all are applied, since dropping them could lose acknowledged writes. The store stays
+ * open. Only a machine that has `skippedEntries` honours `skipEntries`.
  */
 export async function replayStore(
   store: LogStore,

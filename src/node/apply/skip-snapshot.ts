@@ -40,16 +40,19 @@ export class SkipSnapshot {
     this.#pending = options.skipEntries ?? [];
     this.#isRestored = raft.snapshotIndex === 0;
     this.#isReported = this.#pending.length === 0;
-    // The process may have ended between saving the snapshot and compacting the log.
+    // Compact now: the last process may have ended between saving the snapshot and compacting.
     this.#dropLog();
   }
 
-  /** The tokens whose entries this node may still apply, or send to other nodes. */
+  /** The skip tokens whose entries are still in the log, so this node may apply or send them. */
   get pending(): readonly string[] {
     return this.#pending;
   }
 
-  /** Whether a snapshot may be taken at this entry. */
+  /**
+   * Whether a snapshot may be taken at this entry. From a pending skip on, the entry must be of the
+   * current leader's term.
+   */
   allows({ index, term }: Pick<SnapshotMeta, 'index' | 'term'>): boolean {
     if (!this.#isPastPending(index)) return true;
     return this.#raft.leader !== undefined && term === this.#raft.term;
@@ -89,7 +92,7 @@ export class SkipSnapshot {
     const saveAgainIn = (delayMs: number) => (): void => {
       this.#saveAt = this.#options.environment.now() + delayMs;
     };
-    // The saver logs why a snapshot failed.
+    // The error is not logged here, since `SnapshotSaver` logs why a snapshot failed.
     this.#hooks.saveNow().then(saveAgainIn(0), saveAgainIn(RETRY_MS));
   }
 

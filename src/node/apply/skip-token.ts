@@ -8,10 +8,10 @@ import type { Entry } from '../../raft/index.ts';
 
 export const SKIP_TOKEN: RegExp = /^[1-9]\d{0,15}-[0-9a-z]{1,32}-[0-9a-f]{8}$/;
 
-/** The part number of the entry's own command. */
+/** The part number by which a skip token names the entry's whole command. */
 export const WHOLE_COMMAND = 0;
 
-/** Returns the function that makes the tokens of an entry's parts. */
+/** Returns a function that computes the skip token for each part of this entry. */
 export function tokensOf(clusterId: string, entry: Entry): (part: number | string) => string {
   const { index, term, time, data } = entry;
   const ofData = crc32(data);

@@ -23,8 +23,8 @@ const STALL_MS = 1_000;
 const TRANSFER_AGAIN_MS = 5_000;
 
 /**
- * Stands in for spares whose offers may still arrive, so that the cluster does not move to a level
- * or machine version that they lack.
+ * A placeholder for spares that have not contacted this leader yet, so that the cluster does not
+ * move to a level or machine version that they lack.
  */
 const UNKNOWN_SPARE: Known = { id: 'a spare' as NodeId, identity: undefined, isSpare: true };
 
@@ -36,7 +36,10 @@ interface Leadership {
   transferFromMs: number;
   tickedAtMs: number;
   replicas: readonly Candidate[];
-  /** The replicas that the last plan waits for; undefined before the first plan. */
+  /**
+   * The replicas that should vote or hold the data by the last plan, but do not yet; undefined
+   * before the first plan.
+   */
   pending: readonly NodeId[] | undefined;
 }
 
@@ -86,7 +89,8 @@ export class Autopilot implements AutopilotCalls {
     if (leadership === undefined) return undefined;
     const lacks = this.#lacks(offer);
     const nowMs = this.#options.environment.now();
-    // A replica that cannot hold the data counts as leaving.
+    // A replica that lacks the cluster's level or a machine version cannot hold the data, so it
+    // counts as leaving.
     const isKnown = leadership.roster.add(lacks ? { ...offer, state: 'leaving' } : offer, nowMs);
     const { membership, membershipIndex, commitIndex } = this.#raft.status();
     const isRemoved =
@@ -170,7 +174,8 @@ export class Autopilot implements AutopilotCalls {
   }
 
   /**
-   * A leaving replica no longer handles effects, so it transfers leadership if another voter stays.
+   * Transfers leadership to a voter that stays, if this replica is leaving. A leaving replica no
+   * longer carries out the state machines' effects, which is the leader's task.
    */
   #transferIfLeaving(leadership: Leadership, nowMs: number): void {
     const voters = leadership.replicas.filter(({ role }) => role === 'voter');

@@ -2,7 +2,10 @@
 import type { ReplicaRole } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 
-/** An orchestrator stops the old replicas within this time after their successors became ready. */
+/**
+ * The assumed length of a deploy: an orchestrator stops the old replicas within this time after
+ * their successors became ready.
+ */
 const DEPLOY_MS = 60_000;
 /** During a deploy, this many new replicas must hold the data before any of them reports ready. */
 const NEW_COPIES = 2;
@@ -97,8 +100,8 @@ function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate
 }
 
 /**
- * Returns the new replicas of a deploy that may be under way: the two youngest, and those that were
- * not ready yet when these started. The deploy may stop all other replicas at once.
+ * Returns the new replicas of a deploy that may be in progress: the two youngest, and any replica
+ * that was not ready yet when those two started. The deploy may stop all other replicas at once.
  */
 function newestOf(replicas: readonly Candidate[]): Candidate[] {
   const recent = replicas
@@ -109,8 +112,8 @@ function newestOf(replicas: readonly Candidate[]): Candidate[] {
 }
 
 /**
- * Returns the next voters. They change once all `successors` have caught up, or when a leaving
- * voter cannot wait.
+ * Returns the next voters. They change once all `successors` (the planned voters) have caught up,
+ * or when a leaving voter cannot wait.
  */
 function nextVoters(
   replicas: readonly Candidate[],
@@ -124,7 +127,7 @@ function nextVoters(
     return isFilled || (role === 'voter' && !(isLate && state === 'up'));
   });
   if (next.length === successors.length || isLate) {
-    // Dead voters keep the seats that no successor fills, since they may return.
+    // Dead voters stay while there are too few successors to replace them, since they may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
       if (next.length < wantedVoters && hasMajority([...next, one], serves)) next.push(one);
     }

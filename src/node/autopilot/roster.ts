@@ -7,12 +7,18 @@ import type { Candidate } from './plan.ts';
 
 /** A spare or standby that has been silent for this long loses its role to other replicas. */
 const QUIET_MS = 3_000;
-/** A member is dead after this much silence. Disks are ephemeral, so waiting longer is riskier. */
+/**
+ * The silence after which a member counts as dead. It is short, because replicas have ephemeral
+ * disks, and each missing copy puts the data at risk.
+ */
 const DEAD_MS = 10_000;
 /** A replica that the leader could not reach, or whose store failed, gets no data for this long. */
 const EXCLUSION_MS = 30_000;
 const MAX_REPLICAS = 1_000;
-/** The uptime assumed for a member that sends no offers, such as one with fixed peers. */
+/**
+ * The uptime assumed for a member that does not report one, such as a node that was started with a
+ * fixed peer list.
+ */
 const OLDEST_MS = Number.MAX_SAFE_INTEGER;
 
 interface Received {
@@ -97,7 +103,8 @@ export class Roster {
     const offer = this.#offers.get(id)?.offer;
     const { state: offered = 'up', isFilled = true, hasStoreFailed = false } = offer ?? {};
     const isActive = isSelf || (progress?.recentlyActive === true && this.#isConnected(id));
-    // A member that cannot write responds to heartbeats, but acknowledges no entry.
+    // A member with a failed store counts as unresponsive: it responds to heartbeats, but
+    // acknowledges no entry.
     const responds = isActive && !hasStoreFailed;
     if (responds || !this.#respondedAt.has(id)) this.#respondedAt.set(id, nowMs);
     const silentMs = nowMs - this.#respondedAt.get(id)!;

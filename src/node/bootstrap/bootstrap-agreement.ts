@@ -28,7 +28,7 @@ export function agreementText({ round, storeIds, index }: BootstrapAgreement): s
   return `${MARK}${JSON.stringify([round, index, ...stores])}`;
 }
 
-/** Returns undefined if the text is not an agreement. */
+/** Parses the output of `agreementText`. Returns undefined for any other text. */
 export function parseAgreement(text: string): BootstrapAgreement | undefined {
   if (!text.startsWith(MARK)) return undefined;
   let parts: unknown;
@@ -91,8 +91,8 @@ export function offeredAgreement(initialMember: InitialMember): BootstrapAgreeme
 }
 
 /**
- * Returns the agreement that this node would propose. Undefined until all other initial members
- * have connected, and when they only need to accept this node's current agreement.
+ * Returns the agreement that this node would propose. Returns undefined until all other initial
+ * members have connected, and if this node's stored agreement is still valid and unopposed.
  */
 export function proposedAgreement(initialMember: InitialMember): BootstrapAgreement | undefined {
   const { peers, agreed, met, index } = initialMember;

@@ -46,7 +46,7 @@ export function bootstrapRecord(
 }
 
 export type BootstrapOutcome =
-  /** The node stores this record, then starts Raft. */
+  /** The node stores this bootstrap record (the cluster's first snapshot), then starts Raft. */
   | {
       readonly type: 'record';
       readonly record: SnapshotMeta;
@@ -55,7 +55,8 @@ export type BootstrapOutcome =
       readonly from?: PeerIdentity;
     }
   /**
-   * The cluster exists, and no longer has its bootstrap record: its leader will send a snapshot.
+   * The cluster exists, and no longer has its first snapshot (the bootstrap record): its leader
+   * will send a newer one.
    */
   | { readonly type: 'join'; readonly from: PeerIdentity; readonly how: string }
   | { readonly type: 'refused'; readonly error: HoldfastError };
@@ -118,7 +119,7 @@ export class Bootstrap {
     return [...peers.keys()].filter((peer) => peer !== id && !this.#met.has(peer));
   }
 
-  /** The agreement that this node sends to its peers: see `StartIdentity`. */
+  /** The stored bootstrap agreement as text, which this node sends to its peers; '' for none. */
   get agreement(): string {
     return this.#agreed === undefined ? '' : agreementText(this.#agreed);
   }
@@ -270,7 +271,8 @@ export class Bootstrap {
   #joinExisting(peer: PeerIdentity): void {
     const record = peer.founding;
     const { seed, storeId } = this.#self;
-    // A node without the seed cannot begin at the same state as the initial members.
+    // Adopt the peer's bootstrap record only if both begin from a seed (a restored initial state),
+    // or neither does. Otherwise this node joins, and gets the state from the leader.
     if (record === undefined || record.index > 0 !== (seed !== undefined)) {
       this.#end({ type: 'join', from: peer, how: `joining the cluster of ${peer.id}` });
       return;

@@ -9,14 +9,16 @@ import type { Seed } from './seed.ts';
 const TURN_MS = 5;
 
 /**
- * A seeded cluster's first term is its first index divided by this. That index grows with the date,
- * far faster than this many per election.
+ * The first term of a cluster that begins with a seed (an initial state) is its first log index
+ * divided by this. That index grows with the date, so first terms grow far faster than elections
+ * raise the term of an earlier cluster.
  */
 const INDEXES_PER_TERM = 1_000;
 
 /**
- * Terms also serve as fencing tokens. So a cluster that begins with a seed starts at a term
- * proportional to its first index, above the terms of earlier clusters.
+ * Stores the first term of a cluster that begins with a seed (an initial state). Terms also serve
+ * as fencing tokens, so it must be above the terms of earlier clusters: it is proportional to the
+ * first log index, which grows with the date.
  */
 export async function withFirstTerm(
   store: NodeOptions['store'],
@@ -56,7 +58,7 @@ export async function initializeCluster(
 }
 
 async function* noChunks(): AsyncGenerator<Uint8Array> {
-  // The bootstrap record has only metadata.
+  // Without a seed, the first snapshot has only metadata.
 }
 
 /** Yields to the event loop while the chunks are produced, and drops empty ones. */

@@ -40,7 +40,7 @@ export function checkConfiguration(
   return ids.flatMap((other) => {
     const listed = peers.get(other);
     const { address } = membership.members[other]!;
-    // A node does not dial itself.
+    // This node's own address may differ without a warning, since it does not dial itself.
     if (other === id || listed === undefined || listed === address) return [];
     const text = `the peer list has ${other} at ${listed}, the members know it at ${address}`;
     return [`${text}: this node looks for it at both`];

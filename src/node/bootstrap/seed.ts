@@ -10,7 +10,7 @@ import type { Environment } from '../runtime/contract.ts';
 import { initialMembership, bootstrapSnapshot, NO_TERM } from '../../raft/index.ts';
 import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
 
-/** These markers are stored as the cluster id. No real id looks like them. */
+/** The markers that a seed stores in place of a cluster id. No real id looks like them. */
 const SEED_MARK = 'seed of ';
 const UNFINISHED_MARK = 'unfinished seed';
 
@@ -20,7 +20,8 @@ const UNFINISHED_MARK = 'unfinished seed';
 const ORIGIN = /^([0-9a-f]{64}(?:\.[0-9a-f]+)*)(?:\+(\d+))?$/;
 
 /**
- * The index clock derives a log index from the time since this date: at most 14 digits until 2057.
+ * The epoch of `indexClock`, which derives a restored cluster's first log index from the date. That
+ * index has at most 14 digits until 2057.
  */
 const INDEX_EPOCH_MS = Date.UTC(2026, 0, 1);
 const INDEXES_PER_MS = 100;
@@ -42,7 +43,9 @@ export interface Seed {
   readonly index: LogIndex;
   /** The cluster time at which the new cluster starts, in ms. */
   readonly time: number;
-  /** How many indexes the new cluster begins ahead of the index clock; see `bootstrapIndex`. */
+  /**
+   * The offset added to the date-based first log index of the new cluster; see `bootstrapIndex`.
+   */
   readonly lead?: number | undefined;
 }
 
@@ -189,10 +192,10 @@ export function bootstrapIndex(seed: Seed | undefined, environment: Environment)
 }
 
 /**
- * Returns the `lead` for a backup that was saved at `savedAt`, and whose indexes and revisions
- * reach `highest`. The first index then grows from that date on, so two restores of a recent backup
- * begin at different indexes. Returns undefined if `highest` already has 15 digits or more: an
- * earlier restore may have begun at the microseconds since 1970.
+ * Returns a seed's `lead`: the offset that lifts the date-based first index to `highest`, the
+ * highest index or revision of a backup saved at `savedAt`. The first index grows from that date
+ * on, so two restores of a recent backup begin at different indexes. Returns undefined if `highest`
+ * already has 15 digits or more: an earlier restore may have begun at the microseconds since 1970.
  */
 export function leadOf(highest: number, savedAt: number): number | undefined {
   return highest < FIRST_LONG_NUMBER ? Math.max(0, highest - indexClock(savedAt)) : undefined;

@@ -11,7 +11,7 @@ const SHOWN_DIGEST_CHARS = 16;
 const SEEDED = ' seeded with ';
 
 const ABSENT = 'nothing';
-/** A peer may send any text, so a message shows at most this many differences. */
+/** The most differences that one message shows. It is bounded, since a peer may send any text. */
 const MAX_DIFFERENCES = 8;
 const MAX_SHOWN_CHARS = 200;
 
@@ -64,9 +64,10 @@ export function shownDigest(digest: string): string {
 }
 
 /**
- * Returns the id of a new cluster. Its parts are a hash of everything the cluster begins with, the
- * seed's digest and the lineage if it was restored, and a hash of the initial members' ids. All but
- * the first can be checked long after the bootstrap record is gone.
+ * Returns the id of a new cluster. It joins a hash of the cluster's name, stores and seed; for a
+ * restored cluster, the seed's digest and the clusters that it descends from; and a hash of the
+ * initial members' ids. The parts after the first can be checked even when the cluster's first
+ * snapshot is gone.
  */
 export function newClusterId(
   clusterName: string,

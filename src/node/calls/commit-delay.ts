@@ -11,7 +11,10 @@ import type { Runtime } from '../runtime/runtime.ts';
 const MAX_DELAY_MS = 2;
 /** With fewer concurrent callers than this, writes are not delayed: it would gain nothing. */
 const MIN_CALLERS = 4;
-/** The delay ends when this many commands are queued for each one that is still expected. */
+/**
+ * The delay ends when this many commands are queued for each caller that is still expected to send
+ * one.
+ */
 const QUEUED_PER_AWAITED = 20;
 const FIRST_SKIPPED = 8;
 const MAX_SKIPPED = 256;

@@ -37,7 +37,7 @@ export interface ForwardReceiverOptions {
 /** The accepted request ids of one incarnation of a sender. */
 interface TakenIds {
   readonly ids: Set<number>;
-  /** Ids up to this one count as accepted. */
+  /** The highest request id that was evicted from `ids`. All ids up to it count as accepted. */
   through: number;
   /**
    * The value of the counter `#heard` at this sender's last request. The lowest is evicted first.

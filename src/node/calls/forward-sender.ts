@@ -18,7 +18,7 @@ interface Outstanding {
   readonly kind: ForwardKind;
   readonly request: ForwardRequest;
   readonly term: Term;
-  /** The log entries of the request's commands can only come after this index. */
+  /** A log index taken when the request was sent. Its commands can only be appended after it. */
   readonly afterIndex: number;
   readonly waiters: (Waiter | undefined)[];
   remaining: number;
@@ -166,7 +166,10 @@ export class ForwardSender {
     this.#committedIn(last.term);
   }
 
-  /** Called when a snapshot replaces entries that this node has not seen. */
+  /**
+   * Called when a snapshot replaces entries that this node has not seen, and which may hold
+   * forwarded commands.
+   */
   skipped({ index, term }: SnapshotMeta): void {
     this.#committed.restartAfter(index);
     this.#committedIn(term);
@@ -194,7 +197,8 @@ export class ForwardSender {
         retried.push(waiter);
       });
       if (retried.length > 0) this.#options.retry(kind, retried);
-      // A leader that has transferred leadership still sends the results of the other calls.
+      // Keep waiting while the former leader is alive: after a leadership transfer it still sends
+      // the results of the calls that it appended.
       if (outstanding.remaining > 0 && !this.#options.isSilent(to)) continue;
       this.#remove(requestId, outstanding);
       const text = `the leader ${to} fell silent, and was replaced before its response came`;

@@ -15,7 +15,7 @@ export interface LeaderService {
   notBegun?(): CallResult;
   /** Settles all started calls with this result. */
   failAll?(result: CallResult): void;
-  /** Decides whether to wait for more calls first. */
+  /** Decides whether queued calls wait briefly for more calls, to form a larger batch. */
   readonly delay?: CommitDelay;
 }
 
@@ -27,7 +27,8 @@ export interface LeaderQueueOptions {
 }
 
 /**
- * Drained once per loop iteration: into the service if this node leads, otherwise to the leader.
+ * Queues calls that only a leader can serve. Once per loop iteration they go to the `LeaderService`
+ * if this node leads, and otherwise are forwarded to the leader.
  */
 export class LeaderQueue {
   readonly #runtime: Runtime;

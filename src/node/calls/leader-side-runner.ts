@@ -13,7 +13,10 @@ import type { Waiter } from '../runtime/waiter.ts';
 
 export interface LeaderSideRunnerOptions {
   readonly side: LeaderSide | undefined;
-  /** See `NodeOptions`. */
+  /**
+   * Called with the term when this node begins to lead, and with undefined when it stops: see
+   * `NodeOptions`.
+   */
   readonly onLeadership?: ((term: number | undefined) => void) | undefined;
   readonly stamp: () => number;
   readonly proposals: Proposals;
@@ -25,13 +28,13 @@ export interface LeaderSideRunnerOptions {
   readonly raiseLevel: () => void;
   /** Whether all connected nodes were started with the same configuration. */
   readonly isAgreed: () => boolean;
-  /** See `ClusterView`. */
+  /** Supplies the field of the same name in `ClusterView`. */
   readonly stateShare: () => number;
-  /** See `ClusterView`. */
+  /** Supplies the field of the same name in `ClusterView`. */
   readonly memoryLimit: () => ClusterView['memoryLimit'];
-  /** See `ClusterView`. */
+  /** Supplies the field of the same name in `ClusterView`. */
   readonly machines: () => ReadonlyMap<string, number>;
-  /** See `Applier`. */
+  /** Whether the state can be read: no restore is running, and no command is partly applied. */
   readonly isReadable: () => boolean;
 }
 
@@ -44,7 +47,7 @@ export class LeaderSideRunner implements LeaderService {
   readonly #cluster: ClusterView;
   /** The term in which the state machine and the program were notified that this node leads. */
   #term: Term | undefined;
-  /** The term for which `opening` was called. */
+  /** The term for which `LeaderSide.opening` was called. */
   #opened: Term | undefined;
   /** The number of commands that the leader side has proposed and that have no result yet. */
   #pending = 0;
@@ -152,7 +155,8 @@ export class LeaderSideRunner implements LeaderService {
       deadline: deadline(),
       arrivedAt: 0,
     };
-    // Raft did not accept the command (a transfer, or backpressure). `due` will return it again.
+    // Raft did not accept the command, because of a leadership transfer or backpressure.
+    // `LeaderSide.due` will return it again.
     if (proposals.lead([waiter]).length > 0) done();
   }
 

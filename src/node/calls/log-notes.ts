@@ -8,7 +8,8 @@ import type { LogNoteKeeper } from '../runtime/contract.ts';
 import { encodeNote, noteIn } from '../runtime/log-note.ts';
 
 /**
- * The first level whose log has notes: release 0.2 mistakes them for marks of state comparisons.
+ * The first cluster level at which leaders write notes into no-op entries. Release 0.2 would
+ * mistake a note for a request to compare states.
  */
 const NOTES_LEVEL = 3;
 /** The minimum time between two notes of one term. */
@@ -26,8 +27,8 @@ export class LogNotes {
   }
 
   /**
-   * Passes an applied entry's note to the keeper. Returns true for a note, and for the empty no-op
-   * entry that begins a term.
+   * Passes the note in an applied no-op entry to the `LogNoteKeeper`. Returns true if the entry has
+   * a note, or is the empty no-op that begins a term.
    */
   applied(entry: Entry): boolean {
     const { type, data, time, index } = entry;
@@ -48,7 +49,10 @@ export class LogNotes {
   }
 }
 
-/** Returns the data of an entry with a note; empty below `NOTES_LEVEL`. */
+/**
+ * Returns the data of a no-op entry with the note for this cluster time; empty while the cluster is
+ * below `NOTES_LEVEL`.
+ */
 export function noteAt(
   keeper: LogNoteKeeper,
   { membership }: Pick<Raft, 'membership'>,

@@ -64,9 +64,9 @@ export class Proposals {
   }
 
   /**
-   * Whether a caller may be waiting for this entry's result. A new leader has commands pending
-   * while it replays its log, and building unneeded results of large values made a restart a fifth
-   * longer.
+   * Whether a caller may be waiting for this entry's result. It compares indexes, because a new
+   * leader has commands pending while it replays its log. Building unneeded results of large values
+   * made a restart a fifth longer.
    */
   mayAwait(index: LogIndex): boolean {
     return this.#count > 0 && (!this.#inOrder || this.#runs[0]!.firstIndex <= index);
@@ -217,7 +217,7 @@ export class Proposals {
 
   #resolve(run: Run, term: Term, result: Uint8Array | HoldfastError): void {
     const slot = run.resolved;
-    // The loop in `applied` also visits runs whose last waiter is settled.
+    // All waiters of this run may be settled already: `applied` visits such runs too.
     if (slot >= run.waiters.length) return;
     run.resolved += 1;
     this.#clock.applied(run.takenAt, run.firstIndex + slot);

@@ -15,9 +15,9 @@ type ReadingCore = Pick<Raft, 'leader' | 'read' | 'leaseReadIndex'>;
  */
 const BUDGET_MS = 10;
 /**
- * Quick queries run first in an iteration, for this long. The rest share `BUDGET_MS` with the slow
- * ones, or wait for the next iteration. A quick query takes about 1 us, but 1 ms for the largest
- * value, so the clock is read after every few of them.
+ * The time budget per loop iteration for quick queries, which run first. Quick queries beyond it
+ * share `BUDGET_MS` with the slow ones, or wait for the next iteration. A quick query takes about 1
+ * us, but 1 ms for the largest value, so the clock is read after every `QUICK_AT_ONCE` of them.
  */
 const QUICK_BUDGET_MS = 5;
 const QUICK_AT_ONCE = 4;
@@ -25,9 +25,9 @@ const QUICK_AT_ONCE = 4;
 export type ReadDone = (error: HoldfastError | undefined) => void;
 
 /**
- * `leadership` is for queries to the leader side, which only need leadership confirmed. Unlike
- * other reads, they are served while a command is partly applied, since sessions must be renewed
- * meanwhile.
+ * A read's consistency, or `leadership` for a query to the `LeaderSide`, which only needs
+ * leadership confirmed. Unlike other reads, such queries are served while a command is partly
+ * applied, since sessions must be renewed meanwhile.
  */
 type ReadKind = Consistency | 'leadership';
 
@@ -35,9 +35,9 @@ interface Reader {
   readonly kind: ReadKind;
   readonly done: ReadDone;
   readonly deadline: number;
-  /** In ticks of `CallTiming`; 0 for a read that is not measured. */
+  /** When the read arrived, in ticks of `CallTiming`; 0 if its latency is not measured. */
   readonly arrivedAt: number;
-  /** See `ReadOptions`. */
+  /** Whether the query usually takes only microseconds, and so runs before slower ones. */
   readonly isQuick: boolean;
 }
 
@@ -47,7 +47,7 @@ interface Barrier {
   /** When the read index was requested and confirmed, in ticks of `CallTiming`. */
   readonly takenAt: number;
   decidedAt: number;
-  /** Undefined until the read index is confirmed. */
+  /** The read index; undefined until it is confirmed. */
   index: LogIndex | undefined;
   readers: Reader[];
 }
@@ -161,7 +161,7 @@ export class Reads {
     this.#queue = rest;
     this.#confirm(applied, local);
     this.#confirm(leased, leasing);
-    // Serve now, because applying may be deferred or take long.
+    // Serve these reads now: the next batch of entries may be applied much later, or take long.
     if (applied !== undefined) this.applied(applied);
   }
 

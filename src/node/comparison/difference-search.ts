@@ -10,7 +10,7 @@ import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
 import type { EntryQuery, EntryQueries } from './entry-queries.ts';
 
-/** The first level whose releases respond to an `EntryQuery`. */
+/** The first cluster level at which all members can respond to an `EntryQuery`. */
 const RESPONDS_FROM_LEVEL = 3;
 
 export type Differences = Pick<StateVerification, 'differences' | 'hasMore' | 'note'>;

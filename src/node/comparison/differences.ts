@@ -46,8 +46,8 @@ export function differencesIn(lists: Responses<readonly ListedEntry[]>): {
   const members = [...lists.keys()].toSorted();
   const found: StateDifference[] = [];
   /**
-   * Properties in which some member lacks an entry. Their order is not compared, since the gap
-   * alone changes the next entry's predecessor.
+   * The properties of the state in which some member lacks an entry. The order of their entries is
+   * not compared, since the gap alone changes the next entry's predecessor.
    */
   const isIncomplete = new Set<string>();
   /** By property, the first entry whose predecessor differs between members. */

@@ -7,12 +7,14 @@
  */
 import { ByteReader, ByteWriter, type EntryKey, type StateEntry } from '../../base/index.ts';
 
-/** Enough buckets to separate a hundred differences among a few million entries. */
+/**
+ * The number of hash buckets: enough to separate a hundred differences among a few million entries.
+ */
 const BUCKETS = 16_384;
-/** Hashes have 48 bits, so that sums of two are exact. */
+/** The number of hash values. With 48 bits, the sum of two hashes is exact in a double. */
 const HASHES = 2 ** 48;
 const WORDS = 2 ** 32;
-/** Odd numbers with evenly spread bits: multiplying by them is reversible. */
+/** The hash's multipliers: odd, so that multiplying is reversible, and with evenly spread bits. */
 const LOW_FACTOR = 0x9e3779b1;
 const HIGH_FACTOR = 0x85ebca77;
 /** Values in an `EntryList` are truncated to this length. */
@@ -107,7 +109,10 @@ export class BucketSums {
 /** An entry's overhead in a list, beyond its key and value. */
 const LISTED_CHARS = 100;
 
-/** @throws MalformedBytesError */
+/**
+ * Decodes a member's bucket sums.
+ * @throws MalformedBytesError
+ */
 export function decodeSums(bytes: Uint8Array): ReadonlyMap<number, BucketSum> {
   const reader = new ByteReader(bytes);
   const sums = new Map<number, BucketSum>();

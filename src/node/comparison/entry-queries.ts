@@ -26,7 +26,7 @@ type Asked = EntryQuery & { readonly id: string; readonly from: NodeId };
 interface Asking {
   readonly members: readonly NodeId[];
   readonly timeoutMs: number;
-  /** Appends a mark to the log. */
+  /** Appends a no-op entry with this text to the log. */
   readonly mark: (text: string) => Promise<void>;
 }
 
@@ -38,10 +38,10 @@ interface Open {
 
 /**
  * The most queries that run at a time, since each keeps a copy of the state. A node that was down
- * may find many in its log.
+ * may find many queries in its log.
  */
 const MAX_CONCURRENT = 4;
-/** Yield to other work after about this much text: one or two milliseconds. */
+/** The characters of state entries to read before yielding: one or two milliseconds of work. */
 const PIECE_CHARS = 64 * 1024;
 
 export class EntryQueries {
@@ -58,7 +58,10 @@ export class EntryQueries {
     this.#send = send;
   }
 
-  /** Resolves to the responses that arrived in time. Rejects if the mark could not be appended. */
+  /**
+   * Sends a query through the log, and resolves to the members' responses that arrived in time.
+   * Rejects if the query's entry could not be appended.
+   */
   ask(
     question: EntryQuery,
     { members, timeoutMs, mark }: Asking,
@@ -91,8 +94,8 @@ export class EntryQueries {
   }
 
   /**
-   * Call with each mark right after it was applied. Returns whether the mark is a query, and if so
-   * responds to it.
+   * Call right after a no-op entry with the text `mark` was applied. Returns whether that text is a
+   * query, and if so responds to it.
    */
   applied({ index }: Entry, mark: string): boolean {
     const asked = parseQuery(mark);
@@ -158,7 +161,10 @@ export class EntryQueries {
   }
 }
 
-/** Parses the query in a mark. Other marks are random ids. */
+/**
+ * Parses the query in a no-op entry's text. Returns undefined for other texts, such as the random
+ * id that starts a comparison of hashes.
+ */
 function parseQuery(mark: string): Asked | undefined {
   if (!mark.startsWith('{')) return undefined;
   try {

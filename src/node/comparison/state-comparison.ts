@@ -21,8 +21,8 @@ import { DifferenceSearch, type Differences, type Search } from './difference-se
 import { EntryQueries } from './entry-queries.ts';
 
 /**
- * The most states that are hashed at a time, since each keeps a copy of the state. A node that was
- * down may find many marks in its log.
+ * The most states that are hashed at a time, since each hash keeps a copy of the state. A node that
+ * was down may find many comparison requests in its log.
  */
 const MAX_HASHING = 4;
 
@@ -30,9 +30,9 @@ export interface CompareRequest {
   readonly timeoutMs: number;
   /** Whether to show the values of entries that differ. */
   readonly values: boolean;
-  /** See `CompareOptions`. */
+  /** Whether to compare only the state's entries, and not its snapshot: see `CompareOptions`. */
   readonly onlyEntries: boolean;
-  /** Appends a mark to the log. */
+  /** Appends a no-op entry with this text to the log. */
   readonly mark: (text: string) => Promise<void>;
 }
 
@@ -154,12 +154,12 @@ export class StateComparisons {
   }
 
   /**
-   * Hashes the state or runs a query if the entry is a mark. Call right after each entry is
-   * applied.
+   * Hashes the state or runs a query if the entry is a comparison's mark (a no-op with text). Call
+   * right after each entry is applied.
    */
   applied(entry: Entry): void {
     if (entry.type !== 'noop' || entry.data.length === 0) return;
-    // Skip marks from before this start: a restarted node may replay hundreds within a moment.
+    // Skip comparisons from before this start: a restarted node may replay hundreds at once.
     if (entry.index <= this.#raft.inheritedIndex) return;
     const mark = new TextDecoder().decode(entry.data);
     if (!this.#queries.applied(entry, mark)) void this.#hash(entry.index, mark);

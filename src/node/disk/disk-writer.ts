@@ -22,7 +22,7 @@ const RETRY_BACKOFF: Backoff = { firstMs: 100, maxMs: 5_000 };
  * count.
  */
 const MAX_REOPEN_FAILURES = 5;
-/** Writes are merged up to this many bytes of entries beyond the first write. */
+/** The most bytes of entries that group commit adds to the first write of a batch. */
 const MAX_GROUP_BYTES = 16 * 1024 * 1024;
 
 export interface DiskWriterHandlers {
@@ -224,7 +224,7 @@ export class DiskWriter {
     const last = Math.max(
       durable.lastIndex,
       failed.entries?.at(-1)?.index ?? 0,
-      // A snapshot from the leader may just have been saved, which moves the last index too.
+      // The log may also end at a snapshot that the leader has just sent.
       snapshot?.index ?? 0,
     );
     return (

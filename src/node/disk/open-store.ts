@@ -3,7 +3,7 @@ import type { NodeOptions } from '../runtime/contract.ts';
 
 export const OPENS_STORE = 'opens its store, and reads the log in it';
 
-/** An opening that takes longer than this is logged, and the node starts listening early. */
+/** If opening the store takes longer than this, the node logs that and starts listening early. */
 const LONG_OPENING_MS = 300;
 
 /**

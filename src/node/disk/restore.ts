@@ -88,7 +88,7 @@ async function* chunksOf(
     offset += chunk.length;
     yield plainBytes(chunk);
     hooks.read(offset);
-    // Lets a follower respond to its leader during a restore.
+    // Yield to the event loop, so that a follower can respond to its leader during a restore.
     await nextTurn(environment);
   }
 }

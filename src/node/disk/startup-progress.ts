@@ -10,7 +10,9 @@ export interface StartupProgress {
 /** The remaining time is estimated only after this much time, and this fraction of the work. */
 const ESTIMATED_AFTER_MS = 500;
 const ESTIMATED_FROM = 0.05;
-/** Fewer log entries than this are applied too quickly to mention. */
+/**
+ * The fewest log entries that a progress message mentions. Fewer are applied too quickly to matter.
+ */
 const MANY_ENTRIES = 20_000;
 
 export function progressText(work: string, { done, all, tookMs }: StartupProgress): string {

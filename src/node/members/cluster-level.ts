@@ -25,7 +25,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 export interface Known {
   readonly id: NodeId;
   readonly identity: ReleaseIdentity | undefined;
-  /** A spare is not a member, but may become one at any time. */
+  /** Whether this is a spare: a replica that is not a member, but may become one at any time. */
   readonly isSpare?: boolean;
 }
 
@@ -127,7 +127,7 @@ export class ClusterLevel {
   target(): MembershipTarget {
     const members = this.members();
     const { newestLevel } = newestOf(members, this.#peers.release);
-    // A cluster that is already at the highest level needs no check.
+    // Check for members that block a higher level, unless the cluster is already at the highest.
     if (levelOf(this.#raft.membership) < newestLevel) throwIfBlocked(this.#blocker(members));
     return this.#upgradeTarget(members);
   }

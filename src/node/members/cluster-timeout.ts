@@ -41,7 +41,8 @@ export class ClusterTimeout {
     const { electionTimeoutMs } = this.#raft.membership;
     if (electionTimeoutMs === undefined) return;
     if (electionTimeoutMs !== this.#loggedMs) this.#log(electionTimeoutMs);
-    // If all nodes agree on a new timeout, it is this leader's own setting too.
+    // A new timeout needs the agreement of all connected nodes, this leader included. So there is
+    // nothing to change if the leader's own setting is the active one.
     if (electionTimeoutMs === this.#ownMs || this.#raft.role !== 'leader') return;
     if (!this.#isAgreed()) return;
     const { voters, learners, promotable, members } = this.#raft.membership;

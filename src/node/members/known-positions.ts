@@ -66,7 +66,8 @@ export class KnownPositions {
       case 'snapshotChunkRequest':
       case 'timeoutNowRequest':
         break;
-      // These may be sent before their sender's term is durable, or have no term.
+      // These messages prove nothing about the sender's disk: they may be sent before its term is
+      // durable, or have no term.
       case 'heartbeatResponse':
       case 'preVoteRequest':
       case 'preVoteResponse':

@@ -8,7 +8,7 @@ type Versions = ReadonlyMap<string, number>;
 
 const NONE: Versions = new Map();
 const NO_NAMES: ReadonlySet<string> = new Set();
-/** How often a leader looks for members that lack a machine. */
+/** How often a leader checks for members that lack a hosted state machine. */
 const CHECK_INTERVAL_MS = 1_000;
 
 /**
@@ -108,7 +108,10 @@ export class MachineVersions {
     this.#loggedDropped = dropped;
   }
 
-  /** Lets the versions that all members have now become active without further delay. */
+  /**
+   * Approves the versions that all members have now, so that they may become active without
+   * `levelDelayMs`.
+   */
   approve(): void {
     this.#approved = textOf(this.#allHave());
   }

@@ -5,9 +5,12 @@ import type { NodeId, Raft } from '../../raft/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { Peers } from './peers.ts';
 
-/** A grace period, since a new leader has not heard from every member yet. */
+/**
+ * How long a member must be silent before it is reported as missing, since a new leader has not
+ * heard from every member yet.
+ */
 const NEW_LEADER_MS = 2_000;
-/** The first warning waits this long: a graceful restart takes less. */
+/** How long a member is missing before the first warning. A graceful restart takes less. */
 const FIRST_WARNING_MS = 10_000;
 const NEXT_WARNING_MS = 600_000;
 /** After this many election timeouts without a message, this node counts as unreachable. */
@@ -80,8 +83,8 @@ export class MissingMembers {
   }
 
   /**
-   * Warns if this node's graceful stop breaks the quorum. The embedding program may mistake the
-   * node for a mere client.
+   * Warns if this node's graceful stop breaks the quorum. The author of the embedding program may
+   * not realize that the node is a voter, and not a mere client.
    */
   leaves(): void {
     const { id, environment } = this.#runtime;

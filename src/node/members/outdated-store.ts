@@ -13,7 +13,10 @@ import type { Metadata, NodeId } from '../../raft/index.ts';
  */
 export type OutdatedBy = 'data-in-use' | 'corrupt-data';
 
-/** The marks are stored in `votedFor`, which every store persists. No node has such an id. */
+/**
+ * The texts that mark a store as out of date. They are written to `votedFor`, which every store
+ * persists. No node has such an id.
+ */
 const MARKS: Readonly<Record<OutdatedBy, string>> = {
   'data-in-use': 'superseded by another process on a copy of this store',
   'corrupt-data': 'older than what this store had acknowledged',
@@ -33,7 +36,10 @@ export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<voi
   await store.storeMetadata({ term, votedFor: MARKS[by] as NodeId });
 }
 
-/** @throws HoldfastError `corrupt-data` */
+/**
+ * Checks that the store was not marked as out of date.
+ * @throws HoldfastError `corrupt-data`
+ */
 export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of ['data-in-use', 'corrupt-data'] as const) {
     if (votedFor !== MARKS[by]) continue;

@@ -17,25 +17,28 @@ import { wholeTimeout } from '../runtime/effective-settings.ts';
 import { bootstrapIndex, type Seed } from '../bootstrap/seed.ts';
 
 export interface IdentityHooks {
-  /** Undefined before this node knows its cluster. */
+  /** Returns the current membership; undefined before this node knows its cluster. */
   readonly membership: () => Membership | undefined;
-  /** The bootstrap record, while the store holds it. */
+  /** Returns the cluster's first snapshot (the bootstrap record), while the store holds it. */
   readonly bootstrap: () => SnapshotMeta | undefined;
   /**
    * The id of the cluster that this node is joining; '' when it joins none, or has not chosen yet.
    */
   readonly joined: () => string;
-  /** See `StartIdentity`. */
+  /** Returns the bootstrap agreement that this node has stored, as text; '' for none. */
   readonly agreement: () => string;
   readonly position: () => StorePosition;
-  /** See `SkipIdentity`; undefined before this node takes part in a cluster. */
+  /**
+   * Returns the tokens of `skipEntries` whose entries no snapshot covers yet; undefined before this
+   * node takes part in a cluster.
+   */
   readonly pendingSkips: () => readonly string[] | undefined;
 }
 
-/** The size limit of the configuration in a hello, which also has other fields. */
+/** The size limit of the configuration in the handshake message, which also has other fields. */
 const MAX_CONFIGURATION_CHARS = 8 * 1024;
 
-/** Assumed for a peer that announces no release, as 0.1.0 does. */
+/** The release assumed for a peer that announces none: only 0.1.0 does not announce its release. */
 export const FIRST_RELEASE: ReleaseIdentity = {
   release: '0.1.0',
   newestLevel: FIRST_LEVEL,

@@ -17,7 +17,7 @@ import { FIRST_RELEASE, type OwnIdentity } from './own-identity.ts';
 const SAME_START_MS = 250;
 
 export interface AdmissionHooks {
-  /** Undefined before this node knows its cluster. */
+  /** Returns the current membership; undefined before this node knows its cluster. */
   readonly membership: () => Membership | undefined;
   /**
    * Called when this node has no data yet, and a peer was started with another peer list or
@@ -26,7 +26,7 @@ export interface AdmissionHooks {
   readonly disagreement: (text: string) => void;
   readonly isLeader: () => boolean;
   readonly connected: (id: NodeId) => PeerIdentity | undefined;
-  /** See `Peers`. */
+  /** Whether a member has not responded to this leader for so long that it must be gone. */
   readonly isSilent: (id: NodeId) => boolean;
 }
 
@@ -139,7 +139,8 @@ export class PeerAdmission {
     const text =
       `${this.#options.id} is to found a cluster from the restored backup ` +
       `${shownDigest(seed.digest)}, but ${peer.id} belongs to another, ${peer.clusterId}`;
-    // Fail the start only if that peer runs at a listed address. Otherwise the bootstrap can go on.
+    // Fail the start only if the peer runs at its address in the peer list. Otherwise the bootstrap
+    // can continue.
     if (this.#options.peers.get(peer.id) === peer.address) {
       this.#hooks.disagreement(`${text}: stop it, or restore on ${peer.id} too`);
     }
@@ -193,8 +194,9 @@ export class PeerAdmission {
   }
 
   /**
-   * Rejects a peer unless each side has the other's pending skip tokens. A node learns from a
-   * leader what is committed, so it skips nothing unless a majority has the token.
+   * Rejects a peer unless each side has the other's pending tokens of `skipEntries`. So a node
+   * skips nothing unless a majority has the token: it applies entries only once a leader that it is
+   * connected to has reported them as committed.
    */
   #skips(peer: PeerIdentity): string | undefined {
     const own = { id: this.#options.id, skips: this.#self.skips };
@@ -215,7 +217,8 @@ export class PeerAdmission {
     if (present === undefined || present.storeId === peer.storeId) return undefined;
     const recorded = membership && memberOf(membership, peer.id)?.storeId;
     if (recorded !== undefined && recorded === peer.storeId) return undefined;
-    // The connected process still uses the store that was given up, so the new one replaces it.
+    // The connected process still uses a store that the cluster has abandoned, so the new process
+    // replaces it.
     if (recorded === givenUp(present.storeId)) return undefined;
     if (this.#hooks.isLeader() && this.#hooks.isSilent(peer.id)) return undefined;
     return `duplicate node id: another node called ${peer.id} is connected`;

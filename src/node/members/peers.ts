@@ -33,11 +33,11 @@ const SILENT_TIMEOUTS = 5;
 export class Peers {
   readonly #options: NodeOptions;
   readonly #self: OwnIdentity;
-  /** Undefined before this node knows its cluster. */
+  /** Returns the current membership; undefined before this node knows its cluster. */
   readonly #membership: () => Membership | undefined;
   /** Peers whose handshake was completed and whose connection is open. */
   readonly #connected = new Map<NodeId, PeerIdentity>();
-  /** When each connected peer was last heard from, with its current store. */
+  /** When each connected peer was last heard from. Messages from an earlier store do not count. */
   readonly #aliveAt = new Map<NodeId, number>();
   /** The time of the last message from any peer, or when the first of them connected. */
   #heardAt: number | undefined = undefined;
@@ -71,8 +71,9 @@ export class Peers {
   }
 
   /**
-   * Whether a node belongs to this node's cluster, so that its messages are accepted. Release 0.1.0
-   * does not notify connected peers when it finds its cluster.
+   * Whether a node belongs to this node's cluster, so that its messages are accepted. A peer of
+   * release 0.1.0 without a cluster id counts too: it does not notify connected peers when it finds
+   * its cluster.
    */
   isOfThisCluster({ clusterId, start }: PeerIdentity): boolean {
     const own = this.#self.clusterId;
@@ -104,7 +105,8 @@ export class Peers {
       if (ids.length > 0 && ids.filter(present).length < majority(ids.length)) return false;
     }
     return [...this.#connected.values()].every(({ release }) => {
-      // Peers that announce no proposed configuration were compared when they connected.
+      // A peer without `proposedConfiguration` agrees: its configuration was compared when it
+      // connected.
       const theirs = release?.proposedConfiguration;
       return theirs === undefined || theirs === proposedConfiguration;
     });
@@ -261,7 +263,8 @@ export class Peers {
     const membership = this.#membership();
     const recorded = membership && memberOf(membership, id)?.storeId;
     if (recorded === undefined || recorded === '' || recorded === storeId) return true;
-    // A store that was given up still counts: its node may not know that yet, and has no vote.
+    // Replies from a store that the cluster has abandoned still count. Its node may not know that
+    // yet, and has no vote.
     return recorded === givenUp(storeId);
   }
 }

@@ -5,7 +5,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 interface Probe {
   readonly term: number;
   readonly round: number;
-  /** Undefined once a response has arrived. */
+  /** When the measured heartbeat was sent; undefined once a response has arrived. */
   sentAtMs: number | undefined;
 }
 

@@ -13,7 +13,7 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import { settleWaiter } from '../runtime/waiter.ts';
 import type { Waiter } from '../runtime/waiter.ts';
 
-/** The node warns from this fraction of the limit on. */
+/** The fraction of the state's memory limit at which the node starts to warn. */
 const WARN_SHARE = 0.8;
 /** Below this fraction of the limit, the node logs that memory has recovered. */
 const RECOVERED_SHARE = 0.75;
@@ -59,14 +59,14 @@ export class StateCapacity {
   }
 
   /**
-   * Usage and limit of the budget, heap or total, that is closer to full; undefined without a
-   * limit.
+   * Returns usage and limit of the heap or of the total memory, whichever is closer to full;
+   * undefined without a limit.
    */
   status(): StateCapacityStatus | undefined {
     const { memory } = this.#machine;
     const limit = this.#limit;
     if (memory === undefined || limit === undefined) return undefined;
-    // Some estimates count fractions of a byte.
+    // Round up, since a state machine's estimate may have fractions of a byte.
     const heapBytes = Math.ceil(memory.heapBytes);
     const totalBytes = heapBytes + memory.valueBytes;
     return heapBytes / limit.heapBytes >= totalBytes / limit.totalBytes

@@ -7,7 +7,8 @@ import type { ReliefMessage } from '../../transport/index.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 
 /**
- * A failed transfer delays commands for one election timeout, so a retry waits this many timeouts.
+ * The election timeouts to wait before retrying a failed leadership transfer, since each failure
+ * delays commands for one election timeout.
  */
 const RETRY_TIMEOUTS = 30;
 
@@ -20,9 +21,10 @@ export interface HandoverHooks {
 }
 
 /**
- * The leader asks all voters once per election timeout, and keeps leading until one offers to take
- * over. A suspect node never offers, so leadership does not return to it this way, and does not
- * move if all voters are suspect.
+ * Moves leadership away from a leader whose state may be wrong (is suspect). The leader asks all
+ * voters once per election timeout, and keeps leading until one offers to take over. A suspect node
+ * never offers, so leadership does not return to it this way, and does not move if all voters are
+ * suspect.
  */
 export class SuspectHandover {
   readonly #runtime: Runtime;

@@ -1,7 +1,7 @@
 import type { Histogram } from '../../metrics/index.ts';
 
 const TICKS_PER_MS = 100;
-/** How many of the latest commits are remembered. */
+/** For how many of the latest commits the time is remembered. */
 const MARKS = 1024;
 
 /**
@@ -13,9 +13,15 @@ const MARKS = 1024;
  * the leader is asked for its index, and decided when a majority has confirmed that leader.
  */
 export interface CallStages {
-  /** Undefined while the call waits in the queue of this node. */
+  /**
+   * When the call entered the log, or its read index was requested. Undefined while the call waits
+   * in the queue of this node.
+   */
   readonly takenAt: number | undefined;
-  /** Undefined while the call is not decided, and for a forwarded call. */
+  /**
+   * When the command was committed, or the read confirmed. Undefined before that, and for a
+   * forwarded call.
+   */
   readonly decidedAt: number | undefined;
   readonly doneAt: number;
 }
@@ -104,7 +110,10 @@ export class CallTiming {
     if (begunAt !== 0) histogram.observe(this.msBetween(begunAt, this.ticks) / 1000, calls);
   }
 
-  /** The time of the oldest remembered commit that includes the index. */
+  /**
+   * Returns when this index was committed: the time of the oldest remembered commit that includes
+   * it.
+   */
   #commitOf(index: number): number {
     for (let mark = Math.max(0, this.#marks - MARKS); mark < this.#marks; mark++) {
       if (this.#committed[mark % MARKS]! >= index) return this.#committedAt[mark % MARKS]!;

@@ -53,7 +53,10 @@ export class ClusterClock {
     this.#lastTerm = lastTerm;
   }
 
-  /** Sets cluster time to `from`, or without it adds the time since the last call. */
+  /**
+   * Sets cluster time to `from`. If `from` is undefined, advances it by the time since the last
+   * call.
+   */
   #count(from: number | undefined): void {
     const now = this.#now();
     this.#time = from ?? this.#time + Math.min(now - this.#countedAt, this.#longestMs());

@@ -57,16 +57,18 @@ export interface Environment {
    */
   readonly logsDebug?: boolean;
   /**
-   * `isRoutine` marks a warning that also occurs in a healthy cluster, as when its nodes start and
-   * stop. A program without the option `log` does not print these: another warning follows if the
-   * problem lasts.
+   * Logs a line. `isRoutine` marks a warning that also occurs in a healthy cluster, as when its
+   * nodes start and stop. A program without the option `log` does not print such warnings: another
+   * warning follows if the problem lasts.
    */
   log(level: LogLevel, line: string, isRoutine?: boolean): void;
 }
 
 export interface JoinedCluster {
   readonly clusterId: string;
-  /** Its members and their addresses, as this node knew them before its store was emptied. */
+  /**
+   * The cluster's members and their addresses, as this node knew them before its store was emptied.
+   */
   readonly members: ReadonlyMap<NodeId, string>;
 }
 
@@ -221,14 +223,17 @@ export interface MachineVersionStatus {
 /** One of the machines that the state machine hosts: see `StateMachine.machines`. */
 export interface NamedMachineStatus extends MachineVersionStatus {
   readonly name: string;
-  /** 0 while the machine is not active. */
+  /** The active version; 0 while the machine is not active. */
   readonly version: number;
 }
 
 /** A machine that was active once, and can never be activated again. */
 export interface DroppedMachine {
   readonly name: string;
-  /** The node still needs the machine's code for its next start, until its state is saved. */
+  /**
+   * Whether the node's next start still needs the machine's code: true until a snapshot is saved
+   * after the drop.
+   */
   readonly isNeeded: boolean;
 }
 
@@ -236,8 +241,9 @@ export interface CompareOptions extends CallOptions {
   /** Show the values of entries that differ. Absent: false. */
   readonly values?: boolean;
   /**
-   * Compare only what `entriesToCompare` of the state machine returns, for one whose other state is
-   * compared in another way. If it returns nothing, the result has no members. Absent: false.
+   * Compare only what the state machine's `entriesToCompare` returns, for a machine whose remaining
+   * state is compared in another way. If that returns nothing, the result has no members. Absent:
+   * false.
    */
   readonly onlyEntries?: boolean;
 }
@@ -265,7 +271,7 @@ export interface NodeStatus {
   /** This node was removed from the cluster, and knows it. */
   readonly removed?: true;
   readonly address: string;
-  /** `spare`: a replica that holds no data. */
+  /** The node's role. A `spare` is a replica that holds no data. */
   readonly role: Role | 'joining' | 'stopped' | 'spare';
   /** The state of discovery. Present only for a replica that was started with `discover`. */
   readonly replica?: ReplicaStatus;
@@ -406,7 +412,7 @@ export interface RaftNode {
   readonly level?: number | undefined;
   /**
    * The highest index that this node may have applied before its restart. `Infinity` while the node
-   * starts, and on an empty store until the cluster has filled it. Absent: 0.
+   * starts, and on an empty store until the leader has replicated the data to it. Absent: 0.
    */
   readonly replayTarget?: number;
   /**

@@ -2,7 +2,8 @@
 import type { Entry } from '../../raft/index.ts';
 
 /**
- * The first byte, which distinguishes a note from the mark of a state comparison, which is text.
+ * The first byte of a note. It distinguishes a note from the text that a state comparison puts into
+ * a no-op entry.
  */
 const NOTE = 0;
 

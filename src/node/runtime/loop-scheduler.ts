@@ -108,7 +108,8 @@ export class LoopScheduler {
       this.#timerDueAt = Infinity;
       if (this.#stopped) return;
       this.#delays.observe(Math.max(0, this.#environment.now() - dueAt) / 1000);
-      // Deferred, so that messages that arrived during a stall are part of the same iteration.
+      // Schedule the iteration instead of running it now, so that it also handles the messages that
+      // arrived during a stall.
       this.schedule();
     });
   }

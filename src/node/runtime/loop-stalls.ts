@@ -1,7 +1,7 @@
 /** Counts and reports the time in which other code of the process kept the node from running. */
 import type { Environment } from './contract.ts';
 
-/** An iteration that is late by less than this was only delayed by ordinary load. */
+/** The lateness from which a loop iteration counts as a stall. Ordinary load causes less. */
 const STALL_MS = 50;
 /** The log and the status report a stall from this length on. */
 const LONG_MS = 500;

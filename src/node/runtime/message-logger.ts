@@ -6,7 +6,7 @@ import type { Message } from '../../raft/index.ts';
 import type { PeerMessage } from '../../transport/index.ts';
 import type { Environment } from './contract.ts';
 
-/** At most one line per reason in this interval. */
+/** The minimum interval between two log lines about messages ignored for the same reason. */
 const REPEAT_MS = 1_000;
 
 export class MessageLogger {

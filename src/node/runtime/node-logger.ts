@@ -48,7 +48,10 @@ export class NodeLogger {
     return this.#level;
   }
 
-  /** @throws HoldfastError `invalid-argument` */
+  /**
+   * Sets the lowest level that is logged.
+   * @throws HoldfastError `invalid-argument`
+   */
   set level(level: LogLevel) {
     if (!LOG_LEVELS.includes(level)) {
       throw new HoldfastError('invalid-argument', 'logLevel is debug, info, warn or error');
@@ -60,7 +63,7 @@ export class NodeLogger {
     this.#level = level;
   }
 
-  /** See `Environment.log`. */
+  /** Logs a line: see `Environment.log`. */
   readonly write = (level: LogLevel, line: string, isRoutine = false): void => {
     if (LOG_LEVELS.indexOf(level) < LOG_LEVELS.indexOf(this.#level)) return;
     // Node names and reasons come from outside, and must not inject line breaks.

@@ -12,7 +12,7 @@ const LEASE_MARGIN = 0.2;
 /** The minimum fraction of the election timeout for which a node withholds its vote. */
 const MIN_PROMISE = 0.9;
 
-/** See `StartIdentity.promisedMs`. */
+/** How long peers withhold their votes after hearing a leader: see `StartIdentity.promisedMs`. */
 interface Promises {
   promisedMs(id: NodeId): number | undefined;
   readonly longestPromiseMs: number;

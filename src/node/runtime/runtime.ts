@@ -14,11 +14,11 @@ export interface Runtime {
   readonly settings: NodeSettings;
   readonly environment: Environment;
   readonly instruments: Instruments;
-  /** Records the stages of calls. */
+  /** Records when calls are queued, appended, committed and applied. */
   readonly clock: CallTiming;
   /** Tracks stalls of the event loop. Absent if there is no main loop. */
   readonly stalls?: LoopStalls;
-  /** See `StateMachine`. */
+  /** Returns the commands inside a client's batch: see `StateMachine.joinedIn`. */
   readonly joinedIn?: StateMachine['joinedIn'];
   readonly sentAs?: StateMachine['sentAs'];
   /**

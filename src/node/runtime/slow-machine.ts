@@ -3,7 +3,7 @@ import type { Runtime } from './runtime.ts';
 
 /** Work that takes longer than this fraction of the election timeout risks an election. */
 const SHARE = 1 / 4;
-/** The warning comes at most this often. */
+/** The minimum interval between two warnings about a slow state machine. */
 const REPEAT_MS = 10_000;
 
 /**

@@ -212,7 +212,10 @@ export interface ApplyContext {
   readonly time: number;
   /** The active version of the state machine: see `StateMachine.version`. */
   readonly version?: number;
-  /** Present only for machines that have `StateMachine.skippedEntries`. */
+  /**
+   * Reports which parts of the entry to skip. Present only for machines that have
+   * `StateMachine.skippedEntries`.
+   */
   readonly parts?: EntryParts;
 }
 

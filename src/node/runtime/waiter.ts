@@ -15,7 +15,9 @@ export interface ResultBatch {
  * which forwarded the request).
  */
 export interface Waiter {
-  /** The bytes as they arrived. Once a large command is in the log, a view of the log's bytes. */
+  /**
+   * The call's bytes as they arrived. Once a large command is in the log, a view of the log's copy.
+   */
   command: Uint8Array;
   readonly holder: CommandHolder | undefined;
   readonly done: ((result: CallResult) => void) | undefined;

@@ -18,7 +18,7 @@ const RESTORE_PER_SAVE = 2;
 /** The costs of saving, in ms per byte of the state; see `SaveEffort`. */
 type Rates = Pick<SaveEffort, 'workMs' | 'durationMs'>;
 
-/** These rates apply until the node has saved a large state. */
+/** The costs of saving that are assumed until the node has measured them on a large state. */
 const ASSUMED: Rates = { workMs: 1.5 / MIB, durationMs: 10 / MIB };
 
 /** A position in the log: the time to replay the log up to it, and the size of the state there. */
@@ -56,7 +56,8 @@ export class RestartCosts {
   saved(effort: SaveEffort): void {
     this.#snapshot = this.#attempt;
     const { stateBytes } = this.#snapshot;
-    // A small snapshot may only raise the rates: it cannot show that a large one would be quick.
+    // A small snapshot never lowers the costs per byte below `ASSUMED`: it cannot show that a large
+    // one would be quick.
     const rate = (name: keyof Rates): number =>
       Math.max(effort[name] / countedBytes(stateBytes), isLarge(stateBytes) ? 0 : ASSUMED[name]);
     this.#rates = { workMs: rate('workMs'), durationMs: rate('durationMs') };

@@ -106,9 +106,10 @@ export class SnapshotReceiver {
 
   /**
    * Responds to an unexpected chunk with the offset at which the sender should continue. Each
-   * response fetches another chunk, so responding to every duplicate would keep duplicates coming
-   * forever. Within `#pauseMs` of a response, such a chunk is therefore ignored. Only the last
-   * chunk gets a delayed response, since the Raft core waits for it.
+   * response makes the sender send another chunk, so responding to every duplicate would keep
+   * duplicates coming forever. Within `#pauseMs` of a response, an unexpected chunk is therefore
+   * ignored. A snapshot's last chunk gets a delayed response instead, since the Raft core waits for
+   * it.
    */
   #correct(chunk: SnapshotChunkRequest, nextOffset: number): void {
     const { environment } = this.#runtime;
@@ -180,7 +181,8 @@ export class SnapshotReceiver {
     if (environment.logsDebug === true) {
       environment.log('debug', `has received the snapshot at ${meta.index}`);
     }
-    // This node has applied past the snapshot meanwhile, so it treats the snapshot like its own.
+    // This node has applied past the snapshot meanwhile, so it records the snapshot as if it had
+    // saved it itself, and does not restore from it.
     if (snapshotIndex < meta.index && meta.index <= appliedIndex) this.#raft.snapshotSaved(meta);
   }
 

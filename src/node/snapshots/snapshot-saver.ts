@@ -14,17 +14,20 @@ import type { RestartCosts } from './restart-costs.ts';
 import { UnsavedPermissions } from './unsaved-permissions.ts';
 
 /**
- * A running node saves a large state once that shortens a restart by `leastGainMs`, and by
- * `gainPerSave` times the CPU time of saving. So these snapshots cost at most a quarter of the time
- * spent in `apply`.
+ * The thresholds at which a running node saves a large state: the snapshot must shorten a restart
+ * by `leastGainMs`, and by `gainPerSave` times the CPU time of saving. So these snapshots cost at
+ * most a quarter of the time spent in `apply`.
  */
 const RUNNING = { leastGainMs: 1000, gainPerSave: 4 };
 /**
- * The thresholds for a stopping node. They are lower: it has no other work, and a restart is
- * certain.
+ * The thresholds at which a stopping node saves its state. They are lower than `RUNNING`: the node
+ * has no other work, and a restart is certain.
  */
 const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
-/** A suspect state is saved anyway once this many snapshots were due, or the disk would fill. */
+/**
+ * How many snapshots may be postponed while the state may be wrong (`StateMachine.isSuspect`).
+ * After that the state is saved anyway, since the log would fill the disk.
+ */
 const MAX_OVERDUE_IF_SUSPECT = 10;
 
 /** The last entry applied; undefined while the state is being replaced. */
@@ -53,11 +56,12 @@ interface Request {
 }
 
 /**
- * Saves one snapshot at a time. A snapshot point (see `SnapshotSchedule`) that is reached meanwhile
- * is skipped; the next one counts again (openraft dropped all later ones).
+ * Saves one snapshot at a time. A scheduled snapshot (see `SnapshotSchedule`) that falls due during
+ * a save is skipped, but later ones are taken (openraft dropped them all).
  *
  * A failed snapshot changes nothing else: the node continues, keeps its log, and retries at the
- * next point. For a large state that may be far away, so it also retries when the log hardly grows.
+ * next scheduled index. For a large state that index may be far away, so the node also retries when
+ * the log hardly grows.
  */
 export class SnapshotSaver {
   readonly #runtime: Runtime;
@@ -147,10 +151,11 @@ export class SnapshotSaver {
   }
 
   /**
-   * Must be called right after each entry is applied, so that the snapshot shows the state at that
-   * entry. Within a batch the state is ahead, so a snapshot that is due waits for `isLast`. A
-   * snapshot of a large state is slow, so it also waits until the replay after a start is done; but
-   * not beyond the next point, so that a node that is killed repeatedly makes progress.
+   * Takes a snapshot if one is due. Call right after each entry is applied, so that the snapshot
+   * shows the state at that entry. Within a batch the state is ahead, so the snapshot waits for
+   * `isLast`. A large state is slow to save, so its snapshot also waits for the replay after a
+   * start. That wait ends when a second snapshot is due, so that a node that is killed repeatedly
+   * makes progress.
    */
   applied(entry: Entry, isLast: boolean): void {
     const bytes = this.#stateBytes();
@@ -209,8 +214,8 @@ export class SnapshotSaver {
   }
 
   /**
-   * Starts a snapshot that was postponed, or that is due early: a large state whose next snapshot
-   * point is slow to come, or any state some time after its permissions have changed.
+   * Starts a postponed snapshot. Also starts one ahead of schedule if the state is large and the
+   * log has grown little for a while, or if a change of permissions has been unsaved for some time.
    */
   tick(): void {
     this.serveRequests();
@@ -249,7 +254,8 @@ export class SnapshotSaver {
     const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
     const isWanted = this.lacksDrop || throttle !== undefined || (pays && !this.#keepsLog);
     if (this.#isReplaying() || !isWanted) return 'needless';
-    // Without a snapshot the next start needs a dropped machine's code, so always try then.
+    // After a machine was dropped, try to save however long it takes: without a snapshot, the next
+    // start needs that machine's code.
     return (this.lacksDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
   }
 
@@ -267,7 +273,8 @@ export class SnapshotSaver {
   }
 
   /**
-   * See `ScheduleHooks.payback`. The gain is 0 during the replay, or if a snapshot is already due.
+   * Returns the restart time that a snapshot would gain, relative to its cost: 1 breaks even.
+   * Returns 0 during the replay after a start, or if a snapshot is already due.
    */
   #payback(bytes: number): number {
     if (this.#overdueCount > 0 || this.#isReplaying()) return 0;
@@ -361,7 +368,7 @@ export class SnapshotSaver {
     this.#last = { atMs, tookMs: atMs - this.#startedAt };
     this.#runtime.instruments.snapshots.add(1);
     this.#failure = undefined;
-    // Skip this if a newer snapshot was received while this one was being written.
+    // Do not record this snapshot if a newer one was received while it was being written.
     if (this.#raft.snapshotIndex < meta.index) {
       this.#raft.snapshotSaved(meta);
       const through = (meta.index - this.#runtime.settings.trailingEntries) as LogIndex;

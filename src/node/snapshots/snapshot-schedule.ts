@@ -1,7 +1,9 @@
 /** Decides at which log indexes snapshots are taken: the snapshot points. */
 import type { Entry, LogIndex } from '../../raft/index.ts';
 
-/** Counted for each entry in addition to its data, so that many empty entries count, too. */
+/**
+ * The bytes counted for each entry in addition to its data, so that many empty entries count, too.
+ */
 const ENTRY_OVERHEAD_BYTES = 32;
 /** A state up to this size is written so quickly that snapshots need no extra spacing. */
 const SMALL_STATE_BYTES = 1024 * 1024;
@@ -18,23 +20,24 @@ const MAX_INTERVALS = 8;
  */
 export const MAX_COMMON_BYTES: number = 8 * 1024 * 1024;
 /**
- * The distance between a member's slots is rounded down to one of this many lengths per power of
- * two. So it is the same for members that counted slightly different numbers of entries.
+ * With a large state, each member saves at regularly spaced log indexes of its own ("slots"). Their
+ * spacing is rounded down to one of this many lengths per power of two, so that it is the same on
+ * members that counted slightly different numbers of entries.
  */
 const PERIODS_PER_DOUBLING = 4;
 /**
  * A large state may be saved early once the log has covered this fraction of the distance to the
- * next snapshot point.
+ * next scheduled snapshot.
  */
 const EARLY_PART = 0.25;
 /**
- * The log counts as quiet, which triggers that early snapshot, if within `QUIET_MS` it grows by at
- * most this fraction of its size between two snapshots.
+ * A large state is saved early when the log is quiet: within `QUIET_MS`, it grows by at most this
+ * fraction of its usual growth between two snapshots.
  */
 const QUIET_PART = 1 / 64;
 /**
- * How long the log must be quiet before an early snapshot. Members wait up to twice this long, by
- * their rank, so that they do not save together.
+ * How long the log must hardly grow before an early snapshot. Members wait up to twice this long,
+ * depending on the order of their ids, so that they do not save together.
  */
 const QUIET_MS = 2 * 60 * 1000;
 
@@ -69,7 +72,10 @@ export class SnapshotSchedule {
   #entries = 0;
   #commands = 0;
   #bytes = 0;
-  /** The log index of this member's next slot; undefined until halfway to the next point. */
+  /**
+   * The log index at which this member next saves a large state; undefined until the log is halfway
+   * to the next scheduled snapshot.
+   */
   #slot: number | undefined;
   /** The state's size when it was first seen to be large since the last snapshot point. */
   #firstBytes: number | undefined;
@@ -99,8 +105,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Call at each tick. Returns true when a large state should be saved before its next point,
-   * because that may be far away in time.
+   * Call at each tick. Returns true when a large state should be saved ahead of schedule, because
+   * the log grows so slowly that the next scheduled snapshot may be far away.
    */
   isDueEarly(index: LogIndex, stateBytes: number, nowMs: number): boolean {
     if (!this.isWorthSaving(stateBytes)) return false;
@@ -127,12 +133,13 @@ export class SnapshotSchedule {
     if (isLarge(stateBytes)) this.restart();
   }
 
-  /** Whether the log has covered this fraction of the distance from the last point to the next. */
+  /** Whether the log has covered this fraction of the distance between two scheduled snapshots. */
   #hasCome(part: number, stateBytes: number): boolean {
     const isFar =
       this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
     if (!isFar || stateBytes <= SMALL_STATE_BYTES) return isFar;
-    // Discount log that only grew the state, as an import does: a snapshot frees no space for it.
+    // Subtract the growth of the state, as during an import: a snapshot would take as much disk
+    // space as that part of the log frees.
     const grownBytes = Math.max(0, stateBytes - (this.#firstBytes ?? stateBytes));
     if (this.#bytes - grownBytes >= part * this.#logFor(stateBytes)) return true;
     return isLarge(stateBytes) && this.#hooks.payback(stateBytes) >= part;
@@ -145,9 +152,10 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Call halfway to the next point. Returns this member's last slot before that point, which may be
-   * before `index`: then the snapshot is due now. Slots follow from the log index, so they stay
-   * staggered whatever happens to one of the members.
+   * Call halfway to the next scheduled snapshot. Returns the last of this member's slots (its
+   * staggered log indexes) before that snapshot. If the slot is before `index`, the snapshot is due
+   * now. Slots follow from the log index alone, so they stay staggered whatever happens to a
+   * member.
    */
   #lastSlot(index: LogIndex): number {
     const end = index + this.#entries;
@@ -163,7 +171,10 @@ export class SnapshotSchedule {
     return Math.min(LOG_PER_STATE * stateBytes, most);
   }
 
-  /** Resets the counts: after a point, a saved large state or a restored snapshot. */
+  /**
+   * Resets the counts of entries and bytes: after a snapshot was due, a large state was saved, or a
+   * snapshot was restored.
+   */
   restart(): void {
     this.#entries = 0;
     this.#commands = 0;
@@ -175,7 +186,7 @@ export class SnapshotSchedule {
   }
 }
 
-/** Whether a state of this size is large: each member then saves it at points of its own. */
+/** Whether a state of this size is large: each member then saves it at different log indexes. */
 export function isLarge(stateBytes: number): boolean {
   return stateBytes > MAX_COMMON_BYTES;
 }

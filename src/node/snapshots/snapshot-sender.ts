@@ -111,7 +111,8 @@ export class SnapshotSender {
     chunk: { readonly data: Uint8Array; readonly last: boolean },
   ): void {
     transfer.reading = false;
-    // Another request came while this one was read, and replaces it.
+    // A newer request arrived while this chunk was being read. Drop the chunk, and serve that
+    // request.
     if (transfer.request !== request) {
       this.#advance(transfer);
       return;

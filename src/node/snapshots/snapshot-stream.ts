@@ -5,7 +5,9 @@ import type { Environment } from '../runtime/contract.ts';
 import { nextTurn, pause } from '../runtime/runtime.ts';
 import type { SnapshotContext, StateMachine } from '../runtime/state-machine.ts';
 
-/** Larger chunks are split, since a store writes each chunk without yielding. */
+/**
+ * The maximum size of a chunk. Larger ones are split, since a store writes each without yielding.
+ */
 export const MAX_CHUNK_BYTES: number = 1024 * 1024;
 /**
  * The node pauses this many times as long as it spends on making chunks, so that saving takes at
@@ -16,7 +18,7 @@ const PAUSE_PER_WORK = 3;
 const MAX_CREDIT_MS = 10;
 /** Yield to the event loop after this many bytes, however quickly they were made. */
 const TURN_BYTES = 256 * 1024;
-/** Shorter pauses are accumulated, because timers cannot be shorter. */
+/** The shortest pause that a timer can make. Shorter pauses are accumulated until they reach it. */
 const MIN_PAUSE_MS = 2;
 
 /** The cost of a snapshot so far. */
@@ -118,7 +120,7 @@ async function* paced(
   if (isStopped()) throw new Error('the node stopped');
 }
 
-/** Throttles long work by pausing between its pieces. */
+/** Throttles long work by pausing between its chunks. */
 export class SnapshotThrottle {
   readonly #environment: Environment;
   /** When the current work or pause began. */
@@ -169,7 +171,10 @@ export class SnapshotThrottle {
     this.#total.workMs += tookMs;
   }
 
-  /** To be called when the store asks for the next chunk. */
+  /**
+   * Yields to the event loop and pauses, if either is due. Call it when the store asks for the next
+   * chunk.
+   */
   async pause(): Promise<void> {
     this.#paused();
     const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < MIN_PAUSE_MS;

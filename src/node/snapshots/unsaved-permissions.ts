@@ -7,7 +7,10 @@ import type { StateMachine } from '../runtime/state-machine.ts';
  * between.
  */
 const MIN_DELAY_MS = 30_000;
-/** The delay grows with the size of the state, so that saving takes a small part of the time. */
+/**
+ * The delay between a change of permissions and its snapshot, per MiB of state. It keeps saving to
+ * a small part of the time.
+ */
 const DELAY_MS_PER_MIB = 1_000;
 
 /**
@@ -18,7 +21,7 @@ const DELAY_MS_PER_MIB = 1_000;
 export class UnsavedPermissions {
   readonly #stateMachine: Pick<StateMachine, 'permissionsRevision'>;
   #savedRevision = 0;
-  /** When `isDue` first saw the change. */
+  /** When `isDue` first saw an unsaved change of permissions. */
   #sinceMs: number | undefined = undefined;
 
   constructor(stateMachine: Pick<StateMachine, 'permissionsRevision'>) {
