@@ -1,6 +1,4 @@
-/**
- * Lists that only grow at their end: `append` of an element, `read` of all. Elements are unique.
- */
+/** Checks append-only lists: `append` adds a unique element, and `read` returns the whole list. */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { inversionOf } from './order-groups.ts';
@@ -11,7 +9,7 @@ import type { Checker } from './verdict.ts';
 /** The operations of one list. Elements are identified by their JSON text. */
 interface ListHistory {
   readonly appends: ReadonlyMap<string, Operation>;
-  /** Sorted by length, shortest first. */
+  /** The completed reads of the list, shortest result first. */
   readonly reads: readonly ListRead[];
 }
 interface ListRead {

@@ -15,7 +15,7 @@ type Balances = Readonly<Record<string, number>>;
 interface BankHistory {
   readonly transfers: readonly Operation[];
   readonly reads: readonly BankRead[];
-  /** From the operation `accounts`, or else from the first read. */
+  /** The sum of all balances, taken from the operation `accounts`, or else from the first read. */
   readonly total: number;
 }
 interface BankRead {
@@ -24,8 +24,8 @@ interface BankRead {
 }
 
 /**
- * At most this many transfers of unknown outcome are tried, in all subsets, to explain a
- * difference.
+ * The maximum number of transfers of unknown outcome whose subsets are tried to explain the
+ * difference between two reads.
  */
 const MOST_EXPLAINED_BY = 12;
 

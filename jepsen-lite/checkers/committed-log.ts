@@ -15,7 +15,7 @@ export interface Change {
 }
 
 export class CommittedLog {
-  /** Sorted by revision, then by key. */
+  /** All known changes, sorted by revision, then by key. */
   readonly changes: readonly Change[];
   /** Set when two sources report different changes for one key and revision; the first is kept. */
   readonly conflict: Contradiction | undefined;
@@ -73,8 +73,8 @@ export class CommittedLog {
 }
 
 /**
- * The values that a call puts, by key. For a `txn`, its value names them: `{ put: { key: value }
- * }`.
+ * Returns the keys and values that a call puts. A `txn` lists them in its value: `{ put: { key:
+ * value } }`.
  */
 export function putsIn({ f, key, value }: Operation): readonly (readonly [string, unknown])[] {
   if (f === 'txn') {

@@ -22,25 +22,28 @@ interface Edge {
 
 export interface EdgeHistory {
   readonly edges: readonly Edge[];
-  /** By connection. */
+  /** The edges by connection id. */
   readonly edgeOf: ReadonlyMap<number, Edge>;
   readonly notices: readonly Operation[];
-  /** By connection. Includes disconnects of unknown outcome, which may have ended the edge. */
+  /** The disconnect calls by connection id, including those of unknown outcome. */
   readonly disconnects: ReadonlyMap<number, readonly Operation[]>;
   readonly erasures: readonly Operation[];
   readonly stores: readonly Operation[];
-  /** Calls that may have made an edge which erases its entry. */
+  /** Calls that may have created an edge that erases its entry when the session ends. */
   readonly ties: readonly Operation[];
-  /** Lists of all keys, in order. */
+  /** The successful `entries` calls, which list a table's keys, sorted by call time. */
   readonly tableLists: readonly Operation[];
-  /** Lists of all sessions, in order. */
+  /** The successful `sessions` calls, which list the open sessions, sorted by call time. */
   readonly sessionLists: readonly Operation[];
   readonly lives: ReadonlyMap<number, SessionLifetime>;
   /** The note `{ sessions }`, which records that these sessions have read all existing notices. */
   readonly drained: Operation | undefined;
 }
 
-/** The notice that each type of edge causes; `ERASES` names those that tie entry and session. */
+/**
+ * The type of notice that each type of edge causes. The types in `ERASES` also erase the entry when
+ * the session ends.
+ */
 const NOTICE_TYPE: Readonly<Record<string, string | undefined>> = {
   link: 'exit',
   forward_link: 'exit',
@@ -164,7 +167,7 @@ function certainEndOf({ signs, endings }: SessionLifetime): Operation | undefine
   return signs[0] ?? endings.find(({ f, type }) => f === 'close-session' && type === 'ok');
 }
 
-/** Whether a disconnect may have removed the edge by then. */
+/** Whether a disconnect may have removed the edge by the time `beforeNs`. */
 function mayBeDisconnected(
   { disconnects }: EdgeHistory,
   { connection }: Edge,
@@ -214,7 +217,7 @@ function mayHaveGone(view: EdgeHistory, store: Operation, list: Operation): bool
   );
 }
 
-/** Whether the session of an edge may have ended by then. */
+/** Whether the session that `tie` linked to an entry may have ended by the time `beforeNs`. */
 function mayHaveEnded({ lives }: EdgeHistory, tie: Operation, beforeNs: number): boolean {
   const life = lives.get(numberOf(tie.value, 'peer') ?? 0);
   if (life === undefined || life.isClosable) return true;
@@ -229,7 +232,7 @@ const everyEndIsReported: Rule<EdgeHistory> = (view) => {
   if (drained === undefined) return undefined;
   const readers = fieldOf(drained.value, 'sessions');
   const notified = new Set(view.notices.map(connectionOf));
-  // Equal times count as later, since nothing can lie between.
+  // A session list with the same call time as `drained` counts as later than it.
   const alive = view.sessionLists.findLast(({ call }) => call >= drained.call);
   const list = view.tableLists.findLast(({ return: end }) => end! < drained.call);
   for (const edge of view.edges) {

@@ -1,6 +1,6 @@
 /**
- * A node never goes back to older permissions, token expiries or quotas, whatever has happened to
- * it. The key of each probe is the node that it queried.
+ * Checks that a node never reverts to older permissions, token expiries or quotas under any fault.
+ * A probe is a query of one node, and has that node as its `key`.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { describeOperation } from '../history/describe.ts';
@@ -10,11 +10,14 @@ import { byCall, endOf, fieldOf, numberOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
 const NS_PER_MS = 1e6;
-/** Leaders record the date again once it is off by 100 ms, and clocks drift meanwhile. */
+/**
+ * How long after its expiry a token may still be accepted. Leaders write the date to the log only
+ * once it is off by 100 ms, and clocks drift meanwhile.
+ */
 const DATE_TOLERANCE_MS = 250;
 
 interface Probes {
-  /** Successful operations by their names, in the order of their calls. */
+  /** Returns the successful operations that have one of these names, sorted by call time. */
   named(...names: readonly string[]): readonly Operation[];
 }
 
@@ -23,20 +26,29 @@ function viewOf(history: readonly Operation[]): Probes {
   return { named: (...names) => done.filter(({ f }) => names.includes(f)) };
 }
 
-/** A node with the number of its rollbacks; undefined for a probe during a rollback. */
+/**
+ * Identifies the probed node and how often its disk was rolled back; undefined if a rollback
+ * overlapped the probe.
+ */
 function diskOf({ key, value, output }: Operation): string | undefined {
   const rollbacks = numberOf(value, 'rollbacks');
   return rollbacks === numberOf(output, 'rollbacks') ? `${key} ${rollbacks}` : undefined;
 }
 
-/** While access is open, all revisions of the permissions allow the same. */
+/**
+ * Whether `later` saw older permissions than `earlier`. False if access was still open at
+ * `earlier`, since all revisions of the permissions then allow the same.
+ */
 function goesBack(earlier: Operation, later: Operation): boolean {
   if (endOf(earlier) > later.call || fieldOf(earlier.output, 'isOpen') !== false) return false;
   if (later.f === 'guest-read') return true;
   return numberOf(later.output, 'at')! < numberOf(earlier.output, 'at')!;
 }
 
-/** One client probes each node, a call at a time, and access is never opened again. */
+/**
+ * No node reverts to older permissions. Assumes that one client probes each node sequentially, and
+ * that closed access is never reopened.
+ */
 const neverBack: Rule<Probes> = (probes) => {
   const latest = new Map<string, Operation>();
   for (const probe of probes.named('enforced-rights', 'guest-read')) {

@@ -8,7 +8,7 @@ import type { Checker } from './verdict.ts';
 export interface SeenChange {
   readonly revision: number;
   readonly key: string;
-  /** Null for a delete. Otherwise it ends with `@` and the lease of the put. */
+  /** The value that was put, which ends with `@` and the put's lease id; null for a delete. */
   readonly value: string | null;
   readonly lease: number;
 }
@@ -18,7 +18,7 @@ interface SeenWatch {
   readonly prefix: string;
   readonly from: number;
   readonly changes: readonly SeenChange[];
-  /** The revision of the progress notice that ended it; null if it was cancelled. */
+  /** The revision of the progress notification that ended the watch; null if it was cancelled. */
   readonly progress: number | null;
 }
 
@@ -76,7 +76,7 @@ const forward: Rule<View> = ({ watches }) => {
   return undefined;
 };
 
-/** A watch has every change that any client has seen, up to its position. */
+/** A watch has received every change that any client has seen, up to the watch's last revision. */
 const complete: Rule<View> = ({ watches, known }) => {
   for (const { operation, prefix, from, changes, progress } of watches) {
     const position = progress ?? changes.at(-1)?.revision ?? 0;

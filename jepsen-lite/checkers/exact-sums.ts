@@ -40,7 +40,7 @@ function mayOverflow(operations: readonly Operation[], initial: unknown): boolea
 }
 
 function sizeOf(value: unknown): number {
-  // A text such as a hash may look like a number with an exponent.
+  // A hash such as `12e999` parses as an infinite number, and must not count as an overflow.
   const size = typeof value === 'object' ? 0 : Math.abs(Number(value));
   return Number.isFinite(size) ? size : 0;
 }

@@ -6,9 +6,11 @@ import { inEach, ruleChecker, type Rule } from './rules.ts';
 import { byKey, endOf } from './values.ts';
 import type { Checker } from './verdict.ts';
 
-/** The operations on one key. If a key is only ever incremented, its sums show how often. */
+/**
+ * The operations on one key. For a pure counter, the sums show how many increments were applied.
+ */
 interface KeyHistory {
-  /** Empty when anything else changes the key. */
+  /** The increments that may have taken effect; empty if any other write changes the key. */
   readonly increments: readonly Operation[];
   /** Completed reads, if the key has increments. */
   readonly reads: readonly Operation[];
@@ -66,8 +68,8 @@ const sumsDiffer: Rule<KeyHistory> = ({ increments }) => {
 };
 
 /**
- * Every sum is at least the total acknowledged before the call, and at most the total called before
- * its return.
+ * A returned sum is at least the total of the increments acknowledged before the call, and at most
+ * the total of those called before its return.
  */
 const sumsAddUp: Rule<KeyHistory> = ({ increments, reads }) => {
   const byEnd = increments
@@ -91,14 +93,17 @@ const sumsAddUp: Rule<KeyHistory> = ({ increments, reads }) => {
   return undefined;
 };
 
-/** `sums[i]` is the sum of the first `i`. */
+/** Returns an array whose element `i` is the total of the first `i` increments. */
 function prefixSums(operations: readonly Operation[]): number[] {
   const sums = [0];
   for (const operation of operations) sums.push(sums.at(-1)! + byOf(operation));
   return sums;
 }
 
-/** The length of the prefix that fulfils the condition; no later element does. */
+/**
+ * Counts the leading operations for which `holds` is true, by binary search. It must be false for
+ * all later ones.
+ */
 function countWhile(
   operations: readonly Operation[],
   holds: (operation: Operation) => boolean,

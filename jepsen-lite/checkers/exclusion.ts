@@ -3,7 +3,7 @@ import { describeOperation } from '../history/describe.ts';
 import type { Hold } from './holds.ts';
 import type { Contradiction, Rule } from './rules.ts';
 
-/** The holds of one name, in the order in which their grants returned. */
+/** The holds of one lock (see `holds.ts`), in the order in which their grants returned. */
 export type Holds = readonly Hold[];
 
 const NS_PER_MS = 1e6;
@@ -70,13 +70,15 @@ function evidenceOf(holds: Holds): Contradiction['operations'] {
   return holds.flatMap(({ grant, end }) => (end === undefined ? [grant] : [grant, end]));
 }
 
-/** A grant that was called after another had returned has the greater token. */
+/**
+ * A lock that was requested after another grant had returned gets a greater token than that grant.
+ */
 export const tokensGrow: Rule<Holds> = (holds, { skewNs }) => {
   const all = holds.filter((one) => one.token !== undefined);
   let highest: Hold | undefined;
   let ended = 0;
   for (const hold of all.toSorted((a, b) => a.askedNs - b.askedNs)) {
-    // Adds the holds that were granted before this one was requested.
+    // Finds the highest token among the holds that were granted before `hold` was requested.
     while (ended < all.length && all[ended]!.fromNs + skewNs < hold.askedNs) {
       const one = all[ended++]!;
       if (highest === undefined || one.token! > highest.token!) highest = one;

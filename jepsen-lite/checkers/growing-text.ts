@@ -1,6 +1,6 @@
 /**
- * Derives from the reads which state each append to a text read and wrote. A read shows the text's
- * pieces in order, so a piece that was written once was appended to the pieces before it.
+ * Infers from the reads of a string which value each append extended. A read shows the appended
+ * chunks in order, so a chunk that was written once was appended to the chunks before it.
  */
 import type { Operation } from '../history/operation.ts';
 import type { Access } from './model.ts';
@@ -16,8 +16,9 @@ export interface TextStates {
 }
 
 /**
- * The state that each operation on one key read and wrote; undefined for an operation whose piece
- * was written again. The whole result is undefined if the pieces do not determine it.
+ * Returns the state that each operation on one key read and wrote; undefined for an append whose
+ * chunk was written more than once. The whole result is undefined if the chunks do not determine
+ * the states.
  */
 export function textAccesses(
   operations: readonly Operation[],
@@ -36,7 +37,7 @@ export function textAccesses(
     if (one.f !== 'append') return { writes: piece };
     if (writers.byPiece.get(String(one.value)) !== one) return undefined;
     const before = found.get(one);
-    // No read shows the piece, so the text was replaced before it was read.
+    // No read shows the chunk, so the text was replaced before it was read.
     if (before === undefined) return { writes: `a text with ${piece} at its end` };
     const writes = stateOf(before + String(one.value));
     return { reads: before === '' ? empty : stateOf(before), writes };
@@ -44,13 +45,16 @@ export function textAccesses(
 }
 
 interface Writers {
-  /** Undefined for a piece that was written more than once. */
+  /** The operation that wrote each chunk; undefined for a chunk that was written more than once. */
   readonly byPiece: ReadonlyMap<string, Operation | undefined>;
-  /** The lengths of pieces. */
+  /** The distinct lengths of the chunks. */
   readonly lengths: readonly number[];
 }
 
-/** Returns undefined unless every text splits into the pieces in only one way. */
+/**
+ * Indexes the writes by chunk. Returns undefined unless every text splits into chunks in only one
+ * way.
+ */
 function writersOf(operations: readonly Operation[]): Writers | undefined {
   const byPiece = new Map<string, Operation | undefined>();
   for (const one of operations) {
@@ -60,13 +64,14 @@ function writersOf(operations: readonly Operation[]): Writers | undefined {
     byPiece.set(value, byPiece.has(value) ? undefined : one);
   }
   const pieces = [...byPiece.keys()].toSorted();
-  // In sorted order, a piece directly precedes the pieces that it is a prefix of.
+  // In sorted order, a chunk directly precedes the chunks that it is a prefix of.
   if (pieces.some((piece, i) => pieces[i + 1]?.startsWith(piece) === true)) return undefined;
   return { byPiece, lengths: [...new Set(pieces.map(({ length }) => length))] };
 }
 
 /**
- * Records the prefix that each piece was appended to. Returns false if another read contradicts.
+ * Records in `found` the prefix that each chunk of `text` was appended to. Returns false if another
+ * read showed a different prefix.
  */
 function notePieces(
   text: string,

@@ -15,7 +15,7 @@ export type HoldMode = 'exclusive' | 'shared' | 'semaphore';
 
 export interface Hold {
   readonly key: string;
-  /** The session if the history names it, else the process. */
+  /** The lock holder: its session if the history names one, otherwise its process. */
   readonly holder: string;
   readonly token: number | undefined;
   readonly mode: HoldMode;
@@ -33,9 +33,9 @@ export interface Hold {
   readonly askedNs: number;
   /** The last moment at which the holder relied on the lock. */
   toNs: number;
-  /** The last moment at which its session was certainly open, by renewals in the history. */
+  /** The time until which the holder's session was certainly open, according to its renewals. */
   openNs: number;
-  /** The operation that ended it. */
+  /** The operation that ended the hold, if any. */
   end: Operation | undefined;
 }
 
@@ -95,9 +95,7 @@ function beliefsOf(history: readonly Operation[]): Hold[] {
   return holds;
 }
 
-/**
- * All moments in order: attempts at their call, grants at their return, and all other operations.
- */
+/** Lists the lock events in time order: each relevant call, and the return of each grant. */
 function momentsOf(
   history: readonly Operation[],
 ): { readonly operation: Operation; readonly isReturn: boolean; readonly ns: number }[] {

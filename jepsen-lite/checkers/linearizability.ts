@@ -23,9 +23,11 @@ import {
 } from './verdict.ts';
 
 const DEFAULT_TIME_LIMIT_MS = 60_000;
-/** The first time slice of each part. */
+/** The search time that each object's history gets in the first round. */
 const FIRST_SHARE_MS = 10;
-/** All searches together cache at most this many positions, to bound their memory. */
+/**
+ * The maximum number of visited search positions that all searches together cache, to bound memory.
+ */
 const MOST_POSITIONS = 4_000_000;
 
 /** The operations of one object. */
@@ -80,7 +82,7 @@ function searchAll<State>(
   { now, deadlineMs }: Times,
 ): Verdict | undefined {
   let unknown: Verdict | undefined;
-  /** The positions cached by the searches that wait for their next time slice. */
+  /** The number of positions cached by the searches that wait for their next time slice. */
   let positions = 0;
   for (let shareMs = FIRST_SHARE_MS; hard.size > 0; shareMs *= 2) {
     for (const [name, search] of hard) {

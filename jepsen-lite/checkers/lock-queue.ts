@@ -91,7 +91,7 @@ export const queueInOrder: Rule<LockHistory> = ({ queues }) => {
 };
 
 /**
- * A client that acts on a lock before and after a read of the queue is shown there as its holder.
+ * A read of the queue shows a client as holder if that client held the lock throughout the read.
  */
 export const queueShowsHolders: Rule<LockHistory> = ({ holds, queues }, { skewNs }) => {
   for (const { operation, places } of queues) {

@@ -1,8 +1,7 @@
 /**
- * Named maps as processes hold them. A `view` (value: `{ replica }`) is everything that one process
- * shows at a moment: `{ key: { value, revision } }`. It is complete up to its own `revision`, and
- * includes later writes of the same process, which the process notes as `wrote` (value: `{ replica
- * }`).
+ * Checks the cached copies of a map. A `view` (value: `{ replica }`) is one process's whole copy at
+ * one time: `{ key: { value, revision } }`. It is complete up to its own `revision`, and includes
+ * later writes of the same process, which the process records as `wrote` (value: `{ replica }`).
  */
 import { describeOperation } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
@@ -28,7 +27,7 @@ interface View {
   readonly entries: ReadonlyMap<string, Entry>;
 }
 interface Entry {
-  /** As JSON text. */
+  /** The entry's value as JSON text. */
   readonly value: string;
   readonly revision: number;
 }
@@ -59,7 +58,7 @@ function replicaView(operation: Operation): View {
   return { operation, replica, revision: revision ?? 0, entries: new Map(entries) };
 }
 
-/** Neither a view nor any of its keys is ever older than in an earlier view. */
+/** In one process, the revision of the map and of each key never decreases from view to view. */
 const neverBack: Rule<MapHistory> = ({ views }) => {
   const last = new Map<string, View>();
   for (const view of views) {

@@ -2,14 +2,14 @@
 import type { Operation } from '../history/operation.ts';
 
 /**
- * A sequential object. States are values: `step` returns a new one and changes none. The output of
- * an `info` operation is unknown, so `step` returns the state after it.
+ * The model of a sequential object. States are immutable: `step` returns a new one. For an `info`
+ * operation, whose output is unknown, `step` returns the state as if it took effect.
  */
 export interface Model<State> {
   readonly name: string;
   /**
-   * The object that the operation belongs to; undefined if the operation is not part of this model.
-   * Operations with equal names share their state.
+   * Returns the name of the object that the operation acts on; undefined if the model ignores the
+   * operation. Operations on the same object share their state.
    */
   part(operation: Operation): string | undefined;
   readonly initial: State;
@@ -18,9 +18,9 @@ export interface Model<State> {
   /** Returns a text that is equal if and only if the states are equal. */
   textOf(state: State): string;
   /**
-   * Optional. Calls with equal texts must lead to the same state from every state, whichever client
-   * made them. The search then tries only one of several such calls of unknown outcome. Without it,
-   * every call counts as different.
+   * Optional. Returns a text that is equal for interchangeable calls: those that lead to the same
+   * state from every state, whichever client made them. The search then tries only one of several
+   * such calls of unknown outcome. By default, every call counts as different.
    */
   kindOf?(operation: Operation): string;
   /**
@@ -54,6 +54,6 @@ export interface Access {
   readonly reads?: string;
   /** For an operation that changed nothing: the only state in which it cannot have happened. */
   readonly not?: string;
-  /** The state after it; absent if it changes nothing. */
+  /** The state after the operation; absent if it changes nothing. */
   readonly writes?: string;
 }

@@ -47,7 +47,10 @@ function accessOf({ f, type, value, output }: Operation): Access | undefined {
   return { reads: shown(textOf(from)), writes: shown(textOf(to)) };
 }
 
-/** For texts that grow, the other operations reveal which state an append read. */
+/**
+ * Infers the state that each append read from the other operations. Returns undefined unless the
+ * register starts empty and has appends.
+ */
 function accessesOf(
   operations: readonly Operation[],
   initial: RegisterState,
@@ -69,7 +72,7 @@ const remove: Step = (state, { type, output }) => {
   return ABSENT;
 };
 
-/** `true` or no output: the value was swapped. `false`: the key had another value. */
+/** Applies a compare-and-swap. Output `true` or none means swapped; `false` means a mismatch. */
 const compareAndSwap: Step = (state, { type, value, output }) => {
   const [from, to] = Array.isArray(value) ? (value as unknown[]) : [];
   const swaps = textOf(from) === state;
@@ -77,7 +80,7 @@ const compareAndSwap: Step = (state, { type, value, output }) => {
   return swaps ? textOf(to) : state;
 };
 
-/** An absent key counts as 0; the output is the new sum. */
+/** Applies an increment. An absent key counts as 0; the output is the new sum. */
 const increment: Step = (state, { type, value, output }) => {
   const before: unknown = state === ABSENT ? 0 : JSON.parse(state);
   const sum = Number(before) + Number(value ?? 1);

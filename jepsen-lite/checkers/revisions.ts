@@ -23,12 +23,12 @@ const WRITES: ReadonlySet<string> = new Set([
   'remove',
 ]);
 /**
- * Reads whose revision covers everything they return; a `get` returns the revision of its key's
- * last change.
+ * Reads that return the store's current revision. A `get` is not one: it returns the revision of
+ * its key's last change.
  */
 const WHOLE_READS: ReadonlySet<string> = new Set(['read', 'list']);
 
-/** Successful operations with a revision, in the order of their calls. */
+/** A successful operation that has a revision. */
 type Dated = Operation & { readonly revision: number };
 interface RevisionHistory {
   readonly dated: readonly Dated[];
@@ -83,7 +83,7 @@ const readsGoUp: Rule<RevisionHistory> = ({ dated, reads }) => {
   return undefined;
 };
 
-/** Yields each operation with the highest revision that was returned before its call. */
+/** Pairs each operation with the operation that returned the highest revision before its call. */
 function* withKnown(
   operations: readonly Dated[],
   dated: readonly Dated[],

@@ -20,9 +20,9 @@ export interface Allowed {
  * the revision from which these permissions apply.
  */
 export class RightsOverTime {
-  /** Sorted by revision. */
+  /** The known versions of the permissions, sorted by revision. */
   readonly known: readonly Known[];
-  /** Changes of unknown outcome. */
+  /** The `change-rights` calls of unknown outcome. */
   readonly #open: readonly Operation[];
 
   constructor(history: readonly Operation[]) {

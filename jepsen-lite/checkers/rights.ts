@@ -12,7 +12,7 @@ import type { Checker } from './verdict.ts';
 /** Calls whose revision is that of the state which authorized them. */
 const AT_REVISION: ReadonlySet<string> = new Set(['put', 'txn', 'list', 'local-list']);
 
-/** The user in the calls of a client that may do everything. */
+/** The user name recorded for calls that a node's own program makes, which may do everything. */
 const NODE = 'a node';
 
 /** A call of a user, or an event that a user received. */
@@ -42,7 +42,10 @@ function viewOf(history: readonly Operation[]): RightsHistory {
   };
 }
 
-/** The program that embeds a node must not be treated as an anonymous user either. */
+/**
+ * Whether the call was denied. For a node's own program, `not-logged-in` counts too, since it must
+ * never be treated as anonymous.
+ */
 function isRejected({ user, operation: { error } }: Asked): boolean {
   return error === 'denied' || (error === 'not-logged-in' && user === NODE);
 }
@@ -52,8 +55,8 @@ function missing({ rights }: Allowed, needs: readonly string[]): string | undefi
 }
 
 /**
- * An event may be sent later than its revision, so a permission granted since then counts. It may
- * also arrive long after it was sent.
+ * Returns the permissions that may have been active when the operation was accepted. A watch event
+ * may be sent after its revision and arrive much later, so any permissions in between count.
  */
 function whenAccepted(rights: RightsOverTime, { user, operation }: Asked): readonly Allowed[] {
   const { f, revision = 0 } = operation;

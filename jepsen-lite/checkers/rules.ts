@@ -18,7 +18,7 @@ export interface Bounds {
   readonly marginNs: number;
 }
 
-/** Returns undefined if the rule holds. */
+/** Checks one rule, and returns a contradiction, or undefined if the rule holds. */
 export type Rule<View> = (view: View, bounds: Bounds) => Contradiction | undefined;
 
 export interface RuleChecker<View> {
@@ -26,9 +26,11 @@ export interface RuleChecker<View> {
   readonly promise: string;
   /** Converts the history into the form that the rules read. */
   view(history: readonly Operation[]): View;
-  /** Only the first broken rule is reported, so rules whose violation causes others come first. */
+  /**
+   * The rules in checking order. Only the first broken rule is reported, so root causes come first.
+   */
   readonly rules: readonly Rule<View>[];
-  /** The number of things compared. If all are 0, the verdict is `unknown`. */
+  /** Counts what was checked, by kind. If all counts are 0, the verdict is `unknown`. */
   counts(view: View): Readonly<Record<string, number>>;
   /**
    * Whether the history contains anything that could contradict a rule. If not, the verdict is

@@ -13,18 +13,20 @@ export interface SessionLifetime {
   readonly opened: Operation;
   /** The opening and every confirmed renewal, in the order of their calls. */
   readonly renewals: readonly Operation[];
-  /** Operations that may have ended it before its TTL: a close, or an exit notice. */
+  /** Operations that may have ended the session before its TTL: a close, or an exit notice. */
   readonly endings: readonly Operation[];
   /** Operations that show that the session had ended. */
   readonly signs: readonly Operation[];
-  /** Rejected renewals, which show that its holder gave it up. */
+  /**
+   * Renewals that failed with `session-expired`, which show that the client gave the session up.
+   */
   readonly losses: readonly Operation[];
   /**
-   * Whether an exit notice may end it at any time: it does not trap exits, and has edges that send
-   * them.
+   * Whether an exit notice may end the session at any time: it does not trap exits, and has edges
+   * that send them.
    */
   readonly isClosable: boolean;
-  /** The moment when its holder stopped renewing it without closing it. */
+  /** The note that the client stopped renewing the session without closing it. */
   readonly abandoned: Operation | undefined;
 }
 

@@ -24,8 +24,8 @@ function sessionsIn(history: readonly Operation[]): Sessions {
 }
 
 /**
- * A session lasts for its TTL from the call of its last renewal, on the client and on the cluster.
- * The client subtracts an allowance for clock drift, and its own clock may drift as much again.
+ * A client must not declare a session lost within its TTL from the call of the last renewal. Drift
+ * counts twice: the client subtracts an allowance for it, and its own clock may drift as well.
  */
 const hasReason: Rule<Sessions> = (sessions, { driftShare }) => {
   for (const operations of sessions) {

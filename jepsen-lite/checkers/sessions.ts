@@ -7,7 +7,7 @@ import { sessionLifetimes } from './session-lifetimes.ts';
 import type { Checker } from './verdict.ts';
 import { endOf, numberOf } from './values.ts';
 
-/** The part of a TTL by which a holder may give its session up before the cluster does. */
+/** The fraction of its TTL by which a client may give a session up before the cluster does. */
 const EARLY_SHARE = 1 / 32;
 
 interface SessionHistory extends EdgeHistory {
@@ -121,7 +121,7 @@ interface Abandoned {
   readonly last: Operation;
 }
 
-/** Sessions in the list that were noted as `abandoned` before it. */
+/** Returns the sessions in the output of `list` that were noted as `abandoned` before its call. */
 function abandonedIn(list: Operation, lives: SessionHistory['lives']): Abandoned[] {
   const shown = Array.isArray(list.output) ? (list.output as unknown[]) : [];
   return shown.flatMap((id) => {

@@ -71,7 +71,10 @@ function isRejected({ type, output }: Operation): boolean {
   return type === 'ok' && output === false;
 }
 
-/** The calls that may have added an element first. One that returned `true` did. */
+/**
+ * Returns the calls that may have been the first to add an element. If one returned `true`, only
+ * that call.
+ */
 function mayBeFirst(all: readonly Operation[]): readonly Operation[] {
   const first = all.find(isAccepted);
   return first === undefined ? all.filter((one) => !isRejected(one)) : [first];
@@ -153,7 +156,9 @@ const inTime: Rule<SetHistory> = ({ adds, reads }) => {
   return explain(inversion.first, inversion.second);
 };
 
-/** If several calls added the element, the earliest possible one counts. */
+/**
+ * Merges all adds of one element into one operation, with the earliest possible call and return.
+ */
 function firstAdd(all: readonly Operation[]): Operation[] {
   if (all.length === 1) return [...all];
   const first = mayBeFirst(all).reduce((least, one) => (one.call < least.call ? one : least));

@@ -3,7 +3,9 @@
  * than most histories take to check.
  */
 
-/** A broken rule. Its text continues a sentence that begins with the path. */
+/**
+ * A failed validation. The message is `path` followed by `rule`, such as "value.to is a number".
+ */
 export interface Mismatch {
   readonly path: readonly (string | number)[];
   readonly rule: string;

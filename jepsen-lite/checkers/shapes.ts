@@ -23,9 +23,9 @@ import { ACCESS_NAMES } from './transactions/transaction.ts';
 import { fieldOf } from './values.ts';
 
 interface Fields {
-  /** Checked for every outcome. */
+  /** The shape of `value`, checked whatever the operation's outcome. */
   readonly value?: Shape;
-  /** Checked for `ok` only: without this output the checker cannot use the operation. */
+  /** The shape of `output`, checked only for `ok` operations. */
   readonly output?: Shape;
   readonly key?: Shape;
   readonly revision?: Shape;
@@ -43,7 +43,7 @@ const text = is('is text', (value) => typeof value === 'string');
 const name = either('is a name or a number', text, number);
 const flag = is('is true or false', (value) => typeof value === 'boolean');
 const key = text;
-/** Only some histories record this. */
+/** An output that says whether the call succeeded. Only some histories record it. */
 const outcome = either('is true, false or null', nullish(flag));
 const elements = nullable(is('is a list of all elements', Array.isArray));
 
@@ -60,7 +60,7 @@ const increment: Fields = {
   value: nullish(isNumber('is the number it goes up by')),
   output: nullish(isNumber('is the sum, a number')),
 };
-/** For operations that a model takes in any shape. */
+/** No constraints: for operations that a model accepts in any shape. */
 const free: Fields = {};
 const registers: Shapes = {
   put: write,
@@ -285,7 +285,7 @@ const SHAPES: Readonly<Record<string, Shapes>> = {
 export interface LeftOut {
   readonly f: string;
   readonly count: number;
-  /** The index of the first one in the history. */
+  /** The index of the first such operation in the history. */
   readonly first: number;
 }
 

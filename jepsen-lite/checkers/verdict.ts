@@ -4,7 +4,10 @@ import type { Operation } from '../history/operation.ts';
 import type { IsolationLevel } from './transactions/anomaly.ts';
 
 export type Verdict =
-  /** `checked` counts the comparisons, so that an empty history does not look like a proof. */
+  /**
+   * No violation. `checked` counts the comparisons, so that an empty history does not look like a
+   * proof.
+   */
   | {
       readonly type: 'ok';
       readonly how: string;
@@ -25,7 +28,7 @@ export type Verdict =
 export interface Contradiction {
   /** The contradiction in one sentence. */
   readonly message: string;
-  /** The operations it is about, in order of their calls. */
+  /** The operations that contradict each other, sorted by call time. */
   readonly operations: readonly Operation[];
   /** The names that `message` uses for the operations, if any. */
   readonly names?: readonly string[];
@@ -81,7 +84,7 @@ export function knownCheckOptions(options: CheckOptions): void {
 export interface Checker {
   /** The name that `--model` takes. */
   readonly name: string;
-  /** The guarantee that it checks, in one sentence. */
+  /** The guarantee that the checker tests, in one sentence. */
   readonly promise: string;
   check(history: readonly Operation[], options?: CheckOptions): Verdict;
   /** For guarantees about an order: the order that was found, for display. */
@@ -97,7 +100,10 @@ export interface PartOrder {
    * be placed.
    */
   readonly order: readonly Operation[];
-  /** `stuck`: no order can be extended further. `gaveUp`: the search ended without a result. */
+  /**
+   * How the search ended. `whole`: with a complete order. `stuck`: no order can be extended
+   * further. `gaveUp`: without a result.
+   */
   readonly end: 'whole' | 'stuck' | 'gaveUp';
   /** The operation that fits nowhere after `order`. */
   readonly stuck?: Operation;

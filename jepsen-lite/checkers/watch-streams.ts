@@ -13,11 +13,14 @@
 import type { Operation } from '../history/operation.ts';
 import { byCall, fieldOf, nameOf, numberOf, textFieldOf } from './values.ts';
 
-/** The part of a watch from one `watch` to its end. */
+/**
+ * One uninterrupted stretch of a watch, from a `watch` note to its end. Resuming starts a new
+ * segment.
+ */
 export interface Segment {
   readonly watch: string;
   readonly begin: Operation;
-  /** First revision wanted; undefined until it is known. */
+  /** The first revision that the watch requested; undefined until it is known. */
   from: number | undefined;
   readonly prefix: string;
   readonly key: string | undefined;

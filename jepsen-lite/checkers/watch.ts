@@ -15,7 +15,7 @@ interface WatchHistory {
   readonly put: ReadonlyMap<string, ReadonlySet<string>>;
 }
 
-/** `expires` means that the key may expire once this value is put. */
+/** Operations that may remove a key. The note `expires` says that a value was put with a TTL. */
 const REMOVALS: ReadonlySet<string> = new Set(['delete', 'expires']);
 const OTHER_WRITES: ReadonlySet<string> = new Set(['increment', 'append', 'store']);
 
@@ -137,8 +137,8 @@ function putsOf(history: readonly Operation[]): ReadonlyMap<string, ReadonlySet<
 }
 
 /**
- * The previous value of an event is the one before it in the log. A key that is reported as new was
- * absent.
+ * An event's `previous` matches the key's preceding change in the log. A key that is reported as
+ * new was absent.
  */
 const previousIsTrue: Rule<WatchHistory> = ({ segments, log, removals }) => {
   for (const segment of segments) {
@@ -183,8 +183,8 @@ function mayLieBetween(removal: Operation, before: Operation, after: Operation):
 }
 
 /**
- * The log may lack a change that no client saw, so `previous` may be newer than the last known
- * change.
+ * Whether `previous` matches the last known change, or is newer: the known log may lack a change
+ * that no client saw.
  */
 function isLast(previous: unknown, { type, revision, value }: Change): boolean {
   const received = numberOf(previous, 'revision') ?? 0;
@@ -192,7 +192,7 @@ function isLast(previous: unknown, { type, revision, value }: Change): boolean {
   return type === 'put' && JSON.stringify(fieldOf(previous, 'value') ?? null) === value;
 }
 
-/** A key expires only while its value was put with a TTL. */
+/** A key expires only if its current value was put with a TTL. */
 const onlyDueExpire: Rule<WatchHistory> = ({ segments, removals }) => {
   const due = removals.filter(({ f, value }) => f === 'expires' && value !== undefined);
   if (due.length === 0) return undefined;
@@ -207,7 +207,9 @@ const onlyDueExpire: Rule<WatchHistory> = ({ segments, removals }) => {
   return undefined;
 };
 
-/** The revision to resume from is later than the last received one. */
+/**
+ * After a `compacted` error, `resumeFrom` is later than the revision at which the watch started.
+ */
 const resumesAhead: Rule<WatchHistory> = ({ segments }) => {
   for (const { ended, from, watch } of segments) {
     if (ended === undefined || fieldOf(ended.output, 'code') !== 'compacted') continue;

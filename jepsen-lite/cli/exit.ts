@@ -19,8 +19,8 @@ export function endWith(outcome: Outcome): void {
 }
 
 /**
- * The exit code for a thrown error. An error that is not an outcome implies nothing about the
- * guarantees.
+ * Returns the exit code for a thrown error. An unexpected error gives `unknown`, since it shows
+ * neither a pass nor a violation.
  */
 export function codeOfError(error: unknown): number {
   return error instanceof ExitError ? error.exitCode : EXIT.unknown;

@@ -73,7 +73,7 @@ export function printSavedRun({ record }: SavedRun): void {
   if (lines.length > 0) printText('The shrunk run:');
   for (const line of lines) printText(line);
   const { violation } = record;
-  // The location of a thrown error was printed already.
+  // Only the first line: the rest says where an error was thrown, which was printed already.
   if (violation !== undefined) printText(`In short: ${violation.message.split('\n', 1)[0]}`);
   printText(`Saved: ${record.replay}`);
 }

@@ -26,7 +26,9 @@ export class Interruption implements Disposable {
     return this.signal.aborted;
   }
 
-  /** Resolves with the result, or with undefined at an interruption. The work itself continues. */
+  /**
+   * Resolves with the result of `begun`, or with undefined at Ctrl-C. It does not cancel the work.
+   */
   async unlessInterrupted<T>(begun: Promise<T>): Promise<T | undefined> {
     return await Promise.race([begun, this.#came]);
   }

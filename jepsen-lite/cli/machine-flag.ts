@@ -1,4 +1,4 @@
-/** The option `--machine`, with which the nodes have a user's own state machine. */
+/** The option `--machine`, which makes the nodes run a user's own state machine. */
 import type { Command } from 'commander';
 import { HoldfastError } from '../../src/base/index.ts';
 import { usageError } from '../../src/cli/exit.ts';
@@ -20,7 +20,10 @@ export async function machineTestOf(file: string): Promise<MachineTest | Cluster
   }
 }
 
-/** Only warns, since it is unknown whether such a value reaches the state machine. */
+/**
+ * Warns of the clock, random numbers or environment that the user's modules read while loading. It
+ * is no error, since such a value may never reach the state machine.
+ */
 function warnOfUses(uses: readonly Use[]): void {
   if (uses.length === 0) return;
   const lines = [
@@ -32,7 +35,10 @@ function warnOfUses(uses: readonly Use[]): void {
   process.stderr.write(`${lines.join('\n')}\n`);
 }
 
-/** Rejects options that only the registry has, by their names in the parsed flags. */
+/**
+ * Throws a usage error if `--machine` is combined with a registry-only option. `names` are those
+ * options' keys in the parsed flags.
+ */
 export function checkNotWithMachine(
   command: Command,
   { machine }: { readonly machine?: string },

@@ -6,6 +6,5 @@ import { createProgram } from './program.ts';
 process.exitCode = await runProgram(await createProgram(process.argv.slice(2)), {
   codeOf: codeOfError,
 });
-// Interrupted work may still be running, so the process exits by itself, after all output was
-// written.
+// Interrupted work may still keep the event loop alive, so exit explicitly once stdout is flushed.
 process.stdout.write('', () => process.exit());

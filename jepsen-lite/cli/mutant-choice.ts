@@ -27,7 +27,8 @@ export async function chosenMutants(
 async function mutantsOf(file: string | undefined): Promise<readonly Mutant[]> {
   if (file === undefined) return known;
   const text = await readText(file);
-  // Only a file of mutants needs these, and the workloads load most of Holdfast.
+  // Imported lazily: only a mutant file needs these modules, and the workloads load most of
+  // Holdfast.
   const { MutantFileError, parseMutants } = await import('../mutants/mutant-file.ts');
   const { simulatedWorkloads } = await import('../workloads/index.ts');
   try {
@@ -43,7 +44,10 @@ async function mutantsOf(file: string | undefined): Promise<readonly Mutant[]> {
   }
 }
 
-/** Runs before any trial: a bug that cannot be planted is a mistake in the list. */
+/**
+ * Throws a usage error if a bug's edits do not apply to the build, so that no time is spent on runs
+ * first.
+ */
 export async function checkPlanting(mutants: readonly Mutant[]): Promise<void> {
   try {
     for (const mutant of mutants) await plant(mutant);

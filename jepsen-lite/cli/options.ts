@@ -7,14 +7,14 @@ import { usageError } from '../../src/cli/exit.ts';
 
 export type Format = 'simple' | 'json';
 
-/** The format that `-w` names, for every command. */
+/** Returns the output format that the global option `-w` selects. */
 export function formatOf(command: Command): Format {
   const { writeOut } = command.optsWithGlobals<{ writeOut: string }>();
   if (writeOut === 'simple' || writeOut === 'json') return writeOut;
   throw usageError(`unknown output format '${writeOut}': -w takes simple or json`);
 }
 
-/** The item with this name; throws an error that lists the names if there is none. */
+/** Returns the item of `known` named `text`, or throws a usage error that lists the valid names. */
 export function oneOf<T>(option: string, text: string, known: Readonly<Record<string, T>>): T {
   const found = Object.hasOwn(known, text) ? known[text] : undefined;
   if (found !== undefined) return found;
@@ -39,7 +39,7 @@ function reasonOf(error: unknown): string {
   return REASONS[code] ?? error.message;
 }
 
-/** An error of the file system for a file that cannot be read or written. */
+/** Converts a file system error into a usage error that names the file. */
 export function fileError(what: string, path: string, error: unknown): Error {
   const reason = reasonOf(error);
   return usageError(`cannot ${what} '${path}': ${reason}`);

@@ -37,7 +37,7 @@ export function prepareDirectory(option: string, path: string): void {
   }
 }
 
-/** The results of the command go to stdout, so nothing else can. */
+/** Rejects `-` as a file name, since stdout is reserved for the command's results. */
 function checkNotDash(option: string, path: string): void {
   if (path === '-') throw usageError(`${option} takes a name, not '-': stdout has the results`);
 }
@@ -71,7 +71,7 @@ export async function reportIfWanted(
   path: string | undefined,
 ): Promise<void> {
   if (record === undefined || path === undefined) return;
-  // Most runs write no report, and start without the code for it.
+  // Imported lazily, since most runs write no report.
   const { writeReport } = await import('../report/report.ts');
   try {
     await writeReport(record, path);

@@ -3,7 +3,7 @@ import { Command } from 'commander';
 
 type Add = (program: Command) => void;
 
-/** In the order in which help lists them. */
+/** A lazy loader for each command, in the order in which the help lists them. */
 const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
   simulate: async () => (await import('./commands/simulate.ts')).addSimulateCommand,
   replay: async () => (await import('./commands/replay.ts')).addReplayCommand,
@@ -17,8 +17,8 @@ const COMMANDS: Readonly<Record<string, () => Promise<Add>>> = {
 };
 
 /**
- * Loads only the command that the arguments name, which makes the start faster; without one, loads
- * all.
+ * Builds the program. To start faster, it loads only the command that `args` names, or all if they
+ * name none.
  */
 export async function createProgram(args: readonly string[] = []): Promise<Command> {
   const program = new Command('jepsen-lite')

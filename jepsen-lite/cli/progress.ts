@@ -3,7 +3,7 @@ import type { Progress } from '../../src/cli/progress.ts';
 
 const INTERVAL_MS = 500;
 
-/** Prints what is being done, and for how long, until it ends. */
+/** Shows `what()` and the elapsed seconds as progress until `doing` settles. */
 export async function withProgress<T>(
   progress: Progress,
   what: () => string,

@@ -14,17 +14,17 @@ export interface SeedOrder {
   readonly whole: boolean;
 }
 
-/** Plain data, since it comes from other threads. A run that passed reports only a summary. */
+/** The result of one seed. Plain data, since it comes from another thread. */
 export interface SeedReport {
   readonly seed: number;
   readonly counts: RunCounts;
   /** Whether the run was repeated and compared. */
   readonly isTwice: boolean;
-  /** The run in one line. */
+  /** A one-line summary of the run. */
   readonly line: string;
   /** The run as `-w json` prints it. */
   readonly json: Readonly<Record<string, unknown>>;
-  /** The whole run, if it has a violation or all whole runs are wanted. */
+  /** The full result; set only if the run has a violation, or `SeedOrder.whole` is true. */
   readonly result: SimulationResult | undefined;
 }
 
@@ -45,7 +45,7 @@ export async function reportOfSeed(seed: number, order: SeedOrder): Promise<Seed
   };
 }
 
-/** Chooses the same seeds each time, evenly spread. */
+/** Whether the seed belongs to an evenly spread, deterministic sample of the given share. */
 function isSampled(seed: number, share: number): boolean {
   return Math.floor((seed + 1) * share) > Math.floor(seed * share);
 }

@@ -6,11 +6,11 @@ import { Worker } from 'node:worker_threads';
 import type { SeedRange } from '../simulation/seeds.ts';
 import { reportOfSeed, type SeedOrder, type SeedReport } from './seed-report.ts';
 
-/** While one seed takes long, each thread runs ahead by at most this many seeds. */
+/** How many seeds per thread may run ahead of the seed whose report is awaited. */
 const AHEAD = 20;
 /**
- * Nearly all objects of a run die young, so a large young generation, which is collected rarely,
- * costs less.
+ * The young generation size of each thread. Nearly all objects of a run die young, so a large one
+ * makes garbage collection rarer and cheaper.
  */
 const YOUNG_GENERATION_MB = 96;
 
@@ -31,17 +31,17 @@ export async function* seedRuns(
   }
 }
 
-/** Runs seeds on several threads, ahead of the one that is asked for. */
+/** A thread pool that runs seeds ahead of the one whose report is awaited. */
 class SeedThreads {
   readonly #to: number;
   readonly #threads: readonly Worker[];
   readonly #idle: Worker[] = [];
   readonly #done = new Map<number, SeedReport>();
-  /** The next seed to run, and the one that is asked for. */
+  /** The next seed to run, and the seed whose report is awaited. */
   #next: number;
   #asked: number;
   #failure: Error | undefined;
-  /** Checks whether the report that is asked for has arrived. */
+  /** Settles the pending `reportOf` if its report has arrived or a thread has failed. */
   #look: () => void = () => {};
 
   constructor({ from, to }: SeedRange, threads: number, order: SeedOrder) {
@@ -82,7 +82,7 @@ class SeedThreads {
     }
   }
 
-  /** Must be called in the order of the seeds. */
+  /** Resolves with the seed's report. Must be called in the order of the seeds. */
   reportOf(seed: number): Promise<SeedReport> {
     this.#asked = seed;
     this.#giveOut();

@@ -4,11 +4,11 @@ import type { Operation } from '../history/operation.ts';
 import { linesOf } from '../history/read.ts';
 import { counted } from '../report/numbers.ts';
 
-/** As `check -w json` prints it. */
+/** The skipped operations of one name, as `check -w json` prints them. */
 export interface LeftOutLines {
   readonly f: string;
   readonly count: number;
-  /** The line of the first one, counted from 1. */
+  /** The line of the first such operation, counted from 1. */
   readonly line: number;
 }
 
@@ -22,7 +22,7 @@ export function leftOutLines(
   });
 }
 
-/** One sentence; undefined if nothing was left out. */
+/** Formats the warning about skipped operations; undefined if there are none. */
 export function leftOutWarning(model: string, all: readonly LeftOutLines[]): string | undefined {
   if (all.length === 0) return undefined;
   const sum = all.reduce((total, { count }) => total + count, 0);

@@ -3,7 +3,10 @@ import { HoldfastError } from '../../src/base/index.ts';
 import type { Draft, Message } from '../../src/gateways/etcd/api/index.ts';
 import { StatusCode, type Status } from '../../src/gateways/etcd/grpc/index.ts';
 
-/** The methods that workloads call, each with its path in JSON and its messages. */
+/**
+ * The etcd methods that workloads call: the path in the JSON gateway, and the request and response
+ * types.
+ */
 export const METHODS = {
   Range: ['/v3/kv/range', 'RangeRequest', 'RangeResponse'],
   Put: ['/v3/kv/put', 'PutRequest', 'PutResponse'],
@@ -13,8 +16,8 @@ export const METHODS = {
   LeaseRevoke: ['/v3/lease/revoke', 'LeaseRevokeRequest', 'HeaderResponse'],
   LeaseTimeToLive: ['/v3/lease/timetolive', 'LeaseTimeToLiveRequest', 'LeaseTimeToLiveResponse'],
   /**
-   * In simulation only: a watch that lasts until its progress notice. The response has all its
-   * events, and the header of that notice.
+   * In simulation only: a watch that ends at its first progress notification. The response has all
+   * its events, and the header of that notification.
    */
   Watch: ['/v3/watch', 'WatchCreateRequest', 'WatchResponse'],
 } as const;
@@ -24,7 +27,10 @@ export type RequestOf<Name extends EtcdMethod> = Draft<(typeof METHODS)[Name][1]
 export type ResponseOf<Name extends EtcdMethod> = Message<(typeof METHODS)[Name][2]>;
 
 export interface EtcdCalls {
-  /** Rejects with a `HoldfastError` that has the outcome which etcd's clients may assume. */
+  /**
+   * Calls a method. Rejects with a `HoldfastError` whose `outcome` is what an etcd client may
+   * assume from the status.
+   */
   call<Name extends EtcdMethod>(name: Name, request: RequestOf<Name>): Promise<ResponseOf<Name>>;
 }
 
@@ -52,9 +58,9 @@ export class EtcdClient implements EtcdCalls {
   #at: number;
 
   /**
-   * @param nodes their names or addresses
-   * @param first the position of the node that is asked first
-   * @param pause the time between two nodes
+   * @param nodes returns the names or addresses of the nodes
+   * @param first the index of the node that is tried first
+   * @param pause waits before a retry on the next node
    */
   constructor(
     nodes: () => readonly string[],
@@ -92,5 +98,5 @@ export class EtcdClient implements EtcdCalls {
 
 type AskNode = (node: string, name: EtcdMethod, request: object) => Promise<object>;
 
-/** How often each node is asked before a call fails. */
+/** How often each node is tried before a call fails. */
 const ROUNDS = 3;

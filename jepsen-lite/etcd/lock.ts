@@ -13,7 +13,7 @@ const TRIES = 5;
 
 export class EtcdLock {
   readonly name: string;
-  /** The create revision of its key. */
+  /** The fencing token: the create revision of the holder's key. */
   readonly token: number;
   readonly #etcd: EtcdCalls;
   readonly #key: Uint8Array;
@@ -69,7 +69,7 @@ export class EtcdLock {
   }
 }
 
-/** Resolves to the create revision of the key. */
+/** Joins the lock's queue by creating the key unless it exists. Resolves to its create revision. */
 async function queue(etcd: EtcdCalls, key: Uint8Array, lease: bigint): Promise<number> {
   for (let left = TRIES; ; left--) {
     try {

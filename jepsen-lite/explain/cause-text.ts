@@ -17,8 +17,8 @@ const NO_EXAMPLE =
   'if the value never reaches the state or a result, name it in the option harmless';
 
 /**
- * @param haveOwnModules whether the replicas shared no variables of modules
- * @param machine its name, if it is one beside the registry
+ * @param haveOwnModules whether each replica had its own copy of module-level variables
+ * @param machine the state machine's name, if the registry hosts it
  */
 export function causeText(cause: Cause, haveOwnModules: boolean, machine?: string): Explanation {
   const { circumstance, command, differences, uses } = cause;
@@ -121,7 +121,8 @@ function remedyOf(cause: Cause, haveOwnModules: boolean): string {
     case 'version':
       return `let the new rule begin with: if (context.version >= ${circumstance.earlier + 1})`;
     case 'restore':
-      // `after` means a restore in a new process, tried only if restores in the same one agreed.
+      // `after` is set for a restore in a new process, which is tried only if restores within one
+      // process showed no difference.
       return restoreRemedy(cause, haveOwnModules && circumstance.after !== undefined);
     default:
       return unreachable(circumstance);

@@ -1,14 +1,17 @@
-/** Reads the bytes of a snapshot or a result as values, so that they can be compared by parts. */
+/** Decodes the bytes of a snapshot or a result, so that they can be compared field by field. */
 import { CommandKind } from '../../src/machine/messages.ts';
 import { readSnapshot, type SnapshotTarget } from '../../src/machine/state/snapshot.ts';
 import type { SortedKey } from '../../src/machine/state/sorted-key.ts';
 import { Table } from '../../src/machine/state/table.ts';
 
-/** Larger ones are compared as bytes, since their values would take several times the memory. */
+/**
+ * Larger snapshots and results are compared as bytes, since decoding takes several times the
+ * memory.
+ */
 const MOST_BYTES = 64 * 1024 * 1024;
 /** The prefix of a `defineStateMachine` snapshot. */
 const DEFINED = '["holdfast state machine",';
-/** The property name under which the effects appear beside those of the state. */
+/** The property under which `stateIn` adds the pending effects to the decoded state. */
 const EFFECTS = 'pendingEffects';
 /** The prefix of a `defineStateMachine` result: its log index. */
 const INDEX = /^\d+ /;
@@ -43,13 +46,13 @@ function comparable(key: SortedKey): unknown {
   return typeof key === 'object' ? JSON.stringify(key) : key;
 }
 
-/** By id, the effects that are not acknowledged, of a state that `stateIn` returned. */
+/** Returns the unacknowledged effects, by id, from a state that `stateIn` decoded. */
 export function pendingEffectsIn(state: unknown): ReadonlyMap<unknown, unknown> {
   const effects: unknown = Object(state)[EFFECTS];
   return effects instanceof Map ? effects : new Map();
 }
 
-/** What `apply` returned, without the log index that a defined state machine puts first. */
+/** Decodes the result of `apply`, without the log index that `defineStateMachine` puts first. */
 export function resultIn(bytes: Uint8Array): unknown {
   const text = textIn(bytes);
   return text === undefined ? undefined : jsonIn(text.replace(INDEX, ''));
@@ -59,13 +62,13 @@ export function resultIn(bytes: Uint8Array): unknown {
 export function commandText(command: Uint8Array): string {
   const text = textIn(command);
   if (text === undefined || /[\p{Cc}]/u.test(text)) return `bytes ${hexOf(command)}`;
-  // Defined state machines put a letter first: `c` for a command, `a` for acknowledged effects.
+  // `defineStateMachine` puts a letter first: `c` for a command, `a` for acknowledged effects.
   const [, kind, json] = /^([ac])([[{"\d].*)$/s.exec(text) ?? [];
   if (json === undefined || jsonIn(json) === undefined) return text;
   return kind === 'a' ? `the acknowledgement of effects ${json}` : json;
 }
 
-/** The ids of effects that the command of a defined state machine acknowledges. */
+/** Returns the ids of the effects that a `defineStateMachine` command acknowledges, if any. */
 export function acknowledgedIn(command: Uint8Array): readonly string[] {
   if (command[0] !== CommandKind.acknowledgement) return [];
   const ids = jsonIn(textIn(command.subarray(1)) ?? '');

@@ -1,9 +1,9 @@
 /** Finds the smallest parts in which two values differ, and describes them. */
 import { hexOf } from './contents.ts';
 
-/** The texts of one part in both values. */
+/** One field in which two values differ, with its text in each. */
 export interface Difference {
-  /** As in code: `state.jobs.get("j5").due`. */
+  /** The field as a JavaScript expression, such as `state.jobs.get("j5").due`. */
   readonly path: string;
   readonly one: string;
   readonly other: string;
@@ -19,7 +19,10 @@ const MOST_TEXT = 60;
 const BEFORE = 20;
 const NAME = /^[\p{L}_$][\p{L}\p{N}_$]*$/u;
 
-/** Compares what was read from these bytes, and the bytes themselves if that shows nothing. */
+/**
+ * Yields the differences between the decoded values, or between their bytes if the values show
+ * none.
+ */
 export function* differencesOf(
   name: string,
   one: { readonly bytes: Uint8Array; readonly value: unknown },
@@ -88,7 +91,10 @@ function isPair(item: unknown): item is [string | number, unknown] {
   return typeof item[0] === 'string' || typeof item[0] === 'number';
 }
 
-/** A `Map` is usually written as a list of pairs, so such a list is read as one. */
+/**
+ * Converts a list of pairs with unique keys into a `Map`, since that is how maps are usually
+ * serialized.
+ */
 function pairsOf(list: readonly unknown[]): ReadonlyMap<unknown, unknown> | undefined {
   if (list.length === 0 || !list.every(isPair)) return undefined;
   const map = new Map(list);
@@ -102,7 +108,7 @@ function pathOf(path: string, kind: Entries['kind'], key: unknown): string {
   return NAME.test(name) ? `${path}.${name}` : `${path}[${JSON.stringify(name)}]`;
 }
 
-/** Long texts are shown from shortly before the position where they differ. */
+/** Formats both values. Long texts are shown from shortly before their first difference. */
 function textsOf(one: unknown, other: unknown): readonly [string, string] {
   const [left, right] = [textOf(one), textOf(other)];
   let same = 0;
@@ -134,7 +140,7 @@ function ofBytes(name: string, one: Uint8Array, other: Uint8Array): Difference {
   return { path: `${name} from byte ${position} on`, one: shown(one), other: shown(other) };
 }
 
-/** For example `state.jobs.get("j5").due: 1 at n1, 2 at n2`. */
+/** Formats a difference, such as `state.jobs.get("j5").due: 1 at n1, 2 at n2`. */
 export function differenceText(
   { path, one, other, isOrder }: Difference,
   [first, second]: readonly [string, string],

@@ -3,16 +3,16 @@ import { faultName } from '../report/fault-text.ts';
 import { secondsText } from '../report/numbers.ts';
 import type { Explanation, RunRecord } from '../simulation/run-record.ts';
 
-/** A call of a handler of effects. */
+/** One call of an effect handler. */
 export interface HandlerCall {
   readonly node: string;
   readonly id: string;
   readonly effect: unknown;
   readonly fromMs: number;
-  /** Undefined if the process ended first. */
+  /** When the handler returned or threw; undefined if its process ended first. */
   readonly toMs?: number | undefined;
   readonly isDone: boolean;
-  /** The evidence that the effect is done, if no handler did it. */
+  /** Describes how the effect is known to be done, if not by a handler's success. */
   readonly how?: string;
 }
 
@@ -20,7 +20,7 @@ const MAX_SHOWN = 3;
 const MOST_EVENTS = 6;
 const MOST_TEXT = 100;
 
-/** @param effectOf returns an effect that the calls lack */
+/** @param effectOf looks up an effect by id, if the calls do not include it */
 export async function effectsTwice(
   record: RunRecord,
   calls: readonly HandlerCall[],

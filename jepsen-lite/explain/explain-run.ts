@@ -19,13 +19,13 @@ export interface Pair {
 
 /** What is known of the replicas once a run is over. */
 export interface RunEvidence {
-  /** The name of the machine, if it is one beside the registry. */
+  /** The state machine's name, if the registry hosts it. */
   readonly machine?: string;
-  /** See `MachineTest.harmless`. */
+  /** The ambient inputs that the user declared harmless; see `MachineTest.harmless`. */
   readonly harmless?: readonly string[] | undefined;
   readonly run: RunReplica;
   readonly haveOwnModules: boolean;
-  /** In the order of the log. */
+  /** The commands that were applied, in log order. */
   readonly commands: readonly AppliedCommand[];
   readonly earlierVersion?: number | undefined;
   readonly restores: readonly Restore[];
@@ -33,7 +33,7 @@ export interface RunEvidence {
   readonly versions: ReadonlyMap<string, number>;
   /** Snapshots of two nodes at one log index. */
   readonly states?: Pair | undefined;
-  /** The results of the same command. */
+  /** Two different results of the command at log index `index`. */
   readonly results?: (Pair & { readonly index: number }) | undefined;
   readonly effects?: readonly HandlerCall[];
 }
@@ -41,7 +41,9 @@ export interface RunEvidence {
 const MOST_DIFFERENCES = 5;
 const MOST_FAULTS = 3;
 
-/** Returns nothing for a violation that has nothing to do with the state machines. */
+/**
+ * Explains the run's violation. Returns an empty list if it does not concern the state machines.
+ */
 export async function explainRun(
   record: RunRecord,
   ...machines: readonly RunEvidence[]
@@ -81,7 +83,10 @@ export async function violationByRepetition(
   return { check: 'state-equal', message, atMs, nodes: [], operations: [], explanations };
 }
 
-/** The effect with this id is in the state once its command was applied. */
+/**
+ * Finds an effect by replaying the log up to the command that created it, whose index begins the
+ * id.
+ */
 async function effectIn({ run, commands }: RunEvidence, id: string): Promise<unknown> {
   const index = Number(id.split('/')[0]);
   const made = commands.filter(({ context }) => context.index <= index);
@@ -126,7 +131,7 @@ interface Causes {
   readonly use?: string | undefined;
 }
 
-/** Stops at the first machine that has a cause. */
+/** Searches each state machine for a cause of divergence, and returns the first cause found. */
 async function causesOf(record: RunRecord, machines: readonly RunEvidence[]): Promise<Causes> {
   let none: Causes = { causes: [] };
   for (const blamed of machines) {
@@ -145,7 +150,7 @@ async function causesOf(record: RunRecord, machines: readonly RunEvidence[]): Pr
   return none;
 }
 
-/** When the first node had applied this entry. */
+/** The earliest time at which any node had applied the log entry at `index`. */
 function appliedAtMs({ nodes }: RunRecord, index = Infinity): number | undefined {
   const times = nodes.flatMap(({ applied }) => {
     return applied.find(([, applies]) => applies >= index)?.[0] ?? [];

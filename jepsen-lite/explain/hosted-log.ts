@@ -1,4 +1,7 @@
-/** Records the nodes' calls to one machine beside the registry, for `HostedReplica` to replay. */
+/**
+ * Records the nodes' calls to one state machine that the registry hosts, for `HostedReplica` to
+ * replay.
+ */
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { HostedMachine, MachineCall, MachineReader } from '../../src/registry/index.ts';
 import type { KeyView } from '../../src/registry/schema/types.ts';
@@ -15,19 +18,25 @@ interface OpenCommand {
 
 export class HostedLog {
   readonly seen: SeenMachines = new SeenMachines();
-  /** By node, the last command in its state. It is unknown from a restore to the next command. */
+  /**
+   * For each node, the log index of its last applied command. Absent from a restore until the next
+   * command.
+   */
   readonly positions: Map<string, number> = new Map();
   /** The number of commands that had an effect. */
   kept = 0;
   readonly #commands = new Map<string, AppliedCommand>();
   #lastIndex = 0;
 
-  /** In log order, since each entry is recorded when the first node applies it. */
+  /**
+   * The recorded commands. They are in log order, since each is recorded when the first node
+   * applies it.
+   */
   get commands(): readonly AppliedCommand[] {
     return [...this.#commands.values()];
   }
 
-  /** Returns the machine for the node, which behaves like `hosted`. */
+  /** Wraps `hosted` in a proxy that records this node's calls. */
   recorded(node: string, hosted: HostedMachine): HostedMachine {
     this.seen.started(node, new HostedReplica(hosted));
     this.positions.set(node, 0);
@@ -62,7 +71,10 @@ export class HostedLog {
     });
   }
 
-  /** A migration has no index, so it gets one between those of the commands around it. */
+  /**
+   * Describes a migration as a command. It has no log index, so it gets a fractional one between
+   * its neighbours.
+   */
   #migration(migratesFrom: number, version: number): OpenCommand {
     const context = { index: this.#lastIndex + 0.5, term: 0, time: 0, isKept: false };
     const command = Buffer.from(`the migration to version ${version}`);

@@ -41,7 +41,9 @@ export type RecordedContext = ApplyContext & { readonly isKept: boolean } & (
     | { readonly migratesFrom: number; readonly version: number }
   );
 
-/** The responses to calls that the recorded command did not make. */
+/**
+ * Placeholder responses for registry calls that a replay makes but the recorded command did not.
+ */
 const UNRECORDED: Partial<Record<RegistryCall, unknown>> = { find: {}, after: '', at: '' };
 
 export function isMigration(context: ApplyContext): boolean {
@@ -76,7 +78,7 @@ export class HostedReplica implements StateMachine {
 
   apply(command: Uint8Array, context: ApplyContext): Uint8Array {
     const recorded = context as RecordedContext;
-    // A node may have stopped in the middle of a transaction.
+    // Discard uncommitted changes first: a node may have stopped in the middle of a transaction.
     this.#hosted.rollBack();
     try {
       const result = this.#run(command, recorded);
@@ -87,7 +89,10 @@ export class HostedReplica implements StateMachine {
     }
   }
 
-  /** The machine's requests to the registry are part of the result, since they have to be equal. */
+  /**
+   * Runs one command. Its calls to the registry are included in the result, since they must be
+   * equal on all replicas.
+   */
   #run(command: Uint8Array, context: RecordedContext): Uint8Array {
     if ('migratesFrom' in context) {
       this.#hosted.migrate?.(context.migratesFrom, context.version);

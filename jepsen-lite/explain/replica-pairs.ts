@@ -1,7 +1,8 @@
 /**
- * Finds out why replicas differ. Applies the commands of a run to pairs of new replicas that differ
- * in one circumstance each, and looks for the first command with a different result or state. The
- * use of an ambient input is a cause even if no pair differs, unless it is for logging.
+ * Finds out why replicas diverge. It replays a run's commands on pairs of new replicas that differ
+ * in one circumstance each, and looks for the first command with a different result or state. Using
+ * an ambient input, such as the clock, counts as a cause even if no pair differs, unless it is only
+ * for logging.
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
 import type { Kind } from './ambient/sources.ts';
@@ -11,7 +12,9 @@ import { differencesOf, type Difference } from './differences.ts';
 import { addUses, type ReplicaOrder, type ReplicaTrace } from './replica.ts';
 import { isReordered } from './restore-remedy.ts';
 
-/** Makes one replica; `isEarlier`: with the earlier version of the code. */
+/**
+ * Replays commands on one new replica, with the earlier version of the code if `isEarlier` is set.
+ */
 export type RunReplica = (order: ReplicaOrder, isEarlier?: boolean) => Promise<ReplicaTrace>;
 
 export interface TwinOptions {
@@ -21,24 +24,30 @@ export interface TwinOptions {
   readonly earlierVersion?: number | undefined;
   /** Log indexes of snapshots that nodes restored in the run; the last one is tried. */
   readonly restoredAt: readonly number[];
-  /** See `MachineTest.harmless`. */
+  /** The ambient inputs that the user declared harmless; see `MachineTest.harmless`. */
   readonly harmless?: readonly string[] | undefined;
 }
 
 export type Circumstance =
-  /** Nothing is different. */
+  /** Both replicas run under the same conditions. */
   | { readonly type: 'none' }
-  /** An ambient input is different. */
+  /** The replicas get different values of one kind of ambient input, such as the clock. */
   | { readonly type: Kind }
   | { readonly type: 'version'; readonly earlier: number }
-  /** The second replica restored a snapshot after this command; if absent, before each command. */
+  /**
+   * The second replica is restored from a snapshot: after log index `after`, or before each command
+   * if that is absent.
+   */
   | { readonly type: 'restore'; readonly after?: number };
 
 export interface Cause {
   readonly circumstance: Circumstance;
-  /** Undefined if the cause lies outside of commands. */
+  /** The first command that differs; undefined if the cause lies outside of commands. */
   readonly command: AppliedCommand | undefined;
-  /** Empty if an ambient input was used, but the values that were tried changed nothing. */
+  /**
+   * How the results and states differ. Empty if an ambient input was used, but the values tried
+   * changed nothing.
+   */
   readonly differences: readonly Difference[];
   /** Whether the replicas seem to have iterated over the same entries in a different order. */
   readonly isReordered?: boolean;
@@ -56,7 +65,10 @@ interface Pair {
 
 const MOST_DIFFERENCES = 5;
 const MOST_USES = 3;
-/** The values to try instead of the usual ones. The extremes cross every deadline and threshold. */
+/**
+ * For each kind of ambient input, the values to try instead of the usual ones. The extreme ones
+ * cross any deadline or threshold in the user's code.
+ */
 const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<AmbientValues>[]>> = {
   clock: [{ clock: 'other' }, { clock: 'past' }, { clock: 'future' }, { clock: 'present' }],
   chance: [{ chance: 'other' }, { chance: 'lowest' }, { chance: 'highest' }],
@@ -69,7 +81,8 @@ export async function findCause(options: TwinOptions): Promise<Cause | undefined
   if (options.commands.length === 0) return undefined;
   const cause = await new Twins(options).run();
   if (cause === undefined || cause.uses.length > 0) return cause;
-  // The proxy of `Date` fails `value.constructor === Date`, so it may have made the difference.
+  // The proxy for `Date` breaks `value.constructor === Date`, and may itself have caused the
+  // difference. Repeat without it.
   const run: RunReplica = (order, isEarlier) =>
     options.run({ ...order, keepsDate: true }, isEarlier);
   return await new Twins({ ...options, run }).run();
@@ -91,8 +104,8 @@ class Twins {
     const [first] = this.#breaches;
     const kinds = new Set([...this.#uses.values()].map(({ kind }) => kind));
     const pairs = [
-      // Not every input can be faked, so a used input also explains a difference within an
-      // identical pair.
+      // Compare two identical replicas only if no input was used. Not every input can be faked, so
+      // a used one could make even those differ.
       ...(first === undefined ? [this.#pair({ type: 'none' }, USUAL)] : this.#ambient(first.kind)),
       ...[...kinds].filter((kind) => kind !== first?.kind).flatMap((kind) => this.#ambient(kind)),
       ...this.#versions(),
@@ -109,7 +122,7 @@ class Twins {
     return this.#causeByUse();
   }
 
-  /** The uses that are violations regardless of their values. */
+  /** The uses of ambient inputs that are violations even if no replica differs. */
   get #breaches(): readonly Use[] {
     const { harmless = [] } = this.#options;
     const uses = [...this.#uses.values()];
@@ -130,12 +143,16 @@ class Twins {
   }
 
   #ambient(type: Kind): readonly Pair[] {
-    // An altered date or order nearly always has an effect, also where no real locale would.
+    // Leave harmless locale inputs unaltered: the altered value nearly always has an effect, even
+    // where no real locale would.
     const usual = { ...USUAL, trusted: this.#options.harmless };
     return OTHER_VALUES[type].map((other) => this.#pair({ type }, { ...usual, ...other }));
   }
 
-  /** Runs a replica of the newer code, whose commands begin after `begin` others. */
+  /**
+   * Runs a replica of the newer code, and records its uses. `begin` is the number of commands that
+   * it skips.
+   */
   async #run(order: ReplicaOrder, begin = 0): Promise<ReplicaTrace> {
     const trace = await this.#options.run(order);
     const placed = trace.uses.map((use) => {
@@ -162,7 +179,10 @@ class Twins {
     };
   }
 
-  /** Both versions have to agree as long as the earlier one is active. */
+  /**
+   * Pairs the newer code with the earlier code, which must agree while the earlier version is
+   * active.
+   */
   #versions(): Pair[] {
     const { earlierVersion: earlier, run } = this.#options;
     if (earlier === undefined) return [];
@@ -173,8 +193,9 @@ class Twins {
   }
 
   /**
-   * The number of commands after which a replica starts from a snapshot: as a node did in the run,
-   * or half of them. In its own process, it lacks whatever other replicas keep outside their state.
+   * Returns after how many commands to restore a new replica from a snapshot: where a node did in
+   * the run, or else halfway. That replica lacks any variables that the machine keeps outside its
+   * state.
    */
   #restart(): number {
     const commands = this.#commands;
@@ -193,7 +214,7 @@ class Twins {
     };
   }
 
-  /** Replays ever fewer commands, until the last one is the first with a difference. */
+  /** Finds the first command at which the pair differs, by replaying ever shorter prefixes. */
   async #causeOf(plain: ReplicaTrace, pair: Pair): Promise<Cause | undefined> {
     const { begin, second } = pair;
     let [first, end, from, width] = [plain, pair.end, begin, Infinity];
@@ -205,7 +226,7 @@ class Twins {
       const before = width;
       width = found.end - found.equal;
       const isLast = found.end === end && found.end === first.results.length;
-      // The state may be too large to be hashed after each command.
+      // Also stop when the range no longer narrows: a large state is not hashed after each command.
       if (isLast && (width <= 1 || width >= before)) {
         return await this.#described(pair, end, first, other);
       }
@@ -243,8 +264,8 @@ class Twins {
 }
 
 /**
- * The first number of commands after which the replicas certainly differ, and the last one before
- * it after which their states were equal.
+ * Brackets the first difference: the replicas differ after `end` commands, and were last seen equal
+ * after `equal` commands.
  */
 function firstDifference(
   first: ReplicaTrace,

@@ -5,7 +5,9 @@ import { runReplica, type ReplicaTrace } from './replica.ts';
 import type { ThreadOrder } from './replica-thread.ts';
 import type { RunReplica } from './replica-pairs.ts';
 
-/** A module that does not end its work would keep the explanation waiting. */
+/**
+ * The timeout for one replica's thread, so that user code that hangs cannot block the explanation.
+ */
 const MAX_WAIT_MS = 60_000;
 
 /** @param file the module of the test */
@@ -13,7 +15,7 @@ export function inOwnThreads(file: string): RunReplica {
   return (order, isEarlier = false) => inThread({ ...order, file, isEarlier });
 }
 
-/** Replicas share the variables of modules here. */
+/** Runs all replicas in this thread, where they share module-level variables. */
 export function inThisThread(
   code: MachineCode & { readonly earlier?: MachineCode | undefined },
 ): RunReplica {

@@ -6,7 +6,7 @@ import { whilePatched } from './ambient/patches.ts';
 import { runReplica, type ReplicaOrder } from './replica.ts';
 
 export interface ThreadOrder extends ReplicaOrder {
-  /** The module of the test. */
+  /** The path of the user's test module. */
   readonly file: string;
   readonly isEarlier: boolean;
 }

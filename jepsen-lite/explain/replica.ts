@@ -14,13 +14,15 @@ export interface ReplicaOrder {
   readonly snapshot?: Uint8Array | undefined;
   readonly commands: readonly AppliedCommand[];
   readonly surroundings: AmbientValues;
-  /** States after fewer than this many commands are not needed. */
+  /** The number of commands after which hashing of the state begins. */
   readonly from?: number;
-  /** The number of commands after which the snapshot is returned, too. */
+  /** The number of commands after which to take the snapshot that `ReplicaTrace.kept` returns. */
   readonly kept?: number;
-  /** Restarts from a snapshot before each command, or rarely if the state is large. */
+  /**
+   * Whether to restore from a snapshot before each command, or less often if the state is large.
+   */
   readonly isRestarted?: boolean;
-  /** Leaves the constructor `Date` as it is, and so does not watch it. */
+  /** Whether to leave the `Date` constructor unpatched, so that its uses are not recorded. */
   readonly keepsDate?: boolean;
 }
 
@@ -32,7 +34,7 @@ export interface ReplicaTrace {
    * always at the beginning and at the end.
    */
   readonly states: ReadonlyMap<number, string>;
-  /** See `ReplicaOrder.kept`. */
+  /** The snapshot taken after `ReplicaOrder.kept` commands. */
   readonly kept: Uint8Array | undefined;
   readonly lastResult: Uint8Array;
   readonly lastState: Uint8Array;
@@ -40,7 +42,9 @@ export interface ReplicaTrace {
   readonly uses: readonly Use[];
 }
 
-/** The approximate number of snapshot bytes that one replay produces. */
+/**
+ * The approximate budget of snapshot bytes for one replay. It limits how often the state is hashed.
+ */
 const MOST_BYTES = 2 * 1024 * 1024;
 
 export async function runReplica(
@@ -54,7 +58,10 @@ export async function runReplica(
   return await whilePatched(order.keepsDate === true ? work : () => whileDateIsPatched(work));
 }
 
-/** Adds uses by their texts. A call site that was once seen to be for logging stays so. */
+/**
+ * Merges uses into `known`, keyed by their text. A call site that was once classified as logging
+ * stays so.
+ */
 export function addUses(known: Map<string, Use>, uses: readonly Use[]): void {
   for (const { kind, name, text, command, isAside } of uses) {
     const first = known.get(text) ?? { kind, name, text, command, isAside };
@@ -74,7 +81,10 @@ class WatchedMachine {
     this.#surroundings = surroundings;
   }
 
-  /** Begins with a new machine; `next` is the command that follows the snapshot. */
+  /**
+   * Creates a new state machine, and restores `snapshot` if given. `next` is the command that
+   * follows the snapshot.
+   */
   async start(snapshot: Uint8Array | undefined, next: AppliedCommand | undefined): Promise<void> {
     const machine = await this.#during('constructor', async () => this.#create());
     this.#machine = machine;
@@ -146,7 +156,10 @@ function gapFor({ length }: Uint8Array, commands: number): number {
   return Math.max(1, Math.ceil((length * commands) / MOST_BYTES));
 }
 
-/** A rejection is a result, too. */
+/**
+ * Applies a command, and returns its result. A thrown error becomes a result, so that it is
+ * compared too.
+ */
 function applied(machine: StateMachine, { command, context }: AppliedCommand): Uint8Array {
   try {
     const result: unknown = machine.apply(command, context);

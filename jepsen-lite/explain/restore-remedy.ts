@@ -1,7 +1,10 @@
 /** Advice for a command that behaves differently on a node which restored a snapshot. */
 import type { Difference } from './differences.ts';
 
-/** Sums of the same fractions differ by less than this share. */
+/**
+ * The relative difference up to which two numbers are assumed to differ only by floating-point
+ * rounding.
+ */
 const ROUNDING = 1e-9;
 
 interface Symptoms {
@@ -10,8 +13,8 @@ interface Symptoms {
 }
 
 /**
- * @param isOfProcess the effect was the same on replicas that restored a snapshot, but kept the
- * variables of their process
+ * @param isOfProcess whether the difference appears only after a restore in a new process, which
+ * lacks the old one's variables
  */
 export function restoreRemedy(
   { differences, isReordered: hasOtherOrder }: Symptoms,
@@ -57,7 +60,8 @@ export function isReordered(
   if (all.some(({ isOrder }) => isOrder === true)) return true;
   const isMissing = (side: 'one' | 'other'): boolean => all.some((one) => one[side] === 'nothing');
   if (isMissing('one') && isMissing('other')) return true;
-  // Each replica has changed another of two equal entries, or lists the same ones in its order.
+  // The same values in other positions: the replicas picked different entries, or listed them in a
+  // different order.
   if (isPermutation(ofState) || isPermutation(ofResult)) return true;
   const text = Buffer.concat(states);
   const isEntry = (value: string): boolean => /^".+"$/.test(value) && text.includes(value);

@@ -9,9 +9,9 @@ interface SeenResult {
 }
 
 export class SeenMachines {
-  /** By node, the machine of its latest start. */
+  /** For each node, the state machine of its latest start. */
   readonly #machines = new Map<string, StateMachine>();
-  /** By log index, the first result. */
+  /** For each log index, the first result that any node produced. */
   readonly #results = new Map<number, SeenResult>();
   /** The first command with two different results. */
   differing: RunEvidence['results'];

@@ -1,26 +1,32 @@
-/** What may happen in an exploration, and how often. Messages and writes are not limited. */
+/**
+ * The maximum number of events of each kind along one explored path. Message deliveries and disk
+ * writes are not limited.
+ */
 
 export interface Budget {
-  /** Time passes until a node campaigns, or a leader sends heartbeats. */
+  /** Timeouts: time passes until a node campaigns, or until a leader sends heartbeats. */
   readonly timeouts: number;
   readonly commands: number;
   readonly reads: number;
-  /** A node crashes, and starts again with what its disk has. */
+  /** Crashes: a node restarts with only the state on its disk. */
   readonly crashes: number;
-  /** A write completes later than the step that began it. */
+  /** Slow writes: a disk write completes in a later step than the one that began it. */
   readonly slowWrites: number;
-  /** A node is cut off, until it is connected again. */
+  /** Partitions: one node is isolated until a later step reconnects it. */
   readonly cuts: number;
   readonly losses: number;
-  /** A message is delivered twice. */
+  /** Duplicates: a message is delivered twice. */
   readonly repeats: number;
-  /** A leader is asked to transfer leadership to a certain node. */
+  /** How often a leader is asked to transfer leadership to a given node. */
   readonly transfers: number;
-  /** A leader is asked to remove a voter, or to demote it to a learner until it has caught up. */
+  /**
+   * How often a leader is asked to remove a voter, or to demote it to a learner until it has caught
+   * up.
+   */
   readonly changes: number;
-  /** A node saves a snapshot, and drops the log before it. */
+  /** How often a node saves a snapshot, and drops the log before it. */
   readonly snapshots: number;
-  /** Time passes for all nodes at once. This shows which reads a lease allows. */
+  /** Ticks that advance the clocks of all nodes at once. They are needed to check lease reads. */
   readonly ticks: number;
 }
 
@@ -29,9 +35,12 @@ export type Item = keyof Budget;
 export interface Setting {
   readonly nodes: number;
   readonly budget: Budget;
-  /** Begin with empty nodes; otherwise with a leader whose first entry is committed everywhere. */
+  /**
+   * Whether to begin with empty nodes, rather than with a leader whose first entry is committed
+   * everywhere.
+   */
   readonly isEmpty: boolean;
-  /** A message has one entry at most. */
+  /** Limits each append request to one log entry. */
   readonly singleEntries: boolean;
 }
 
@@ -53,7 +62,7 @@ export function optionsText(plan: Plan): string {
     .join(' ');
 }
 
-/** `--slow-writes` for `slowWrites`. */
+/** Converts a field name to its command-line option: `slowWrites` becomes `--slow-writes`. */
 export function optionName(name: string): string {
   const words = name
     .replace(/^is/, '')
@@ -61,7 +70,7 @@ export function optionName(name: string): string {
   return `--${words.replace(/^-/, '')}`;
 }
 
-/** Names in the order in which they are packed. */
+/** The budget's items, in the order in which `packed` encodes them. */
 export const ITEMS: readonly Item[] = [
   'timeouts',
   'commands',
@@ -76,7 +85,7 @@ export const ITEMS: readonly Item[] = [
   'snapshots',
   'ticks',
 ];
-/** The maximum of each item. */
+/** The largest count that a budget allows for one item, since it is packed into four bits. */
 export const MAX_PER_ITEM = 15;
 export const MAX_NODES = 5;
 

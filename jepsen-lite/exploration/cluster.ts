@@ -29,14 +29,17 @@ import {
 } from './history-invariants.ts';
 import type { Step } from './step.ts';
 
-/** The parts are interned as numbers, since many states share them. */
+/**
+ * One state of the whole cluster. Node states, messages and the history are interned as numbers,
+ * since many cluster states share them.
+ */
 export interface ClusterState {
   readonly nodes: readonly number[];
   /** Messages in flight, in the order in which they were sent. */
   readonly flight: readonly number[];
   readonly past: number;
   readonly left: Left;
-  /** The node that is cut off. */
+  /** The node that is partitioned from all others, if any. */
   readonly cut: number | undefined;
 }
 
@@ -47,7 +50,10 @@ export interface ClusterState {
 export type StepCallback = (step: Step, next: ClusterState | Finding, isSurprise: boolean) => void;
 
 const MIDDLE = 0.5;
-/** A lease has to be shorter than the election timeout, and longer than a tick. */
+/**
+ * Returns the election timeout in ticks. With single ticks it is 3, since a lease must be longer
+ * than one tick and shorter than the election timeout.
+ */
 export function electionTicksOf({ ticks }: Budget): number {
   return ticks === 0 ? 2 : 3;
 }
@@ -66,7 +72,10 @@ export class Cluster {
     this.nodes = new Nodes(text, (id) => optionsOf(id, setting));
   }
 
-  /** Time passes for all nodes at once, not for each of them at any moment. */
+  /**
+   * Whether time advances in single ticks for all nodes at once, rather than by timeouts of
+   * individual nodes.
+   */
   get isTicking(): boolean {
     return this.#setting.budget.ticks > 0;
   }
@@ -211,8 +220,8 @@ export class Cluster {
   }
 
   /**
-   * Nodes that do not lead have waited nearly as long as the one that campaigns, so they no longer
-   * withhold their votes.
+   * Advances every other non-leader to just before its election timeout, so that it no longer
+   * withholds its vote from the `campaigning` node.
    */
   #waited(state: ClusterState, campaigning: number): ClusterState {
     const nodes = state.nodes.map((one, node) => {
@@ -222,7 +231,10 @@ export class Cluster {
     return { ...state, nodes };
   }
 
-  /** A step of one node, with everything that its disk may do then. */
+  /**
+   * Visits a step of one node. If the step begins a write, visits each outcome that the budget
+   * allows: the write completes at once, is slow, or is lost in a crash.
+   */
   #act(
     state: ClusterState,
     step: Step & { readonly type: InputType },
@@ -233,7 +245,7 @@ export class Cluster {
     const { node, type } = step;
     const wasWriting = this.#writesOf(state, node) > 0;
     const begun = attempt(() => this.#given(state, node, type, value));
-    // Skip an input that changes nothing: every later step was possible before, with more budget.
+    // Skip an input that changes nothing: it would only use up budget, and reach no new state.
     if (type !== 'message' && !isFinding(begun) && isSame(begun, state)) return;
     if (isFinding(begun) || wasWriting || this.#writesOf(begun, node) === 0) {
       visit(step, begun, isSurprise);
@@ -262,7 +274,10 @@ export class Cluster {
     return state;
   }
 
-  /** The messages to the node are lost with its connections. */
+  /**
+   * Crashes and restarts the node after `kept` of its pending writes have completed. Messages in
+   * flight to the node are lost.
+   */
   #crashed(state: ClusterState, node: number, kept: number): ClusterState {
     const next = this.#given(spend(state, 'crashes'), node, 'crash', kept);
     const flight = next.flight.filter((message) => receiverOf(this.nodes.link(message)) !== node);
@@ -324,11 +339,13 @@ function attempt(take: () => ClusterState): ClusterState | Finding {
   }
 }
 
-/** Numbers below this need one or two characters. */
+/** In a state's key, a number below this limit takes one character; a larger one takes two. */
 const CHAR = 2 ** 15;
 const CHAR_PAIR = 2 ** 30;
 
-/** One character for small numbers, two for others. */
+/**
+ * Appends the number to a state's key, as one character code if it is below `CHAR`, else as two.
+ */
 function addChars(chars: number[], number: number): void {
   if (number < CHAR) chars.push(number);
   else chars.push(CHAR + (number >>> 15), number % CHAR);
@@ -349,7 +366,8 @@ function optionsOf(id: string, { singleEntries, budget, nodes }: Setting): RaftO
     storeId: id,
     electionTicks,
     heartbeatTicks: 1,
-    // With single ticks, nodes campaign one after the other.
+    // With single ticks, each node gets a different election timeout, so that nodes campaign in
+    // turn.
     random: () => (budget.ticks === 0 ? MIDDLE : numberOf(id) / nodes),
     maxAppendBytes: singleEntries ? 1 : BYTES,
     // Give the leader's first entry data, since empty entries would fit into any message.

@@ -5,7 +5,7 @@ import type { Raft } from '../../src/raft/index.ts';
 /** A core whose private fields have ordinary names: see `expose-private-fields.ts`. */
 export type OpenRaft = Raft & { readonly $core: Core };
 
-/** Field names that identify immutable objects. No other object has them. */
+/** An object that has one of these fields is immutable, so copies of a core share it. */
 const CONSTANT = [
   'clusterId', // a membership
   'recorded', // an entry
@@ -13,7 +13,7 @@ const CONSTANT = [
   'from', // a message
 ];
 
-/** A copy that shares only what never changes. */
+/** Returns a deep copy, which shares only immutable objects with the original. */
 export function copyOf<T>(value: T): T {
   return copied(value, new Map()) as T;
 }

@@ -1,7 +1,8 @@
 /**
  * Serializes a consensus core as a fingerprint. Two cores with the same fingerprint behave alike
- * from here on, so only one of them is explored. Omitted fields have no influence, or follow from
- * the rest: with one counter too many, states would hardly ever be equal.
+ * from here on, so only one of them is explored. The lists below name omitted fields, which do not
+ * affect behaviour or follow from other fields. Including even one such counter would make nearly
+ * all states distinct.
  */
 import { invariant } from '../../src/base/index.ts';
 import type { OpenRaft } from './core-copy.ts';
@@ -17,13 +18,19 @@ const SETTINGS = [
   '$maxMessages',
   '$maxBytes',
 ];
-/** These fields can be derived from the terms in the log, and from the disk. */
+/** Omitted fields that can be derived from the terms in the log, and from the disk. */
 const KNOWN = ['$tail', 'time', '$lastTime', 'recorded', 'uncommittedBytes'];
-/** These serve only as identifiers. */
+/** Omitted counters whose values serve only as identifiers. */
 const COUNTERS = ['$lastToken', 'token', 'tickCount'];
-/** Unless time passes in single ticks, a timeout always brings these to the same values. */
+/**
+ * Timer fields, omitted unless time passes in single ticks: a timeout always sets them to the same
+ * values.
+ */
 const TIMERS = ['electionElapsed', 'electionTimeout', '$missesLeader'];
-/** These matter only to nodes that are notified of their applied index. */
+/**
+ * Omitted fields that matter only if the core is notified of the applied index, which an
+ * exploration never does.
+ */
 const FOR_APPLYING = [
   'applyDelay',
   'heardCommit',
@@ -31,19 +38,19 @@ const FOR_APPLYING = [
   'ticksWithoutCommit',
   'isNeeded',
 ];
-/** These are only reported outside the core, or make messages faster. */
+/** Omitted fields that are only reported outside the core, or only speed up messages. */
 const FOR_OTHERS = ['out', 'announced', 'handover', 'responseOrder', 'mayWait', 'lastPartTick'];
-/** These never change, since explored nodes count as observed. */
+/** Omitted fields that never change, since explored nodes always count as observed. */
 const FOR_OBSERVERS = ['isObserved', 'isUnobserved'];
 const LEFT_OUT = [SETTINGS, KNOWN, COUNTERS, FOR_APPLYING, FOR_OTHERS, FOR_OBSERVERS].flat();
-/** Only reads need to know which replies came after which event. */
+/** Fields that record which heartbeat round a reply confirms. Omitted if no reads are explored. */
 const FOR_READS = ['rounds', 'round', 'ackedRound'];
-/** Only leases need to know when replies arrived. */
+/** Fields that record the timing of heartbeat rounds for leases. Omitted without single ticks. */
 const FOR_LEASES = ['$begun', 'ackedRoundTick', 'leaseVoid'];
-/** Only changes of the membership need them. */
+/** Fields that only membership changes use. Omitted if the budget allows no such change. */
 const FOR_MEMBERS = ['hasFollowed', 'catchUpMark'];
 
-/** Points in time, in ticks. They are written as the time elapsed since. */
+/** Fields that hold a point in time, in ticks. The fingerprint has the time elapsed since then. */
 const MOMENTS = new Set([
   'lastReplyTick',
   'lastAdvanceTick',
@@ -125,7 +132,10 @@ interface Inflight {
   readonly $head: number;
 }
 
-/** Omits the delivered messages that the window still holds, since they have no influence. */
+/**
+ * Serializes the window of appends in flight, without the entries before `$head`, which no longer
+ * matter.
+ */
 function inflightText({ $lastIndexes, $head }: Inflight): string {
   return `<${$lastIndexes.slice($head).join()}>`;
 }

@@ -1,5 +1,6 @@
 /**
- * The process that explores. It imports the core only after the hook for its sources is in place.
+ * The child process that runs an exploration. It imports the Raft core only after installing the
+ * module hook that supplies the core's rewritten sources.
  */
 import { setImmediate } from 'node:timers/promises';
 import { loadPlanted } from '../mutants/planted-modules.ts';
@@ -13,7 +14,7 @@ process.on('message', (message: ToExplorer) => {
   if (message.type === 'stop') isStopped = true;
   else void explore(message).then(send);
 });
-// The command decides what Ctrl-C does.
+// Ignore Ctrl-C here: the parent process handles it.
 process.on('SIGINT', () => {});
 process.on('disconnect', () => process.exit());
 

@@ -1,4 +1,7 @@
-/** Runs an exploration in its own process, which has the rewritten core and its own memory. */
+/**
+ * Runs an exploration in a child process, which has its own heap limit and loads the Raft core with
+ * its private fields exposed.
+ */
 import { fork } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
 import { plant, type PlantedSources } from '../mutants/planting.ts';
@@ -11,7 +14,10 @@ import type { TraceLine } from './trace-text.ts';
 
 const MAIN = fileURLToPath(new URL('explorer-main.js', import.meta.url));
 const MEGABYTE = 2 ** 20;
-/** The process needs more than the states take, above all while it collects garbage. */
+/**
+ * The child's heap limit as a multiple of the search's memory limit. Garbage collection needs the
+ * extra space.
+ */
 const HEAP_FACTOR = 1.5;
 const BASE_MEGABYTES = 100;
 /** Only the end of a dead process's error output is shown. */
@@ -48,7 +54,9 @@ export async function explore(
   return response;
 }
 
-/** Replays the same steps. @throws PlantingError, ExplorerDied */
+/**
+ * Replays the steps of `path`, and returns their descriptions. @throws PlantingError, ExplorerDied
+ */
 export async function repeat(
   setting: Setting,
   path: readonly number[],

@@ -1,10 +1,13 @@
-/** A rule that a step has broken. The names are those of the checks of simulated clusters. */
+/**
+ * An invariant that a step has violated. `check` is the name that the same check has in simulated
+ * clusters.
+ */
 export interface Finding {
   readonly check: string;
   readonly message: string;
 }
 
-/** Thrown while a step is checked. */
+/** Thrown when a step violates an invariant. The explorer turns it into a `Finding`. */
 export class RuleBroken extends Error {
   override readonly name = 'RuleBroken';
   readonly check: string;

@@ -8,16 +8,16 @@ import { holdsDurably, type NodeView } from './node-view.ts';
 
 interface Committed {
   readonly term: number;
-  /** The term in which it was committed. */
+  /** The term in which the entry was committed, which may be later than the entry's own term. */
   readonly by: number;
 }
 
 export interface Past {
   /** The leader of each term. */
   readonly leaders: readonly (NodeId | undefined)[];
-  /** The committed entries, by index; there is none at 0. */
+  /** The committed entries, by log index. Index 0 holds a placeholder. */
   readonly committed: readonly Committed[];
-  /** By read, the commit index when it was requested. */
+  /** For each read, by its number, the highest committed index at the time it was requested. */
   readonly reads: readonly number[];
 }
 
@@ -60,7 +60,8 @@ function withLeader(past: Past, views: readonly NodeView[], leader: NodeView): P
     () => `${id} leads term ${term} without durable votes of a majority`,
   );
   past.committed.forEach((entry, index) => {
-    // A late vote may elect a leader in a term that is already over.
+    // Exempt entries committed in this term or later: a late vote may elect a leader of a term that
+    // is already over.
     const isHeld = entry.by >= term || terms[index] === undefined || terms[index] === entry.term;
     hold(isHeld && (entry.by >= term || index < terms.length), 'leader-completeness', () => {
       const lacking = `entry ${index} of term ${entry.term}`;
@@ -99,7 +100,10 @@ function withCommitted(past: Past, views: readonly NodeView[], node: NodeView): 
   };
 }
 
-/** Logs that agree at an entry agree before it. */
+/**
+ * Checks Log Matching: if two logs have the same term at an index, they agree at all earlier
+ * indexes.
+ */
 function checkLogs(one: NodeView, other: NodeView): void {
   let agreed = 0;
   for (let index = Math.min(one.terms.length, other.terms.length) - 1; index > 0; index--) {
@@ -136,7 +140,10 @@ export function checkMessage(message: Message, views: readonly NodeView[], past:
   }
 }
 
-/** The successor holds the whole log, since it takes over without any wait. */
+/**
+ * Checks that the target of a leadership transfer has the leader's whole log on disk, since it
+ * campaigns at once.
+ */
 function checkHandover({ from, to }: Message, views: readonly NodeView[]): void {
   const { terms, transferTo } = views[numberOf(from)]!;
   const last = terms.length - 1;
@@ -146,7 +153,10 @@ function checkHandover({ from, to }: Message, views: readonly NodeView[]): void 
   });
 }
 
-/** At any moment a read may be served under a lease, so it must show everything committed. */
+/**
+ * Checks that the node's lease read index covers every committed entry, since a lease read may be
+ * served at any time.
+ */
 function checkLease({ id, leaseIndex }: NodeView, { committed }: Past): void {
   const last = committed.length - 1;
   hold(leaseIndex === undefined || leaseIndex >= last, 'read-fresh', () => {

@@ -6,9 +6,9 @@ import { afterTimeout } from './liveness.ts';
 const TICKS = 4;
 
 /**
- * Returns empty nodes, or nodes whose leader has committed its first entry everywhere. Those steps
- * do not count against the budget. If a planted bug prevents it, the nodes stay in the state
- * reached.
+ * Returns empty nodes, or nodes whose leader has committed its first entry everywhere. The steps to
+ * get there do not count against the budget. If a planted bug makes such a step fail, the last
+ * valid state is used.
  */
 export function initialStateOf(cluster: Cluster, { isEmpty, budget }: Setting): ClusterState {
   let state = cluster.start();

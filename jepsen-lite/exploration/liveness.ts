@@ -1,7 +1,8 @@
 /**
- * Liveness: from every state on, if nothing else goes wrong, a leader must emerge, commit its log
- * everywhere and serve reads. If one node is cut off, the others must do so without it. Only states
- * with nothing in flight are tried. Each other state leads to one of them in the expected order.
+ * Checks liveness: from every state, if no further fault occurs, a leader must emerge, commit its
+ * log everywhere and serve reads. If one node is cut off, the other nodes must do so without it.
+ * Only states with no message or write in flight are checked, since every other state leads to such
+ * a state.
  */
 import { settingOf, packed } from './budget.ts';
 import { isFinding, type Cluster, type ClusterState } from './cluster.ts';
@@ -11,10 +12,10 @@ import type { Step } from './step.ts';
 
 const ONE_TIMEOUT = packed(settingOf({ timeouts: 1 }).budget);
 const ONE_TICK = packed(settingOf({ ticks: 1 }).budget);
-/** After one timeout, the cluster is quiescent again within this many messages. */
+/** The most messages that may follow one timeout. More count as an endless exchange. */
 const MOST_MESSAGES = 500;
 const ENDLESS = 'the nodes answer each other without end, though nothing goes wrong any more';
-/** Each node campaigns this many times, as long as there is no leader. */
+/** The number of timeouts per node within which the cluster must make progress. */
 const ROUNDS = 6;
 
 export function isQuiet(cluster: Cluster, { flight, nodes }: ClusterState): boolean {
@@ -25,8 +26,8 @@ export function isQuiet(cluster: Cluster, { flight, nodes }: ClusterState): bool
 export type StepListener = (before: ClusterState, step: Step, next: ClusterState | Finding) => void;
 
 /**
- * Time passes for one node, or for all if the cluster counts single ticks. Then everything happens
- * in the expected order.
+ * Returns the state after a timeout of `node`, or after one tick of all nodes if the cluster counts
+ * single ticks. All resulting messages are delivered, oldest first.
  */
 export function afterTimeout(
   cluster: Cluster,
@@ -47,7 +48,7 @@ export function afterTimeout(
   return next;
 }
 
-/** The outcome of the first step that is wanted. */
+/** Takes the first possible step that `isWanted` accepts. Returns `state` if there is none. */
 function stepFrom(
   cluster: Cluster,
   state: ClusterState,
@@ -74,7 +75,10 @@ export class Liveness {
     this.#onStep = onStep;
   }
 
-  /** Takes a state with nothing in flight. Returns what prevents a leader from emerging. */
+  /**
+   * Continues without faults from a state with nothing in flight. Returns the violation if no
+   * leader emerges and commits its log, or if a step violates an invariant.
+   */
   faultOf(state: ClusterState): Finding | undefined {
     const passed: string[] = [];
     const isMajority = this.#isMajority(state);
@@ -118,7 +122,10 @@ function leaderOf(views: readonly NodeView[]): NodeView | undefined {
   return leaders.toSorted((a, b) => b.term - a.term)[0];
 }
 
-/** All members know the leader's term, and that its whole log is committed. No read waits. */
+/**
+ * Whether all members know the leader's term and have committed its whole log, and no read is
+ * pending.
+ */
 function isDone(
   { term, terms, membership, openReads }: NodeView,
   views: readonly NodeView[],

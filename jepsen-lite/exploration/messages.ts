@@ -1,4 +1,4 @@
-/** The messages between a command and the process that explores. */
+/** The messages between the parent process and the child process that runs an exploration. */
 import type { PlantedSources } from '../mutants/planting.ts';
 import type { Setting } from './budget.ts';
 import type { Limits, Progress, SearchResult } from './search.ts';

@@ -12,7 +12,7 @@ export function numberOf(id: string): number {
   return id.charCodeAt(0) - FIRST;
 }
 
-/** One number for each pair of nodes. */
+/** Returns a number that identifies the directed link between two nodes. */
 export function linkOf(from: string, to: string): number {
   return numberOf(from) * MAX_NODES + numberOf(to);
 }

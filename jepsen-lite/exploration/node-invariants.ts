@@ -1,10 +1,13 @@
-/** Rules that one node can break alone. */
+/** Invariants that can be checked on a single node. */
 import { sameMembership, type Message } from '../../src/raft/index.ts';
 import { hold } from './finding.ts';
 import type { Disk } from './node-state.ts';
 import type { NodeView } from './node-view.ts';
 
-/** Checks that the contents of a message are on the sender's disk when it is sent. */
+/**
+ * Checks that the vote or the log entries that a message reports are on the sender's disk when it
+ * is sent.
+ */
 export function checkSent(message: Message, disk: Disk): void {
   const { type, from, to, term } = message;
   if (type === 'voteRequest') checkVote(from, from, term, disk);
@@ -22,14 +25,14 @@ export function checkSent(message: Message, disk: Disk): void {
 
 function checkVote(voter: string, candidate: string, term: number, disk: Disk): void {
   const isDurable = disk.term === term && disk.votedFor === candidate;
-  // Replies to requests of an earlier term may leave late.
+  // A vote of an earlier term may be sent after a later term has reached the disk.
   hold(isDurable || disk.term > term, 'vote-durable', () => {
     const on = `on disk stand term ${disk.term} and ${disk.votedFor ?? 'no vote'}`;
     return `${voter} spoke of its vote for ${candidate} in term ${term}, but ${on}`;
   });
 }
 
-/** Whatever a node considers durable must be on its disk. */
+/** Checks that the last entry that a node considers durable is on its disk. */
 export function checkDurable({ id, durable, terms, disk }: NodeView): void {
   hold(
     durable === 0 || disk.terms[durable] === terms[durable],
@@ -38,16 +41,19 @@ export function checkDurable({ id, durable, terms, disk }: NodeView): void {
   );
 }
 
-/** The newest membership in the log is active, and no other one. */
+/** Checks that the active membership is the newest one on disk, unless a write is pending. */
 export function checkMembership({ id, membership, storedMembership, writes }: NodeView): void {
   const isSame = writes > 0 || sameMembership(membership, storedMembership);
   hold(isSame, 'membership-log', () => `${id} has a membership in force that is not in its log`);
 }
 
-/** Compares the node before and after a step in which it did not crash. */
+/**
+ * Checks that a step other than a crash truncates no committed entry, and no entry of the node's
+ * current term.
+ */
 export function checkChange(before: NodeView, after: NodeView): void {
   const { id, term, terms } = after;
-  // Entries that a snapshot replaced are not known any more.
+  // Find the first truncated entry. Skip entries in the snapshot, whose terms are no longer known.
   const cut = before.terms.findIndex((one, index) => {
     return one !== undefined && one !== terms[index] && index > after.disk.snapshot;
   });
@@ -64,7 +70,10 @@ export function checkChange(before: NodeView, after: NodeView): void {
   );
 }
 
-/** A leader accepts no commands during a transfer, or its successor would lack them. */
+/**
+ * Checks that a leader accepts no command during a leadership transfer, since the target would lack
+ * it.
+ */
 export function checkCommand({ transferTo, terms, id }: NodeView, after: NodeView): void {
   hold(
     transferTo === undefined || after.terms.length === terms.length,

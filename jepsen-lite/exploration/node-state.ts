@@ -1,4 +1,7 @@
-/** One node between two steps: its core, its disk, and what waits for the disk. */
+/**
+ * One node between two steps: its core, its disk, its pending writes, and the messages that wait
+ * for those writes.
+ */
 import { Raft } from '../../src/raft/index.ts';
 import type {
   Entry,
@@ -20,11 +23,14 @@ export interface Disk {
   readonly term: Term;
   readonly votedFor: NodeId | undefined;
   readonly snapshot: SnapshotMeta;
-  /** They may begin before the end of the snapshot, until that part of the log is dropped. */
+  /** The log entries. They may overlap the snapshot until the log is compacted. */
   readonly entries: readonly Entry[];
 }
 
-/** Messages that are sent once this write and all before it are durable. */
+/**
+ * Messages that are sent once the write with the token `after`, and all earlier writes, are
+ * durable.
+ */
 interface Held {
   readonly after: PersistToken;
   readonly messages: readonly Message[];
@@ -38,7 +44,7 @@ export interface NodeState {
   readonly held: readonly Held[];
 }
 
-/** A state that a step may change. */
+/** A mutable copy of a `NodeState`, for one step to change. */
 export interface NodeDraft {
   raft: OpenRaft;
   disk: Disk;
@@ -92,7 +98,10 @@ export function written(disk: Disk, write: PersistRequest): Disk {
   };
 }
 
-/** The disk with a newer snapshot. A log that does not hold its last entry is discarded. */
+/**
+ * Returns the disk with a newer snapshot. The log is discarded unless it holds the snapshot's last
+ * entry.
+ */
 export function withSnapshot(disk: Disk, snapshot: SnapshotMeta): Disk {
   const isHeld = disk.entries.some(
     ({ index, term }) => index === snapshot.index && term === snapshot.term,

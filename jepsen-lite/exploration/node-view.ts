@@ -9,7 +9,7 @@ export interface NodeView {
   readonly role: Role;
   readonly term: number;
   readonly commit: number;
-  /** The target of its leadership transfer. */
+  /** The target of this node's leadership transfer, if one is in progress. */
   readonly transferTo: NodeId | undefined;
   /** The last entry that the core considers durable. */
   readonly durable: number;
@@ -17,9 +17,11 @@ export interface NodeView {
   readonly membership: Membership;
   /** The newest membership on the disk. */
   readonly storedMembership: Membership;
-  /** Reads that wait until a majority has shown that this node still leads. */
+  /** The number of reads that wait for a quorum to confirm this node's leadership. */
   readonly openReads: number;
-  /** The term of each entry by its index, as far as it is known. Index 0 comes before them all. */
+  /**
+   * The term of each log entry by index; undefined if compacted. Index 0 precedes the first entry.
+   */
   readonly terms: readonly (number | undefined)[];
   /** The index up to which a read may be served under the lease; undefined without one. */
   readonly leaseIndex: number | undefined;

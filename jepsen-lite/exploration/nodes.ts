@@ -33,26 +33,26 @@ import {
 import { viewOf, type NodeView } from './node-view.ts';
 import { Numbered } from './interning.ts';
 
-/** The input types. Each input also has a number, whose meaning is given below. */
+/** The code of each input type. An input also carries a numeric value, explained below. */
 const INPUTS = {
-  /** The number of the message. */
+  /** A message arrives. The value is its interned number. */
   message: 0,
-  /** Time passes until it campaigns, or sends heartbeats. */
+  /** Time passes until the node campaigns or, as leader, sends heartbeats. */
   timeout: 1,
-  /** Time passes, but not quite as long. */
+  /** Time passes until one tick before the node's timeout. */
   waiting: 2,
-  /** The number of writes that are done. */
+  /** Pending writes complete. The value says how many. */
   written: 3,
   command: 4,
-  /** The number of the read. */
+  /** A read is requested. The value identifies the read. */
   read: 5,
-  /** The number of writes that were done before. */
+  /** The node crashes. The value says how many pending writes reached the disk first. */
   crash: 6,
-  /** The number of the node that shall lead. */
+  /** A leadership transfer is requested. The value is the number of the target node. */
   transfer: 7,
-  /** The number of the voter that becomes a learner. */
+  /** A voter is demoted to a learner. The value is its node number. */
   demote: 8,
-  /** The number of the voter that is removed. */
+  /** A voter is removed. The value is its node number. */
   remove: 9,
   snapshot: 10,
   tick: 11,
@@ -68,9 +68,9 @@ export interface ConfirmedRead {
 }
 
 export interface Effect {
-  /** The state after the input. */
+  /** The interned number of the node's state after the input. */
   readonly node: number;
-  /** The messages that are sent. */
+  /** The interned numbers of the messages that the node sends. */
   readonly sent: readonly number[];
   readonly reads: readonly ConfirmedRead[];
   readonly finding: Finding | undefined;
@@ -113,17 +113,17 @@ export class Nodes {
     return this.#messages.at(message).message;
   }
 
-  /** The same number for all messages from one node to another. */
+  /** Returns the number of the directed link that the message travels on. */
   link(message: number): number {
     return this.#messages.at(message).link;
   }
 
-  /** A node that starts with this disk. */
+  /** Starts a node on this disk, and returns the interned number of its state. */
   started(disk: NodeState['disk'], id: string): number {
     return this.#numberOf(startedOn(disk, this.#optionsOf(id)));
   }
 
-  /** What the node does with the input. */
+  /** Returns the effect of an input on a node state, from the cache if possible. */
   after(node: number, type: InputType, value = 0): Effect {
     const { effects } = this.#known.at(node);
     const input = value * INPUT_SPACE + INPUTS[type];
@@ -216,7 +216,9 @@ export class Nodes {
   }
 }
 
-/** The membership in which a voter is removed, or a learner that may become a voter again. */
+/**
+ * Returns the membership in which the voter `id` is removed, or demoted to a promotable learner.
+ */
 function targetOf(
   { voters, learners, promotable, members }: Membership,
   id: NodeId,
@@ -236,13 +238,15 @@ function findingOf(error: unknown): Finding {
   throw error;
 }
 
-/** A leader's next heartbeat, or another node's next candidacy. */
+/**
+ * Returns the ticks until a leader's next heartbeat, or until any other node's election timeout.
+ */
 function ticksUntilTimeout({ raft }: NodeDraft): number {
   const { electionTimeout, electionElapsed, role } = raft.$core;
   return role.type === 'leader' ? raft.ticksUntilDue : electionTimeout - electionElapsed;
 }
 
-/** Executes the core's output. Only writes take time. */
+/** Executes the core's output. Writes are queued as pending; everything else happens at once. */
 function takeOutput(draft: NodeDraft, { sent, reads }: Outcome): void {
   const { raft, writes, held } = draft;
   const send = (message: Message): void => {
@@ -281,7 +285,7 @@ function takeOutput(draft: NodeDraft, { sent, reads }: Outcome): void {
   }
 }
 
-/** A snapshot has one chunk. */
+/** Builds the message that carries a whole snapshot as a single chunk. */
 function wholeSnapshot(
   { to, term, snapshot, offset }: SnapshotReadRequest,
   from: NodeId,

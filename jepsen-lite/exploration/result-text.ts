@@ -19,7 +19,7 @@ const WHY = {
   interrupted: 'it was interrupted',
 } as const;
 
-/** Which orders were tried. */
+/** Describes which event orders the search has covered. */
 function coverText({ ended, surprises }: Explored): string {
   if (ended === 'all') return 'passed in all orders';
   const some = `in all orders with up to ${counted(surprises, 'surprise')}`;

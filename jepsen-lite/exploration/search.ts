@@ -12,19 +12,27 @@ import { isQuiet, Liveness } from './liveness.ts';
 export interface Limits {
   readonly ms: number;
   readonly bytes: number;
-  /** Absent: any number. */
+  /** The most surprises on one path; unlimited if absent. */
   readonly surprises?: number;
 }
 
 export interface SearchResult {
-  /** `all`: every order was tried. Otherwise the limit that ended the search. */
+  /**
+   * Why the search ended: `all` orders were tried, a violation was found, a limit was reached, or
+   * it was interrupted.
+   */
   readonly ended: 'all' | 'violation' | 'time' | 'memory' | 'surprises' | 'interrupted';
-  /** All orders with up to this many surprises were tried; -1 if not even those without any. */
+  /**
+   * All orders with up to this many surprises were tried; -1 if even the orders without surprises
+   * were not finished.
+   */
   readonly surprises: number;
   readonly states: number;
   readonly steps: number;
   readonly finding?: Finding;
-  /** For a violation: which of the possible steps were taken, from the start on. */
+  /**
+   * The steps that lead to the violation, each as its index among the steps possible at that point.
+   */
   readonly path?: readonly number[];
 }
 
@@ -51,7 +59,10 @@ export class Search {
   readonly #runningOn: Liveness;
   readonly #begunAt = performance.now();
   readonly #numbers = new Map<string, number>();
-  /** By state: the fewest surprises that lead to it, the state before it, and the step there. */
+  /**
+   * Three arrays by state number: the fewest surprises that lead to the state, its predecessor, and
+   * the step from that predecessor.
+   */
   readonly #surprises: number[] = [];
   readonly #before: number[] = [];
   readonly #stepTo: number[] = [];
@@ -66,7 +77,8 @@ export class Search {
   }
 
   /**
-   * @param mayGoOn is called often; between two calls the process does nothing else
+   * @param mayGoOn receives the progress, and returns false to interrupt the search. The search
+   * blocks the event loop between two calls.
    */
   async run(
     start: ClusterState,

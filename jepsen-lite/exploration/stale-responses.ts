@@ -1,13 +1,17 @@
 /**
  * Responses to a candidacy or leadership that is over. They must have no effect, whenever they
- * arrive. So each is delivered as soon as it becomes stale, which eliminates most states.
+ * arrive. So each is delivered as soon as it becomes stale, rather than in every possible order,
+ * which eliminates most states.
  */
 import type { Message, Role } from '../../src/raft/index.ts';
 import { hold, RuleBroken } from './finding.ts';
 import type { NodeView } from './node-view.ts';
 import type { Nodes } from './nodes.ts';
 
-/** The only role that waits for each type of response. A node has that role once in a term. */
+/**
+ * For each type of response, the only role that awaits it. A node has that role at most once per
+ * term.
+ */
 const WAITING: Partial<Record<Message['type'], Role>> = {
   voteResponse: 'candidate',
   appendResponse: 'leader',
@@ -21,7 +25,10 @@ function isOver(message: Message, { term, role }: NodeView): boolean {
   return message.term < term || (message.term === term && role !== waiting);
 }
 
-/** Whether the message can be dropped, since its receiver has to ignore it. */
+/**
+ * Whether the message is a stale response that can be dropped. Throws `RuleBroken` if delivering it
+ * would have any effect on the receiver.
+ */
 export function isStaleResponse(nodes: Nodes, message: number, receiver: number): boolean {
   const view = nodes.view(receiver);
   const response = nodes.message(message);

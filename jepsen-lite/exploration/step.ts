@@ -23,9 +23,11 @@ export interface Step {
   /** The number of the message that is delivered. */
   readonly message?: number;
   readonly isRepeated?: boolean;
-  /** The number of the node that shall lead, or whose membership changes. */
+  /** The number of the node that a transfer, demotion or removal targets. */
   readonly to?: number;
-  /** What the disk does with the writes of this step; if absent, they end at once. */
+  /**
+   * Whether the writes of this step are slow, or lost in a crash. If absent, they complete at once.
+   */
   readonly disk?: 'slow' | 'crash';
   /** At a crash, how many writes were pending, and how many of them completed. */
   readonly writes?: number;

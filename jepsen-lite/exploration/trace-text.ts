@@ -13,10 +13,10 @@ export interface TraceLine {
   readonly finding?: Finding;
 }
 
-/** At most this many steps are shown of a continuation without further faults. */
+/** The most steps shown of the fault-free continuation that the liveness check runs. */
 const MAX_SHOWN = 40;
 
-/** @param path the number of each step among those that are possible there */
+/** @param path the steps to take, each as its index among the steps possible at that point */
 export function describeTrace(
   cluster: Cluster,
   start: ClusterState,
@@ -39,7 +39,10 @@ export function describeTrace(
   return isQuiet(cluster, state) ? [...story, ...endOf(cluster, state)] : story;
 }
 
-/** The continuation from here without further faults, if it breaks a rule. */
+/**
+ * Describes how the cluster continues from `state` without faults. Empty unless that violates an
+ * invariant.
+ */
 function endOf(cluster: Cluster, state: ClusterState): readonly TraceLine[] {
   const lines: TraceLine[] = [{ step: 'from here on, everything happens in the expected order' }];
   const finding = new Liveness(cluster, (before, step, next) => {

@@ -1,7 +1,7 @@
 import type { Operation } from './operation.ts';
 import { timeText } from './unit.ts';
 
-/** Read calls. For these, an empty output is as meaningful as a value. */
+/** The names of read calls, whose empty output is shown as "nothing" rather than "ok". */
 const LOOKS: ReadonlySet<string> = new Set(['get', 'read', 'leader', 'ephemeral']);
 /** At most this many characters of a value or output are shown. */
 const MOST_CHARACTERS = 120;
@@ -46,7 +46,10 @@ function wordOf(part: unknown): string {
   return typeof part === 'string' ? part : short(part);
 }
 
-/** An operation that took no time is a note, not a call. */
+/**
+ * Formats an operation's times. One of zero duration is a note rather than a call, and shows a
+ * single time.
+ */
 function whenText(call: number, end: number | null): string {
   if (end === call) return `at ${timeText(call)}`;
   return `${timeText(call)} to ${end === null ? 'never' : timeText(end)}`;

@@ -73,7 +73,7 @@ function timingFault({
   return end < call ? `return (${end}) is before call (${call})` : undefined;
 }
 
-/** A further rule for operations; it returns the broken rule, or undefined. */
+/** An additional check for each operation. Returns the text of the broken rule, or undefined. */
 export type LineRule = (operation: Operation) => string | undefined;
 
 /** @throws HistoryError */

@@ -10,7 +10,7 @@ export function isJson(text: string): boolean {
 }
 
 /**
- * The elements of the array that the text consists of; its values if it is no array.
+ * Returns the elements of the top-level array, or else the text's top-level values.
  * @throws HistoryError for the first value that is not JSON
  */
 export function jsonValues(text: string): Located[] {

@@ -9,7 +9,10 @@ const TEXT_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** A number that ends with more zeros is written with an exponent. */
 const MOST_ZEROS = 100;
 
-/** Returns the value of a number as JSON or EDN writes it. Equal large numbers get equal texts. */
+/**
+ * Parses a JSON or EDN number. One beyond 2^53 becomes a canonical string, so that equal numbers
+ * stay equal.
+ */
 export function exactNumber(literal: string): number | string {
   const number = Number(literal);
   if (Math.abs(number) <= Number.MAX_SAFE_INTEGER) return number;
@@ -22,7 +25,7 @@ export function exactNumber(literal: string): number | string {
   return `${sign}${padded.slice(0, length)}${end}`;
 }
 
-/** Like `JSON.parse`, with the numbers of `exactNumber`. */
+/** Like `JSON.parse`, but numbers beyond 2^53 become strings, as in `exactNumber`. */
 export function parseExactly(text: string): unknown {
   const value: unknown = JSON.parse(text);
   if (!MAY_HAVE_LARGE.test(text)) return value;

@@ -1,4 +1,7 @@
-/** Keeps times beyond 2^53, such as nanoseconds since 1970, exact by counting from the first. */
+/**
+ * Keeps times beyond 2^53, such as nanoseconds since 1970, exact by making them relative to the
+ * first call.
+ */
 import { HistoryError } from './format.ts';
 import type { Located } from './jepsen/edn.ts';
 import { isLargeInteger } from './large-numbers.ts';
@@ -10,8 +13,8 @@ export function hasLargeTime(json: unknown): boolean {
 }
 
 /**
- * Returns the operations with times that count from the earliest one.
- * @param origin the earliest time, if other operations have fixed it
+ * Makes the operations' times relative to the earliest call.
+ * @param origin the time to subtract instead, if earlier operations have already fixed it
  * @throws HistoryError for a time that is too large even then
  */
 export function withSmallTimes(operations: readonly Located[], origin?: bigint): Located[] {
@@ -21,7 +24,8 @@ export function withSmallTimes(operations: readonly Located[], origin?: bigint):
     for (const field of TIMES) {
       const time = timeOf(Object(value)[field]);
       if (time === undefined) continue;
-      // Tools give an operation that never returned the largest integer as its time.
+      // Clamp return times: some tools use the largest integer for an operation that never
+      // returned.
       const latest = field === 'return' ? Number.MAX_SAFE_INTEGER : Infinity;
       const since = Math.min(Number(time - first), latest);
       if (!Number.isSafeInteger(since)) {
@@ -34,7 +38,10 @@ export function withSmallTimes(operations: readonly Located[], origin?: bigint):
   });
 }
 
-/** Undefined for a value that the rules of a line reject, or that needs no conversion. */
+/**
+ * Converts a time to a `bigint`; undefined for null or an invalid value, which is left for the
+ * line's own checks.
+ */
 function timeOf(value: unknown): bigint | undefined {
   if (typeof value === 'number') return value < 0 ? undefined : BigInt(Math.floor(value));
   return isLargeInteger(value) && !value.startsWith('-') ? BigInt(value) : undefined;

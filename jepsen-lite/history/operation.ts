@@ -23,9 +23,9 @@ export interface Operation {
   readonly key?: string;
   /** The argument of the call; for `cas` it is `[from, to]`. */
   readonly value?: unknown;
-  /** Nanoseconds on one monotonic clock for the whole history. */
+  /** The time of the call, in nanoseconds on one monotonic clock for the whole history. */
   readonly call: number;
-  /** Null for `info`: the call may take effect at any time after `call`. */
+  /** The time of the return; null for `info`, which may take effect at any time after `call`. */
   readonly return: number | null;
   readonly type: OperationType;
   readonly output: unknown;

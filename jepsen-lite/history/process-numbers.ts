@@ -15,7 +15,10 @@ export class ProcessNumbers {
     this.#free = [this.#current];
   }
 
-  /** The process number for the client's notes, which are not calls. */
+  /**
+   * The process number for the client's notes: history entries of zero duration, which are not
+   * calls.
+   */
   get current(): number {
     return this.#current;
   }

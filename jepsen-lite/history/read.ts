@@ -66,10 +66,13 @@ class Reader {
   readonly #history: Operation[] = [];
   readonly #lines: number[] = [];
   readonly #rule: LineRule | undefined;
-  /** The operations from the first one with a large time on. They are checked at the end. */
+  /** All operations since the first one with a time beyond 2^53. `end` converts and checks them. */
   readonly #deferred: Located[] = [];
   #line = 0;
-  /** The lines so far, unless each line is one operation. */
+  /**
+   * The lines read so far, if the file must be parsed as a whole; undefined for one operation per
+   * line.
+   */
   #document: string[] | undefined;
 
   constructor(rule: LineRule | undefined) {

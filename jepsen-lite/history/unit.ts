@@ -4,7 +4,9 @@ import type { Operation } from './operation.ts';
 /** `tick`: any unit other than nanoseconds, such as the steps of a program. */
 export type TimeUnit = 'ns' | 'tick';
 
-/** No client calls this fast on average, so smaller numbers cannot be nanoseconds. */
+/**
+ * If calls average less than this apart, the times cannot be nanoseconds: no client is that fast.
+ */
 const LEAST_NS_PER_CALL = 1_000;
 const NS_PER_MS = 1e6;
 
@@ -37,7 +39,7 @@ export function spanOf(history: readonly Operation[]): {
   return { first, last };
 }
 
-/** `12.345 ms`, or the number as the history has it. */
+/** Formats a time as `12.345 ms`, or unconverted if the unit is `tick`. */
 export function timeText(time: number): string {
   return areTicksShown() ? String(time) : `${(time / NS_PER_MS).toFixed(3)} ms`;
 }

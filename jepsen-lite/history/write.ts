@@ -3,7 +3,7 @@ import { open, type FileHandle } from 'node:fs/promises';
 import { formatLine } from './format.ts';
 import type { Operation } from './operation.ts';
 
-/** Characters that are collected before they are written. */
+/** The number of characters buffered before a write to the file. */
 const CHUNK_CHARACTERS = 64 * 1024;
 
 /** A history file that grows with each operation. An existing file is overwritten. */

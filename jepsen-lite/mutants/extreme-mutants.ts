@@ -1,4 +1,4 @@
-/** Bugs by which one client stops every node. */
+/** Bugs that let a single client crash every node. */
 import type { Mutant } from './mutant.ts';
 
 const EXTREMES = 'extremes';

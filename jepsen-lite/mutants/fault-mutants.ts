@@ -1,6 +1,6 @@
 /**
- * Mutants that disable a fault of the simulation. They cause no violation, so they must be detected
- * by a situation that no longer occurs.
+ * Mutants that disable a fault of the simulation. They cause no violation, so they are detected by
+ * a coverage counter (a *situation*) that stays at zero.
  */
 import type { Mutant } from './mutant.ts';
 
@@ -8,7 +8,10 @@ const NETWORK = 'jepsen-lite/simulation/network.js';
 const DISK = 'jepsen-lite/simulation/disk.js';
 const INJECTOR = 'jepsen-lite/simulation/injector.js';
 
-/** A fault that does nothing; `name` is the situation that it should cause. */
+/**
+ * Builds a mutant that disables a fault. `name` is the coverage counter that the fault should
+ * raise.
+ */
 function idleFault(name: string, mutant: Omit<Mutant, 'noticedBy'>): Mutant {
   return { ...mutant, noticedBy: { type: 'situation', name } };
 }

@@ -1,4 +1,4 @@
-/** Bugs by which state machines lose work, or change without notice. */
+/** Bugs that make state machines lose work, or diverge unnoticed. */
 import type { Mutant } from './mutant.ts';
 
 const FIRING = 'src/registry/commands/timer-firing.js';

@@ -6,7 +6,7 @@
 import type { Plan } from '../exploration/budget.ts';
 import type { Extra } from '../faults/extras.ts';
 
-/** As the workload of a bug, this chooses the runs of `jepsen-lite replicas`. */
+/** The value of `Mutant.workload` that selects the runs of `jepsen-lite replicas`. */
 export const REPLICAS = 'replicas';
 
 /** One change of one file of the build. */
@@ -19,23 +19,23 @@ export interface Edit {
 }
 
 export interface Mutant extends Edit {
-  /** Short and unique; `--only` takes it. */
+  /** A short unique id, which `--only` takes. */
   readonly id: string;
   /** The bug in one sentence. */
   readonly breaks: string;
   /** Further edits that the same bug needs. */
   readonly also?: readonly Edit[];
-  /** The workload of its runs; if absent, each seed draws one. */
+  /** The workload to run with this bug; if absent, each seed draws one. */
   readonly workload?: string;
   /** The number of initial members; if absent, each seed draws it. */
   readonly nodes?: number;
-  /** The extras of its runs; if absent, each seed draws them. */
+  /** The optional fault types to run with this bug; if absent, each seed draws them. */
   readonly extras?: readonly Extra[];
-  /** What `jepsen-lite explore` needs to find it; absent if it does not. */
+  /** The options with which `jepsen-lite explore` finds the bug; absent if it does not find it. */
   readonly explored?: Plan;
   /**
-   * A fault of the simulation that does nothing is noticed by a *sometimes* situation that no
-   * longer occurs. All other bugs have to cause a violation.
+   * For a mutant that disables a fault: the coverage counter (*situation*) that must stay at zero.
+   * All other mutants must cause a violation.
    */
   readonly noticedBy?: { readonly type: 'situation'; readonly name: string };
 }

@@ -2,16 +2,18 @@
 /** How a bug was found, and at what cost. */
 export interface Kill {
   readonly type: 'killed';
-  /** The check of a violation, `process` if the process died, or a situation. */
+  /**
+   * What detected the bug: a violated check, `process` if the process died, or a missing situation.
+   */
   readonly check: string;
   readonly message: string;
-  /** The number of runs, including the one that found it. */
+  /** The number of runs, including the one that found the bug. */
   readonly seeds: number;
   readonly simulatedMs: number;
-  /** CPU time, as of one core. */
+  /** The CPU time of all runs, in ms. */
   readonly cpuMs: number;
   readonly wallMs: number;
-  /** The run that found it. */
+  /** The run that found the bug. */
   readonly run?: FoundBy;
 }
 
@@ -20,11 +22,11 @@ export interface FoundBy {
   readonly workload: string;
   readonly faults: number;
   readonly operations: number;
-  /** The size of that run after shrinking. */
+  /** The size of the run after shrinking. */
   readonly small?: { readonly faults: number; readonly operations: number; readonly nodes: number };
 }
 
-/** It was not found within the budget. */
+/** The bug was not found within the budget. */
 export interface Survival {
   readonly type: 'survived';
   readonly seeds: number;
@@ -35,11 +37,11 @@ export interface Survival {
 
 export type Outcome = Kill | Survival;
 
-/** The result of trying all orders, in place of random runs. */
+/** The result of searching for the bug with `jepsen-lite explore` rather than with random runs. */
 export interface Exploration {
   /** The options of `jepsen-lite explore`. */
   readonly options: string;
-  /** The broken rule; null if none was within the budget. */
+  /** The violated check; null if none was found within the budget. */
   readonly check: string | null;
   readonly states: number;
   readonly cpuMs: number;
@@ -52,6 +54,6 @@ export interface MutantResult {
   /** How the bug should be noticed. */
   readonly noticedBy: 'violation' | 'situation';
   readonly outcome: Outcome;
-  /** For bugs of the consensus core that have a plan for it. */
+  /** The result of `explore`, for bugs that have `Mutant.explored`. */
   readonly explored?: Exploration;
 }

@@ -1,6 +1,6 @@
 /**
- * Bugs that show only when a message or a call arrives twice, or late. Their runs are those of
- * `simulate` without options, so they also show that enough seeds have such events.
+ * Bugs that show only when a message or a call arrives twice, or late. They run with the default
+ * options of `simulate`, which also shows that enough seeds have such events.
  */
 import type { Mutant } from './mutant.ts';
 

@@ -60,8 +60,8 @@ export const replicationMutants: readonly Mutant[] = [
     file: FOLLOWING,
     text: 'const matchIndex = logIndex(prevIndex + entries.length);',
     replacement: 'const matchIndex = core.log.lastIndex;',
-    // The first append always hits the first conflict here, which would hide the bug. Raft does not
-    // depend on that: a leader may resend from as early an index as it likes.
+    // Holdfast's leader resends exactly from the first conflict, which would hide the bug. Raft
+    // allows resending from any earlier index, so this edit does that.
     also: [
       {
         file: 'src/raft/replication.js',
@@ -153,8 +153,8 @@ export const replicationMutants: readonly Mutant[] = [
         replacement: 'const agreed = result.hintIndex;',
       },
       {
-        // Without this edit it would still go back by at least one entry, and eventually find the
-        // matching index.
+        // Without this edit the leader would still go back by at least one entry, and eventually
+        // find the matching index.
         file: 'src/raft/progress.js',
         text: 'Math.min(prev, agreed + 1)',
         replacement: 'agreed + 1',

@@ -10,7 +10,7 @@ export interface Circumstances {
   readonly command: string;
 }
 
-/** The results of one kind of bugs. */
+/** A section of the page, for the bugs that are detected in one way. */
 interface Section {
   readonly kind: MutantResult['noticedBy'];
   readonly title: string;

@@ -32,7 +32,7 @@ export function summaryOf(results: readonly MutantResult[]): ResultsSummary {
   };
 }
 
-/** For an even count, the greater of the two middle numbers. */
+/** Returns the median; for an even count, the greater of the two middle numbers. */
 function medianOf(numbers: readonly number[]): number | null {
   return numbers.toSorted((a, b) => a - b)[numbers.length >>> 1] ?? null;
 }

@@ -57,7 +57,7 @@ export class MutantRunner {
     return { options: optionsText(plan), check: finding?.check ?? null, states, cpuMs };
   }
 
-  /** Must be called at the end. */
+  /** Kills the processes that run the unmodified build. Call it after the last `run`. */
   end(): void {
     this.#soundness.end();
   }

@@ -15,7 +15,7 @@ const BROKEN_OFF: Sound = { passes: false, met: {} };
 export class Soundness {
   readonly #longestMs: number;
   readonly #known = new Map<string, Sound>();
-  /** Trials, by the `RunOverrides` of their runs. */
+  /** The child processes, keyed by the JSON of their `RunOverrides`. */
   readonly #trials = new Map<string, Trial>();
 
   constructor(longestMs: number) {
@@ -26,7 +26,7 @@ export class Soundness {
     return (await this.#of(seed, wishes)).passes;
   }
 
-  /** How often each situation occurs. */
+  /** Returns how often each coverage situation occurs in the seed's run without a bug. */
   async met(seed: number, wishes: RunOverrides): Promise<Readonly<Record<string, number>>> {
     return (await this.#of(seed, wishes)).met;
   }

@@ -1,6 +1,6 @@
 /**
- * The process of a trial. It installs the hook first and imports everything else later, so that no
- * module that may contain the bug is loaded without it.
+ * The child process that runs simulations with a planted bug. It installs the loader hook before it
+ * imports anything else, so that no module is loaded without its edits.
  */
 import type { SimulationResult } from '../simulation/run.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';

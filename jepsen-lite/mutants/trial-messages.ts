@@ -1,4 +1,4 @@
-/** The messages between the runner and the process of a trial. */
+/** The messages between the runner and the child process that runs a planted bug. */
 import type { RunOverrides } from '../simulation/configuration.ts';
 import type { PlantedSources } from './planting.ts';
 
@@ -8,7 +8,7 @@ export interface SimulationTrial {
   readonly wishes: RunOverrides;
 }
 
-/** To the process: first the trial, then the next tasks. */
+/** Messages to the child process: first `simulate`, then any number of tasks. */
 export type ToTrial =
   | SimulationTrial
   | { readonly type: 'run'; readonly seed: number }
@@ -38,5 +38,5 @@ export interface ShrinkReport {
   readonly message: string;
 }
 
-/** From the process. */
+/** Messages from the child process. */
 export type FromTrial = { readonly type: 'ready' } | RunReport | ShrinkReport;

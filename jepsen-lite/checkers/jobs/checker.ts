@@ -7,7 +7,7 @@ import { hasFound, jobOf, stampOf, viewOf, type JobsView } from './view.ts';
 
 const SECOND_MS = 1_000;
 
-/** A contradiction with all calls about a job, or about a run and its schedule. */
+/** Builds a contradiction that cites all calls about a job, or about a run and its schedule. */
 function about(view: JobsView, name: string, text: string): Contradiction {
   const calls = view.accounts.get(name)?.operations ?? [];
   const operations = [view.added.get(jobNameOf(name)), ...calls, view.audited];
@@ -32,7 +32,10 @@ const wasAccepted: Rule<JobsView> = (view) => {
   return stray === undefined ? undefined : about(view, stray, 'exists, and was never accepted');
 };
 
-/** An effect's success is not a final state here: a later call of its handler may fail. */
+/**
+ * Each job has at most one outcome, such as ran or cancelled. An effect's success does not count as
+ * one, because a later call of its handler may fail.
+ */
 const hasOneFate: Rule<JobsView> = (view) => {
   for (const [name, { fates }] of view.accounts) {
     if (fates.length > 1) return about(view, name, fates.join(', and '));
@@ -60,7 +63,7 @@ const isNotLost: Rule<JobsView> = (view) => {
   return undefined;
 };
 
-/** With `missed: 'all'`, each second up to the last known run has a run. */
+/** A schedule with `missed: 'all'` has a run for every second up to its last known run. */
 const missesNoRun: Rule<JobsView> = (view) => {
   if (view.audited === undefined) return undefined;
   const lastDues = new Map<string, number>();

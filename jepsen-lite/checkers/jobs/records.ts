@@ -8,16 +8,16 @@ export interface Job {
   readonly type: 'after' | 'at' | 'schedule' | 'effect';
   readonly name: string;
   readonly delayMs: number;
-  /** A key that it writes. */
+  /** A registry key that the job writes. */
   readonly key?: string;
   readonly trouble?: 'fragile' | 'chained' | 'large' | 'flaky' | 'hangs';
   /** The rule for missed runs. Only schedules have it, and they run every second. */
   readonly missed?: 'all' | 'once';
 }
 
-/** Identifies a command that the machine has kept. */
+/** Identifies a command that the state machine has applied, by event number and date. */
 export interface Stamp {
-  /** The number of its first event. The machine numbers all events from 0. */
+  /** The number of the command's first event. The state machine numbers all events from 0. */
   readonly number: number;
   readonly date: number;
 }
@@ -31,7 +31,7 @@ export interface Run extends Stamp {
 
 export interface Waiting {
   readonly name: string;
-  /** Whether it should have run by now. */
+  /** Whether the waiting job should have run by now. */
   readonly isOverdue: boolean;
 }
 
@@ -55,7 +55,9 @@ export interface Audit {
 /** The events of one revision. */
 export interface Delivered {
   readonly events: readonly (readonly [number: number, topic: string])[];
-  /** Whether the watch had reported a compaction before them. */
+  /**
+   * Whether the watch reported a compaction before these events, so earlier ones may be missing.
+   */
   readonly hasGap: boolean;
 }
 
@@ -63,7 +65,10 @@ export function runName(schedule: string, due: number): string {
   return `${schedule}@${due}`;
 }
 
-/** Two topics alternate, so that each command's events return to its first topic. */
+/**
+ * Returns the topic of an event. Two topics alternate, so grouping a command's events by topic
+ * would visibly reorder them.
+ */
 export function topicOf(number: number): string {
   return number % 2 === 0 ? 'even' : 'odd';
 }

@@ -4,9 +4,9 @@ import type { Audit, Job, Stamp } from './records.ts';
 
 /** The outcome of one timer, effect, schedule or run of a schedule. */
 export interface Account {
-  /** `ran`, `waits`, `is a dead letter` and so on: one entry per occurrence. */
+  /** The job's outcomes, one entry per occurrence: `ran`, `waits`, `is a dead letter` and so on. */
   readonly fates: string[];
-  /** Whether a call with an unknown outcome may have removed it. */
+  /** Whether a call of unknown outcome may have removed the job. */
   mayBeRemoved: boolean;
   readonly operations: Operation[];
 }

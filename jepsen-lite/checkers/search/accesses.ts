@@ -9,13 +9,16 @@ import type { Access, Model } from '../model.ts';
 export const NONE = -1;
 
 export class Accesses {
-  /** The only state in which the operation can have happened. */
+  /** For each operation, the only state in which it can have happened, or `NONE`. */
   readonly reads: number[];
-  /** The state after it; `NONE` if it changes nothing. */
+  /** For each operation, the state after it; `NONE` if it changes nothing. */
   readonly writes: number[];
-  /** The only state in which it cannot have happened. */
+  /** For each operation, the only state in which it cannot have happened, or `NONE`. */
   readonly avoids: number[];
-  /** Whether the result of the operation depends on the state in another way. */
+  /**
+   * For each operation, whether `reads`, `writes` and `avoids` cannot describe it, as for an
+   * increment.
+   */
   readonly isOther: boolean[];
   readonly initial: number;
   readonly #texts: string[] = [];
@@ -45,7 +48,7 @@ export class Accesses {
     return !this.isOther.includes(true);
   }
 
-  /** How many states there are. */
+  /** The number of distinct states. */
   get states(): number {
     return this.#texts.length;
   }

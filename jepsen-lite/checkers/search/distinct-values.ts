@@ -14,12 +14,12 @@ import { explainConflict, explainInversion, sortRuns, type RunDescription } from
 import { ValueLinks, type Run } from './value-links.ts';
 
 export type SearchOutcome =
-  /** Indexes into the checked list. */
+  /** An order was found. It consists of indexes into the checked list of operations. */
   | { readonly type: 'order'; readonly order: readonly number[] }
   | ({ readonly type: 'none' } & Contradiction);
 
 /**
- * `operations` are sorted by the time of their calls. Returns undefined if the values do not
+ * Checks `operations`, which must be sorted by call time. Returns undefined if the values do not
  * determine the order, which proves nothing.
  */
 export function checkDistinct(
@@ -35,7 +35,7 @@ class DistinctValues {
   /** For each state: its writer, and whether a second write of it may have happened. */
   readonly #writer: number[];
   readonly #isWrittenAgain: number[];
-  /** Operations that certainly happened. */
+  /** The indexes of the operations that certainly took effect. */
   readonly #certain: number[] = [];
   readonly #isCertain: number[];
 
@@ -64,7 +64,8 @@ class DistinctValues {
         return this.#invented(i);
       }
     }
-    // The list grows: if a certain operation read a value, its write certainly happened too.
+    // `#certain` grows in this loop: if a value was certainly read, its write certainly took
+    // effect.
     for (const i of this.#certain) {
       const state = reads[i]!;
       if (state === NONE) continue;
@@ -95,7 +96,8 @@ class DistinctValues {
       if (run.size > 0) runs.push(run);
       left -= run.size;
     }
-    // Swaps that form a cycle have no first value. The search explains that better.
+    // The remaining swaps form a cycle without a first value. Leave that to the full search, which
+    // explains it better.
     if (left > 0) return undefined;
     const conflict = sortRuns(runs);
     if (conflict !== undefined) {

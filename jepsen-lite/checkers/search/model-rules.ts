@@ -1,4 +1,7 @@
-/** Search rules for any model. Where its accesses are unknown, each step calls the model. */
+/**
+ * Search rules for any model. Where the states that an operation reads and writes are unknown, they
+ * call the model's `step`.
+ */
 import type { Operation } from '../../history/operation.ts';
 import type { Model } from '../model.ts';
 import { NONE, type Accesses } from './accesses.ts';
@@ -12,9 +15,11 @@ export class ModelRules<State> implements Rules {
   readonly #operations: readonly Operation[];
   readonly #accesses: Accesses;
   readonly #open: OpenCalls;
-  /** Indexed by state number; states that were not reached yet are missing. */
+  /** The model's states by state number; those not reached yet are missing. */
   readonly #states: (State | undefined)[] = [];
-  /** For each operation, the last state that it was tried in, and the one after it. */
+  /**
+   * A cache of `step`: for each operation, the last state it was tried in, and the resulting state.
+   */
   readonly #triedIn: number[];
   readonly #nextThere: number[];
 

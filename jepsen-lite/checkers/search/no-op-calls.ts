@@ -23,7 +23,7 @@ export function placeRejected(
   for (const i of rejected) {
     const { call } = operations[i]!;
     while (gaps.firstEnd[earliest]! < call) earliest++;
-    // It also comes after the rejected operations that ended before its call.
+    // The operation must also follow the rejected operations that returned before its call.
     for (; endOf(operations[byEnd[ended]!]!) < call; ended++) {
       earliest = Math.max(earliest, gapOf.get(byEnd[ended]!)!);
     }
@@ -42,7 +42,9 @@ export function placeRejected(
 }
 
 interface Gaps {
-  /** The state at the gap, and the next gap with another state. */
+  /**
+   * For each gap between two ordered operations: its state, and the next gap with another state.
+   */
   readonly state: number[];
   readonly nextState: number[];
   /** The latest call before the gap, and the earliest return after it. */

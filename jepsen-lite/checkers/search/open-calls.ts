@@ -9,7 +9,7 @@ import type { Operation } from '../../history/operation.ts';
 const NO_CALL = -1;
 
 export class OpenCalls {
-  /** Positions in the searched list, sorted by the time of the calls. */
+  /** For each kind, the indexes of its calls in `operations`, sorted by call time. */
   readonly #kinds: number[][] = [];
   readonly #taken: number[] = [];
   readonly #kindOf = new Map<number, number>();
@@ -37,7 +37,7 @@ export class OpenCalls {
     }
   }
 
-  /** Kinds have numbers from 0, in the order of their first calls. */
+  /** The number of kinds. They are numbered from 0, in the order of their first calls. */
   get kinds(): number {
     return this.#kinds.length;
   }
@@ -46,7 +46,7 @@ export class OpenCalls {
     return this.#kindOf.get(operation)!;
   }
 
-  /** Any call of the kind. */
+  /** Returns the first call of the kind, as its representative. */
   example(kind: number): number {
     return this.#kinds[kind]![0]!;
   }

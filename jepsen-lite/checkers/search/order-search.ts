@@ -6,12 +6,12 @@ import type { Rules } from './rules.ts';
 import { IMPOSSIBLE } from './rules.ts';
 import { UsedCalls } from './used-calls.ts';
 
-/** The numbers are positions in the list that was searched. */
+/** The result of a search. Operations are given as indexes into the searched list. */
 export interface Found {
   readonly type: 'order' | 'none' | 'gaveUp';
   /** The order, or the longest one found. */
   readonly order: readonly number[];
-  /** The operation that fits nowhere after that; -1 if there is none. */
+  /** The operation that cannot be placed after `order`; -1 if there is none. */
   readonly stuck: number;
 }
 
@@ -34,14 +34,16 @@ export class OrderSearch {
   #state: number;
   /** The number of completed operations that are not placed yet. */
   #left: number;
-  /** Choices that were tried here. */
+  /** The number of choices already tried at the current position. */
   #tried = 0;
   /** Whether the search backtracked to this position from a dead end. */
   #isBack = false;
   /** The longest order so far, and the operation that did not fit. */
   readonly #furthest: number[] = [];
   #stuck = -1;
-  /** This many elements of `#furthest` still equal the beginning of the order, and need no copy. */
+  /**
+   * The length of the prefix that `#furthest` shares with `#order`, which need not be copied again.
+   */
   #shared = 0;
 
   /** `operations` are sorted by the time of their calls. */
@@ -58,7 +60,7 @@ export class OrderSearch {
     return this.#met.size;
   }
 
-  /** Continues until there is a result, or `isOver`. */
+  /** Continues the search until there is a result, or until `isOver` returns true. */
   run(isOver: () => boolean): Found {
     for (let steps = 1; ; steps++) {
       if (steps % STEPS_PER_LOOK === 0 && isOver()) return this.#longest('gaveUp');
@@ -101,9 +103,9 @@ export class OrderSearch {
   }
 
   /**
-   * Whether the search can skip the operation here: it is an open call (one of unknown outcome)
-   * that changes nothing, or it leads to the same state without the open call before it. The search
-   * tries that order too.
+   * Whether the search can skip the operation here. It can if the operation has an unknown outcome
+   * and changes nothing. It also can if the previous call has an unknown outcome and omitting that
+   * call gives the same state, since the search tries that order too.
    */
   #isNeedless(operation: number, next: number): boolean {
     if (next === this.#state && this.#operations[operation]!.return === null) return true;
@@ -112,7 +114,9 @@ export class OrderSearch {
     return this.#rules.next(this.#before.at(-1)!, operation) === next;
   }
 
-  /** Returns the node of the list that now follows where the operation was. */
+  /**
+   * Appends the operation to the order. Returns the node of `#pending` at which a scan continues.
+   */
   #place(operation: number, choice: number): number {
     this.#order.push(operation);
     this.#before.push(this.#state);

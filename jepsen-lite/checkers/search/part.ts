@@ -19,13 +19,13 @@ export type PartResult =
 /** The longest partial order found when no complete order exists. */
 export interface LongestOrder {
   readonly order: readonly Operation[];
-  /** The operation that fits nowhere after it. */
+  /** The operation that cannot be placed after `order`. */
   readonly stuck: Operation;
 }
 
-/** Operations shown before the one that fits nowhere. */
+/** How many ordered operations a violation shows before the one that cannot be placed. */
 const SHOWN_BEFORE = 8;
-/** Histories of at most this many operations are short. */
+/** Histories of at most this many operations are first searched without pruning. */
 const SHORT = 1_000;
 /** The search for the longest order ends after this many checks of its time limit. */
 const MOST_LOOKS = 50;
@@ -59,7 +59,8 @@ export class PartSearch<State> {
     this.#model = model;
     this.#operations = operations;
     this.#accesses = accesses;
-    // A short history is nearly as fast without pruning, which also yields its longest order.
+    // A short history is searched nearly as fast without pruning, and only an unpruned search finds
+    // the longest partial order for the report.
     this.#foresees = accesses.isWhole && operations.length > SHORT;
     this.#search = searchOf(model, operations, accesses, this.#foresees);
   }

@@ -5,7 +5,7 @@
  */
 import type { Operation } from '../../history/operation.ts';
 
-/** The node before the first and after the last. */
+/** The sentinel node of the circular list, before the first node and after the last. */
 const END = 0;
 
 export class PendingList {
@@ -61,14 +61,14 @@ export class PendingList {
     return this.#next[END]!;
   }
 
-  /** The first return that is still in the list. The calls before it may come next. */
+  /** The first return still in the list. Only calls before it can be placed next. */
   get firstReturn(): number {
     let node = this.first;
     while (node !== END && this.#isReturn[node] === 0) node = this.#next[node]!;
     return node;
   }
 
-  /** The node after; 0 after the last. */
+  /** Returns the next node; 0 after the last. */
   after(node: number): number {
     return this.#next[node]!;
   }

@@ -1,4 +1,7 @@
-/** Orders the runs of an object, or explains why their times allow no order. */
+/**
+ * Orders the runs of an object, or explains why their times allow no order. A run is a write
+ * followed by the reads and swaps that depend on it; see `value-links.ts`.
+ */
 import { describeOperation } from '../../history/describe.ts';
 import type { Operation } from '../../history/operation.ts';
 import { inversionOf } from '../order-groups.ts';
@@ -24,7 +27,10 @@ export function sortRuns(runs: Run[]): readonly [Run, Run] | undefined {
   return undefined;
 }
 
-/** Orders runs by position. A run that has to come before itself is the last at its position. */
+/**
+ * Compares runs by the earlier of their first return and last call. On a tie, a run whose first
+ * return precedes its last call sorts last.
+ */
 function byPosition(a: Run, b: Run): number {
   const difference = Math.min(a.end, a.start) - Math.min(b.end, b.start);
   return difference || Number(a.end < a.start) - Number(b.end < b.start);
@@ -33,13 +39,13 @@ function byPosition(a: Run, b: Run): number {
 /** The description of a run, for messages. */
 export interface RunDescription {
   readonly isInitial: boolean;
-  /** Its first and its last value; the same if nothing swapped them. */
+  /** The run's first and last value; equal if the run has no swap. */
   readonly from: string;
   readonly to: string;
   /** The operation that ended first, and the one that was called last. */
   readonly first: Operation;
   readonly last: Operation;
-  /** The swaps between those two, which tie them to each other. */
+  /** The swaps between `first` and `last`, which prove that both belong to one run. */
   readonly between: readonly Operation[];
 }
 

@@ -7,14 +7,19 @@
 const EMPTY = 0;
 
 export class UsedCalls {
-  /** For each list its last call's kind, the list before that, and whether it is current. */
+  /**
+   * For each list: the kind of its last call, the list without that call, and whether it is a
+   * prefix of `current`.
+   */
   readonly #kinds: number[] = [-1];
   readonly #before: number[] = [EMPTY];
   readonly #isPlaced: boolean[] = [true];
   readonly #missing = new Map<number, number>();
-  /** The list that belongs to the present order. */
+  /** The list of the order that the search is building. */
   current: number = EMPTY;
-  /** Lists up to this one are still referred to after they end. */
+  /**
+   * The highest list that `keep` has returned. Lists up to it must not be freed on backtracking.
+   */
   #kept: number = EMPTY;
 
   add(kind: number): void {
@@ -34,7 +39,7 @@ export class UsedCalls {
     this.#isPlaced.pop();
   }
 
-  /** Keeps the current list for `contains`. */
+  /** Pins the current list, and returns its id for later calls of `contains`. */
   keep(): number {
     if (this.current > this.#kept) this.#kept = this.current;
     return this.current;

@@ -7,25 +7,36 @@ import type { Operation } from '../../history/operation.ts';
 import { endOf } from '../values.ts';
 import { NONE, type Accesses } from './accesses.ts';
 
-/** Operations and states are numbers. */
+/**
+ * A write with the reads and swaps that depend on it. Operations and states are given as indexes.
+ */
 export interface Run {
-  /** Its first state, and the write that led to it; `NONE` if it was there from the beginning. */
+  /**
+   * The run's first state, and the write that produced it; `writer` is `NONE` for the initial
+   * state.
+   */
   readonly from: number;
   readonly writer: number;
   /** The operation that ended first, and the one that was called last. */
   readonly first: number;
   readonly last: number;
-  /** The times of that end and that call. The initial state precedes all times. */
+  /**
+   * The return time of `first` and the call time of `last`. For the run of the initial state, `end`
+   * is -Infinity.
+   */
   readonly end: number;
   readonly start: number;
-  /** How many operations it has. */
+  /** The number of operations in the run. */
   readonly size: number;
 }
 
 export class ValueLinks {
   readonly #operations: readonly Operation[];
   readonly #writes: number[];
-  /** For each state, the list of operations that only read it, and the one that replaced it. */
+  /**
+   * For each state, a linked list of the operations that only read it, and the swap that replaced
+   * it.
+   */
   readonly #reader: number[];
   readonly #lastReader: number[];
   readonly #nextReader: number[];
@@ -48,14 +59,14 @@ export class ValueLinks {
     return NONE;
   }
 
-  /** Returns the swap that replaced the state already, or `NONE`. */
+  /** Records that a swap replaced `state`. Returns an earlier swap that did so too, or `NONE`. */
   addSwap(state: number, operation: number): number {
     const other = this.#swap[state]!;
     if (other === NONE) this.#swap[state] = operation;
     return other;
   }
 
-  /** The run from a write on; undefined if its order contradicts the times. */
+  /** Builds the run that starts with `writer`; undefined if its order contradicts the times. */
   runFrom(from: number, writer: number): Run | undefined {
     const operations = this.#operations;
     let [first, last, size] = [writer, writer, writer === NONE ? 0 : 1];

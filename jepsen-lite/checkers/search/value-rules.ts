@@ -21,7 +21,7 @@ export class ValueRules implements Rules {
   readonly #avoids: number[];
   readonly #open: OpenCalls;
   readonly #foresees: boolean;
-  /** For each state, the kinds of open calls that lead to it. */
+  /** For each state, the kinds of calls of unknown outcome that write it. */
   readonly #openTo: (number[] | undefined)[] = [];
   /** For each state, the number of unplaced completed operations that read it. */
   readonly #needed: number[];
@@ -34,18 +34,27 @@ export class ValueRules implements Rules {
   readonly #list: number[] = [];
   /** The states required by the operations that may come next. */
   readonly #wantedNow: number[] = [];
-  /** Counts the calls of `choices`. The lists below hold, by state, the last call that set them. */
+  /**
+   * Counts the calls of `choices`. The `...At` arrays store this count to mark a state, so they
+   * never need clearing.
+   */
   #look = 0;
-  /** Set if an operation that may come next needs the state, with the earliest return of those. */
+  /**
+   * Marks the states that a possible next operation must read. `#urgency` has the earliest return
+   * among those operations.
+   */
   readonly #wantedAt: number[];
   readonly #urgency: number[];
-  /** Set if the state is the result of a write or a swap among the choices. */
+  /**
+   * Marks the states that a write among the current choices produces; `#swappedAt` does so for
+   * swaps.
+   */
   readonly #writtenAt: number[];
   readonly #swappedAt: number[];
 
   /**
-   * `foresees: false` also allows steps after which some operation can never read its value. That
-   * makes the longest partial order longer.
+   * `foresees: false` turns off the pruning of steps after which some operation can never read its
+   * value. The search then finds a longer partial order for the report.
    */
   constructor(operations: readonly Operation[], accesses: Accesses, foresees = true) {
     const { reads, writes, avoids, initial, states } = accesses;
@@ -147,7 +156,8 @@ export class ValueRules implements Rules {
   }
 
   /**
-   * A write that nothing reads can directly precede any other write, so it is the only one tried.
+   * Drops all plain writes from the choices except `forgotten`, whose value is never read. It can
+   * directly precede any other write, so no order is lost.
    */
   #putFirst(forgotten: number): void {
     const list = this.#list;
@@ -157,7 +167,9 @@ export class ValueRules implements Rules {
     list.push(forgotten);
   }
 
-  /** Orders by the first return that the operation, or one that needs its value, has to precede. */
+  /**
+   * Sorts by deadline: the earliest return of the operation itself or of one that reads its value.
+   */
   readonly #byUrgency = (a: number, b: number): number => {
     const [endA, endB] = [this.#operations[a]!.return!, this.#operations[b]!.return!];
     return this.#urgencyOf(a, endA) - this.#urgencyOf(b, endB) || endA - endB;
@@ -182,15 +194,20 @@ export class ValueRules implements Rules {
     list.length = kept;
   }
 
-  /** Adds open calls that lead to a wanted state, directly or through other open calls. */
+  /**
+   * Adds the calls of unknown outcome that lead to a state in `#wantedNow`, directly or in a chain.
+   */
   #addOpen(state: number, end: number, withWrites: boolean): void {
-    // The list grows while open swaps are found that need yet another state.
+    // `#wantedNow` grows in this loop when a swap of unknown outcome requires yet another state.
     for (const wanted of this.#wantedNow) {
       for (const kind of this.#openTo[wanted] ?? []) this.#addKind(kind, state, end, withWrites);
     }
   }
 
-  /** An operation needs any other state, so all open calls that change it may help. */
+  /**
+   * Adds all calls of unknown outcome that change the state, for an operation that fits any state
+   * but the current one.
+   */
   #addAnyOpen(state: number, end: number, withWrites: boolean): void {
     for (let kind = 0; kind < this.#open.kinds && this.#open.isCalled(kind, end); kind++) {
       this.#addKind(kind, state, end, withWrites);

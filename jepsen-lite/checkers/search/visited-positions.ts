@@ -11,7 +11,7 @@ import type { UsedCalls } from './used-calls.ts';
 
 const FIRST_SLOTS = 1 << 6;
 const FIRST_NUMBERS = 1 << 9;
-/** The offsets of an entry's fields before its key: the slot's next entry, hash, used calls. */
+/** The offsets within an entry: next entry in the slot, hash, used calls, key length, and key. */
 const [NEXT, HASH, USED, LENGTH, KEY] = [0, 1, 2, 3, 4];
 
 export class VisitedPositions {
@@ -33,7 +33,9 @@ export class VisitedPositions {
     return false;
   }
 
-  /** Encodes the state and the calls that may come next, as bit sets of 32 operations by index. */
+  /**
+   * Builds `#key` from the state and bit sets of the calls that may come next. Returns its hash.
+   */
   #readKey(state: number, pending: PendingList): number {
     const key = this.#key;
     key.length = 0;
@@ -81,7 +83,7 @@ export class VisitedPositions {
     if (++this.size > this.#slots.length) this.#spread();
   }
 
-  /** Doubles the slots. */
+  /** Doubles the hash table, and rehashes its entries. */
   #spread(): void {
     const data = this.#data;
     const slots = new Int32Array(2 * this.#slots.length);

@@ -1,5 +1,5 @@
 /**
- * Completes the order that revisions give with operations that have none. A write of unknown
+ * Inserts operations without a revision into the order that the revisions give. A write of unknown
  * outcome is placed where another operation cannot be explained without it. A read is placed where
  * its output matches. Not every combination is tried, so a failure to find an order proves nothing.
  */
@@ -7,7 +7,7 @@ import type { Operation } from '../../history/operation.ts';
 import type { Model } from '../model.ts';
 
 export interface WitnessParts {
-  /** In the order of their revisions. */
+  /** Operations with a revision, sorted by revision. */
   readonly dated: readonly Operation[];
   /** Completed operations without a revision, sorted by the time of their calls. */
   readonly undated: readonly Operation[];
@@ -20,7 +20,7 @@ export interface WitnessParts {
  * operation that does not fit.
  */
 const MOST_TOGETHER = 3;
-/** Attempts before it gives up. */
+/** The maximum number of attempts to place one operation. */
 const MOST_TRIED = 20_000;
 
 export function orderWithUnknown<State>(
@@ -34,12 +34,15 @@ class Filling<State> {
   readonly #model: Model<State>;
   readonly #dated: readonly Operation[];
   /**
-   * For each position among the dated operations, the earliest return of those from there on: other
-   * operations that come later were not called after it.
+   * For each index of `#dated`, the earliest return from that index on. An operation called after
+   * that time cannot be placed before the index.
    */
   readonly #firstReturn: readonly number[];
   readonly #open: Operation[];
-  /** Operations that are not placed yet, and those among them that were called already. */
+  /**
+   * The unplaced operations without a revision. Each moves to `#waiting` once its call time is
+   * reached.
+   */
   readonly #coming: Operation[];
   #waiting: Operation[] = [];
   readonly #order: Operation[] = [];
@@ -68,8 +71,8 @@ class Filling<State> {
   }
 
   /**
-   * Places each read as soon as it fits, and all operations that must come before the one at
-   * `before`.
+   * Places the waiting reads that fit the current state, and all waiting operations that returned
+   * before the time `before`. Returns false if one cannot be placed.
    */
   #placeWaiting(calledBy: number, before: number): boolean {
     while (this.#coming.length > 0 && this.#coming.at(-1)!.call <= calledBy) {

@@ -1,7 +1,7 @@
 /** The kinds of anomalies, after Adya and Elle, and the isolation levels that forbid them. */
 import type { Transaction } from './transaction.ts';
 
-/** From weak to strong. Each level forbids what those before it forbid. */
+/** The isolation levels from weak to strong. Each forbids what the weaker ones forbid. */
 export const LEVELS = [
   'read-uncommitted',
   'read-committed',
@@ -13,7 +13,7 @@ export type IsolationLevel = (typeof LEVELS)[number];
 
 interface Kind {
   readonly title: string;
-  /** The weakest level that forbids it. */
+  /** The weakest isolation level that forbids the anomaly. */
   readonly from: IsolationLevel;
 }
 
@@ -62,7 +62,9 @@ interface Finding extends Anomaly {
   readonly count: number;
 }
 
-/** The first anomaly of each kind that a level forbids, and how many there are. */
+/**
+ * Collects, for each kind of anomaly that the isolation level forbids, the first case and a count.
+ */
 export class Findings {
   readonly level: IsolationLevel;
   readonly #found = new Map<AnomalyKind, Anomaly & { count: number }>();

@@ -1,4 +1,4 @@
-/** The writes to a key whose order no read shows. */
+/** Groups a key's writes into chains, whose relative order no read reveals. */
 import type { KeyHistory, Write } from './key-history.ts';
 import { longestRead } from './reads.ts';
 import { idOf, type Transaction } from './transaction.ts';
@@ -16,7 +16,7 @@ export interface Chain {
 }
 
 /**
- * The chains of a key in which no update was lost.
+ * Returns the chains of a key. The key must have no lost update.
  * @param writes the last write to the key of each committed transaction
  */
 export function chainsOf(history: KeyHistory, writes: readonly Write[]): Chain[] {

@@ -6,9 +6,9 @@ import { idOf, type Transaction } from './transaction.ts';
 export type Committed = ReadonlySet<Transaction>;
 
 /**
- * The acknowledged transactions, and those of unknown outcome that a read shows. The others count
- * as aborted, since a write that no read shows explains nothing.
- * @param keys those whose reads show committed values only
+ * Returns the acknowledged transactions, and those of unknown outcome whose writes were read. The
+ * rest count as aborted, since a write that no read shows explains nothing.
+ * @param keys the keys whose reads can be trusted to show only committed values
  */
 export function committedOf(all: readonly Transaction[], keys: Iterable<KeyHistory>): Committed {
   const committed = new Set(all.filter(({ operation }) => operation.type === 'ok'));

@@ -10,7 +10,7 @@ export interface Cycle {
   readonly path: readonly number[];
 }
 
-/** Ordered from the anomalies that weak levels forbid to those that only strong levels forbid. */
+/** The kinds of cycle to search for, starting with those that even weak isolation levels forbid. */
 const SEARCHES: readonly { readonly kind: AnomalyKind; readonly filter: EdgeFilter }[] = [
   { kind: 'G0', filter: { kinds: WW, apart: false } },
   { kind: 'G1c', filter: { kinds: WW | WR, apart: false } },
@@ -19,8 +19,8 @@ const SEARCHES: readonly { readonly kind: AnomalyKind; readonly filter: EdgeFilt
 ];
 
 /**
- * A short cycle for each group of transactions that depend on each other, of the first kind that it
- * has.
+ * Returns one short cycle for each group of mutually dependent transactions, of the first kind in
+ * `SEARCHES` that the group contains.
  */
 export function cyclesOf(edges: Edges, isWanted: (kind: AnomalyKind) => boolean): Cycle[] {
   const everything = { kinds: EVERY, apart: false };

@@ -7,7 +7,9 @@ import { longestRead } from './reads.ts';
 import { countWhile } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
 
-/** Up to this many pairs are linked one by one. */
+/**
+ * Up to this many reader-writer pairs get an edge each; more are linked through a junction node.
+ */
 const FEW_PAIRS = 64;
 
 /** @param committed the transactions that certainly took effect */
@@ -22,7 +24,10 @@ function writeOf({ writes }: KeyHistory, value: unknown, committed: Committed): 
   return write !== undefined && committed.has(write.by) ? write : undefined;
 }
 
-/** The longest read gives the order of all that it shows. Other appends come later. */
+/**
+ * Adds the edges of a list. Its longest read orders the appends that it shows; all other appends
+ * come later.
+ */
 function linkList(graph: Graph, history: KeyHistory, committed: Committed): void {
   const values = longestRead(history)?.values ?? [];
   const order = values.map((value) => writeOf(history, value, committed));
@@ -46,7 +51,8 @@ function linkList(graph: Graph, history: KeyHistory, committed: Committed): void
 }
 
 /**
- * The initial value precedes all writes, and a value that a transaction read precedes its write.
+ * Adds the edges of a register. The initial value precedes all writes, and a value that a
+ * transaction read precedes that transaction's write.
  */
 function linkRegister(graph: Graph, history: KeyHistory, committed: Committed): void {
   const happened = lastWrites(history, committed);
@@ -93,7 +99,7 @@ function linkAfterUpdates(
   linkAll(graph, [last, ...(readersOf.get(value) ?? [])], others);
 }
 
-/** Each reader comes before each writer, except for itself. */
+/** Adds `RW` edges that put each reader before each writer other than itself. */
 function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write[]): void {
   if (readers.length * writers.length <= FEW_PAIRS) {
     for (const { by } of readers)
@@ -107,7 +113,8 @@ function linkAll(graph: Graph, readers: readonly Read[], writers: readonly Write
   for (const { by } of readers) {
     if (!writing.has(by)) graph.link(by.at, junction, RW, writers[0]);
     else if (!hasUpdate) {
-      // Two updaters would be a lost update, which is detected without these links.
+      // Only the first reader that also writes is linked. A second one is a lost update, which is
+      // detected separately.
       hasUpdate = true;
       for (const write of writers) graph.link(by.at, write.by.at, RW, write);
     }
@@ -143,7 +150,8 @@ export function linkInTime(
     let position = countWhile(calls, (call) => call <= endOf(source.by.operation) + skewNs);
     const own = positionOf.get(by);
     if (own !== undefined && own >= position) {
-      // Writes before the reader's own are linked one by one, up to one that ended before it began.
+      // The junctions would lead the reader to its own write, so link the earlier writes one by
+      // one. Stop after a write that ended before the reader began.
       for (; position < own; position++) {
         const write = later[position]!;
         graph.link(by.at, write.by.at, RW, write);
@@ -156,8 +164,9 @@ export function linkInTime(
 }
 
 /**
- * A process calls one transaction after another, whatever the clocks say. Pairs that the times
- * order already need no edge, and a transaction that takes no time is a note, not a call.
+ * Adds edges between consecutive transactions of one process, which hold despite clock skew. Skips
+ * pairs that the times already order, and transactions of zero duration, which are notes, not
+ * calls.
  */
 export function linkProcesses(graph: Graph, committed: Committed, skewNs: number): void {
   const calls = [...committed].filter(({ operation }) => operation.call !== operation.return);

@@ -6,16 +6,19 @@ import type { LatePath } from './time-order.ts';
 import { idOf, type Transaction } from './transaction.ts';
 import type { Conflict } from './write-order.ts';
 
-/** In a longer path, the middle steps are only counted. */
+/** The maximum number of steps that a message lists. Further steps are only counted. */
 const MAX_SHOWN = 12;
 
 interface Step {
   readonly from: Transaction;
   readonly to: Transaction;
   readonly kind: number;
-  /** Undefined if only the order of one process's calls links the two. */
+  /** The write that causes the dependency; undefined if only one process's call order does. */
   readonly cause: Write | undefined;
-  /** The transaction that wrote what `from` read, if only the times show that it is older. */
+  /**
+   * The transaction that wrote what `from` read, if only real time shows that its write precedes
+   * `cause`.
+   */
   readonly source?: Transaction | undefined;
 }
 
@@ -91,7 +94,7 @@ function olderSource(
   return keys.get(cause.key)?.writes.get(idOf(seen))?.by;
 }
 
-/** What the transaction read first under a key. */
+/** Returns the value of the transaction's first read of `key`, or null. */
 function readOf({ accesses }: Transaction, key: string): unknown {
   return accesses.find((access) => access.key === key && access.f === 'read')?.value ?? null;
 }

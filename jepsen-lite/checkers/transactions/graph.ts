@@ -8,9 +8,9 @@ import type { Write } from './key-history.ts';
 export const WW = 1;
 export const WR = 2;
 export const RW = 4;
-/** The second half of an `RW` that leads through a junction. */
+/** An edge out of a junction node (see `Graph`), which continues the `RW` edge into it. */
 export const RW_ON = 8;
-/** One process called both, one after the other. */
+/** One process called both transactions, one after the other. */
 export const PROCESS = 16;
 export const EVERY: number = WW | WR | RW | RW_ON | PROCESS;
 
@@ -61,7 +61,10 @@ export class Graph {
   }
 }
 
-/** The edges from node `n` are `first[n]` up to `first[n + 1]`. */
+/**
+ * The graph as adjacency arrays. The edges from node `n` have the indexes `first[n]` up to, but
+ * excluding, `first[n + 1]`.
+ */
 export interface Edges {
   readonly transactions: number;
   readonly nodes: number;

@@ -26,7 +26,7 @@ export interface Read {
 
 export interface KeyHistory {
   readonly key: string;
-  /** Whether values are appended to it. Otherwise each write replaces the value before. */
+  /** Whether the key is a list that is appended to. Otherwise each write replaces the value. */
   isList: boolean;
   readonly writes: Map<unknown, Write>;
   readonly reads: Read[];
@@ -36,7 +36,7 @@ export interface KeyHistory {
 export interface Misread {
   readonly by: Transaction;
   readonly access: Access;
-  /** Its previous step on the same key. */
+  /** The transaction's previous step on the same key. */
   readonly before: Access;
 }
 
@@ -60,7 +60,9 @@ export function observationsOf(transactions: readonly Transaction[]): Observatio
   return { keys, misreads };
 }
 
-/** Returns why the writes cannot be distinguished, if so. */
+/**
+ * Adds a transaction's writes to `keys`. Returns a reason if reads could not identify those writes.
+ */
 function collectWrites(by: Transaction, keys: Map<string, KeyHistory>): string | undefined {
   const last = new Map<string, Write>();
   for (const { f, key, value } of by.accesses) {
@@ -119,7 +121,9 @@ function collectReads(
   }
 }
 
-/** Returns false if a read does not fit what the transaction knew. */
+/**
+ * Records one step of a transaction. Returns false for a read that contradicts its earlier steps.
+ */
 function follow(known: Known, { f, value }: Access, history: KeyHistory, by: Transaction): boolean {
   const { reads, written } = known;
   if (f !== 'read') {
@@ -157,7 +161,8 @@ function valuesOf({ isList, writes }: KeyHistory, value: unknown): readonly unkn
 }
 
 /**
- * The values without the transaction's own writes; undefined unless exactly those are the suffix.
+ * Strips the transaction's own writes from the end of `values`. Returns undefined if they are not
+ * at the end, or also occur earlier.
  */
 function withoutOwn(
   values: readonly unknown[],

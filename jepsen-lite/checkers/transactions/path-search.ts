@@ -8,7 +8,7 @@ const MANY_FOLLOWED = 2e7;
 export class PathSearch {
   readonly #edges: Edges;
   readonly #filter: EdgeFilter;
-  /** By which edge, and from which state, the present search came to each state. */
+  /** For each state, the edge and the previous state by which the current search reached it. */
   readonly #cameBy: Int32Array;
   readonly #cameFrom: Int32Array;
   /** The number of the search that last visited each state. */

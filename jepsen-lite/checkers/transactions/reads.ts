@@ -1,4 +1,4 @@
-/** Anomalies that reads show without any order of the transactions. */
+/** Finds the anomalies that reads alone reveal, without ordering the transactions. */
 import { shown, type Anomaly, type Findings } from './anomaly.ts';
 import type { KeyHistory, Misread, Read, Write } from './key-history.ts';
 import { idOf, type Access } from './transaction.ts';
@@ -38,7 +38,7 @@ export function findInReads(history: KeyHistory, findings: Findings): void {
         return { text, transactions: [by] };
       });
     }
-    // Other reads of a list are prefixes of the longest one.
+    // Shorter reads must be prefixes of the longest one, so only their last value is looked up.
     for (const value of read === longest ? values : values.slice(-1)) {
       findSource(read, value, history.writes.get(idOf(value)), findings);
     }

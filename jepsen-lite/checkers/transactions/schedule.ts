@@ -10,14 +10,14 @@ import { countWhile } from './time-order.ts';
 import { TopologicalOrder } from './topological-order.ts';
 import type { Transaction } from './transaction.ts';
 
-/** The nodes of the dependencies keep their numbers, and a transaction's node is its commit. */
+/** Uses the node numbers of the dependency graph. A transaction's node stands for its commit. */
 export class Schedule {
   readonly order: TopologicalOrder;
   readonly #all: readonly Transaction[];
   /** The offset from the node of a transaction's commit to the node of its start. */
   readonly #startOffset: number;
 
-  /** The level must allow the dependencies. */
+  /** `edges` must contain no cycle that the isolation level forbids. */
   constructor(edges: Edges, all: readonly Transaction[], level: IsolationLevel, skewNs: number) {
     const { nodes, first, to, kinds } = edges;
     const hasSnapshots = level === 'snapshot-isolation';
@@ -62,7 +62,10 @@ export class Schedule {
   }
 }
 
-/** Most stores take a snapshot soon after the call, and commit shortly before the return. */
+/**
+ * Estimates when a transaction took effect. Most stores take a snapshot soon after the call, and
+ * commit shortly before the return.
+ */
 function likelyTime({ operation, accesses }: Transaction): number {
   return accesses.every(({ f }) => f === 'read') ? operation.call : endOf(operation);
 }

@@ -4,12 +4,13 @@ import { RW, RW_ON, type Edges } from './graph.ts';
 /** The edges that count for a kind of anomaly. */
 export interface EdgeFilter {
   readonly kinds: number;
-  /** Whether two consecutive `RW` edges are forbidden. */
+  /** Whether to exclude paths with two consecutive `RW` edges. */
   readonly apart: boolean;
 }
 
 /**
- * A position on a path: `2 * node`, plus 1 if it was reached by an `RW` that no other may follow.
+ * A search state: `2 * node`, plus 1 if it was reached by an `RW` edge and the filter forbids a
+ * second one.
  */
 export type State = number;
 
@@ -17,7 +18,7 @@ export function nodeOf(state: State): number {
   return state >> 1;
 }
 
-/** Where an edge leads from a state; -1 if it does not count there. */
+/** Returns the state that `edge` leads to; -1 if the filter excludes the edge in this state. */
 export function follow(
   { to, kinds }: Edges,
   filter: EdgeFilter,
@@ -31,7 +32,7 @@ export function follow(
   return kind === RW && (state & 1) === 1 ? -1 : next + 1;
 }
 
-/** The groups of more than one state, among the given nodes. */
+/** Returns the strongly connected components of more than one state that the given nodes reach. */
 export function strongComponents(
   edges: Edges,
   filter: EdgeFilter,
@@ -51,7 +52,10 @@ class Search {
   readonly #filter: EdgeFilter;
   /** The discovery index of each state, from 1. */
   readonly #met: Int32Array;
-  /** The earliest state that each one reaches; 0 once its group is known. */
+  /**
+   * Tarjan's low-link: the lowest discovery index that each state reaches; 0 once its component is
+   * complete.
+   */
   readonly #low: Int32Array;
   readonly #nextEdge: Int32Array;
   readonly #open: State[] = [];

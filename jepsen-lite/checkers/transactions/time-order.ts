@@ -11,7 +11,7 @@ export interface LatePath {
   readonly path: readonly number[];
 }
 
-/** The shortest of this many contradictions is reported. */
+/** The maximum number of real-time violations that are compared to report the shortest path. */
 const MOST_COMPARED = 100;
 
 /**

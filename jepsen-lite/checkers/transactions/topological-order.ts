@@ -10,7 +10,7 @@ const NONE = -1;
 class Adjacency {
   readonly first: Int32Array;
   readonly next: number[] = [];
-  /** The node in whose list each edge is. */
+  /** For each edge, the node whose list contains it. */
   readonly owner: number[] = [];
 
   constructor(nodes: number) {
@@ -29,7 +29,7 @@ class Adjacency {
 
 /** Edges are numbered from 0, in the order in which they were added. */
 export class TopologicalOrder {
-  /** Each edge leads from a lower position to a higher one. */
+  /** Each node's position in the order. Every edge leads from a lower position to a higher one. */
   readonly position: Int32Array;
   readonly #out: Adjacency;
   readonly #in: Adjacency;

@@ -12,7 +12,7 @@ export interface Access {
 export interface Transaction {
   /** Its index among the transactions of the history. */
   readonly at: number;
-  /** `T7` is the seventh operation of the history. */
+  /** The name in messages: `T7` is the seventh operation of the history. */
   readonly name: string;
   readonly operation: Operation;
   readonly accesses: readonly Access[];
@@ -46,7 +46,9 @@ export function transactionsOf(history: readonly Operation[]): Transaction[] {
   return transactions;
 }
 
-/** The output repeats the steps, with what the reads returned. */
+/**
+ * Returns a transaction's steps, preferably from its output, which includes the results of reads.
+ */
 function accessesOf({ type, value, output }: Operation): Access[] {
   const steps = type === 'ok' && Array.isArray(output) ? output : value;
   if (!Array.isArray(steps)) return [];
@@ -55,7 +57,9 @@ function accessesOf({ type, value, output }: Operation): Access[] {
   });
 }
 
-/** Equal for equal values, whatever JSON they are. */
+/**
+ * Returns a map key for a JSON value: objects become JSON text, so that equal ones compare equal.
+ */
 export function idOf(value: unknown): unknown {
   return typeof value === 'object' && value !== null ? JSON.stringify(value) : value;
 }

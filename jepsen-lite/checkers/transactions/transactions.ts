@@ -114,8 +114,9 @@ function findInOrder({ all, keys, committed, skewNs }: Facts, findings: Findings
 }
 
 /**
- * The chains of the keys whose write order can still change the verdict. Below snapshot isolation,
- * any order that keeps the dependencies is valid. Above it, that holds for lists.
+ * Returns the chains of the keys whose write order can still change the verdict. Below snapshot
+ * isolation there are none, since any order that keeps the dependencies is valid. Above it, only
+ * registers have any.
  */
 function openChains({ keys, committed }: Facts, level: IsolationLevel): Chain[][] {
   if (level === 'read-uncommitted' || level === 'read-committed') return [];

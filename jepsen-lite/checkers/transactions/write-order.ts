@@ -13,7 +13,7 @@ type Pair = readonly [Chain, Chain];
 
 /** The proof that some decisions cannot hold together. */
 export interface Conflict {
-  /** The decisions' indexes on the stack. With none left, no order exists. */
+  /** The stack indexes of the conflicting decisions. If the set is empty, no order exists. */
   readonly decisions: Set<number>;
   /** The pairs that were tried in both orders, and the transactions on the cycles. */
   readonly pairs: Pair[];
@@ -25,7 +25,7 @@ type WriteOrder =
 
 interface Decision {
   readonly pair: Pair;
-  /** The number of its first edge. */
+  /** The number of the first edge that this decision added to the schedule. */
   readonly firstEdge: number;
   /** Why the opposite order is impossible, if that was tried. */
   readonly opposite: Conflict | undefined;
@@ -64,7 +64,7 @@ export function searchWriteOrder(
 class Search {
   readonly #schedule: Schedule;
   readonly #stack: Decision[] = [];
-  /** The edges from this one on come from decisions. */
+  /** The number of edges before the search began. Later edges come from decisions. */
   readonly #knownEdges: number;
   readonly #decisionOfEdge: number[] = [];
 
@@ -73,7 +73,10 @@ class Search {
     this.#knownEdges = schedule.order.edges;
   }
 
-  /** How far the schedule is from having `a` before `b`; negative if it has. */
+  /**
+   * Returns by how many positions the schedule misses having `a` before `b`; negative if `a`
+   * already precedes `b`.
+   */
   overlap(a: Chain, b: Chain): number {
     const { position } = this.#schedule.order;
     let most = position[a.last.at]! - position[this.#schedule.startOf(b.first)]!;

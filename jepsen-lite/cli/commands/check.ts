@@ -94,7 +94,7 @@ ${EXAMPLES}`,
     });
 }
 
-/** Returns the worst of the outcomes. */
+/** Checks each file, and returns the worst outcome. */
 async function checkFiles(
   files: readonly string[],
   flags: CheckFlags,
@@ -179,7 +179,9 @@ interface CheckRequest {
   readonly options: CheckOptions;
   readonly replay: string;
   readonly asJson: boolean;
-  /** Each of several files gets one line that begins with its name. */
+  /**
+   * Whether several files are checked. Each then gets one output line that begins with its name.
+   */
   readonly isOneOfMany: boolean;
 }
 

@@ -37,7 +37,10 @@ interface RunFlags {
 }
 
 const MAX_CLIENTS = 100;
-/** With less, a program was hardly tested, since the next fault comes before it serves again. */
+/**
+ * The minimum share of time in which calls must succeed. Below it, the command warns that little
+ * was tested: faults came faster than the program recovered.
+ */
 const LEAST_SERVED = 0.5;
 const DEFAULTS = {
   seed: '1',

@@ -158,7 +158,7 @@ function seedsText(from: number, to: number): string {
   return from === to ? `seed ${from}` : `seeds ${from}..${to}`;
 }
 
-/** One core stays free for other work. */
+/** Returns the number of threads: `--jobs`, or by default all cores but one. */
 function jobsOf({ jobs }: SimulateFlags): number {
   if (jobs !== undefined) return numberOption('--jobs', jobs);
   return Math.max(1, availableParallelism() - 1);
@@ -183,7 +183,7 @@ async function keep(
   format: Format,
   command: string,
 ): Promise<RunRecord> {
-  // A run that differs from its own repetition cannot be shrunk by repeating it.
+  // A nondeterministic run cannot be shrunk, since shrinking relies on exact replays.
   const isSteady = result.record.violation?.check !== 'determinism';
   const saved = await saveFailingRun(result, isSteady ? saving : { ...saving, shrinkMs: 0 });
   if (format === 'json') {

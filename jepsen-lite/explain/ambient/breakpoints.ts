@@ -14,17 +14,23 @@ interface Target {
   readonly depth: number;
 }
 
-/** Methods of dates and strings are looked up at each call, so the patches see them all. */
+/**
+ * The functions that a module could capture. Prototype methods are excluded: they are looked up at
+ * each call, so the patches see them all.
+ */
 const KEPT = SOURCES.filter(({ owner }) => Object(owner).constructor?.prototype !== owner);
 const TARGETS = targetsOf(KEPT);
-/** Conditions run in the scopes of Node's modules, where `globalThis` and `Symbol` are shadowed. */
+/**
+ * The global through which breakpoint conditions call `hit`. They use it by name, since
+ * `globalThis` and `Symbol` are shadowed in Node's own modules.
+ */
 const HOOK = 'jepsenLiteBreakpoints';
 
 function targetsOf(sources: readonly Source[]): readonly Target[] {
   const targets = new Map<unknown, Target>();
   for (const source of sources) {
     const outer = Reflect.get(source.owner, source.key) as object;
-    // Node.js wraps some functions in one that all of its validators share.
+    // Unwrap the function: Node.js wraps some in a closure whose code all of its validators share.
     const original = (Reflect.get(outer, 'withoutStackTrace') ?? outer) as object;
     const code = Function.prototype.toString.call(original);
     const isNative = code.includes('[native code]');
@@ -49,7 +55,10 @@ function hit(position: number, given: ArrayLike<unknown>): void {
   watched.used({ kind: used[0].kind, name }, undefined, depth);
 }
 
-/** Without a debugger, as under Node's permission model, only the patches notice uses. */
+/**
+ * Runs `work` with the breakpoints set. If no debugger is available, as under Node's permission
+ * model, it runs without them.
+ */
 export async function withBreakpoints<T>(work: () => Promise<T>): Promise<T> {
   const session = await connect().catch(() => undefined);
   try {
@@ -67,7 +76,10 @@ async function connect(): Promise<Session> {
   return session;
 }
 
-/** A session of the same thread responds before `post` returns. */
+/**
+ * Sets a conditional breakpoint on each target. This is synchronous, since a session on the same
+ * thread responds before `post` returns.
+ */
 function setBreakpoints(session: Session): void {
   const value = { targets: TARGETS, hit };
   Object.defineProperty(globalThis, HOOK, { value, configurable: true });

@@ -1,22 +1,25 @@
-/** Finds, from the current stack, the line of a user's code that used an ambient input. */
+/**
+ * Finds, from the current stack, the line of user code that used an ambient input, such as the
+ * clock or the environment.
+ */
 import { relative } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export interface CallSite {
-  /** For example `jobs.js:12:9`. */
+  /** The file, line and column, such as `jobs.js:12:9`. */
   readonly location: string;
   /** The package that made the call for the user's code. */
   readonly library: string | undefined;
   /** Whether the call was made in a logging package or function. */
   readonly isInLogger: boolean;
-  /** Whether the call was made by `state` of a definition. */
+  /** Whether the call was made by the `state` function that builds a machine's initial state. */
   readonly isInFirstState: boolean;
 }
 
 interface Frame {
   readonly name: string;
   readonly file: string;
-  /** For example `:12:9`. */
+  /** The line and column, such as `:12:9`. */
   readonly position: string;
 }
 
@@ -29,7 +32,8 @@ const LOGGER_PACKAGE = /^(pino|winston|logform|bunyan|debug|log4js|loglevel|cons
 const LOGGER_FUNCTION = /(^|[.#])(log|debug|trace|info|warn|error)$|[lL]ogger\b/;
 
 /**
- * Undefined if Node.js or Holdfast made the call for its own purposes.
+ * Returns the call site in user code; undefined if Node.js or Holdfast made the call for its own
+ * purposes.
  * @param depth how many frames on top of the stack belong to the function that was called
  */
 export function callSite(depth: number): CallSite | undefined {
@@ -39,7 +43,7 @@ export function callSite(depth: number): CallSite | undefined {
   const inner = own === -1 ? frames : frames.slice(0, own);
   const [first] = inner;
   if (first === undefined || isOfNode(first)) return undefined;
-  // Holdfast checks the rules of schedules with this package.
+  // `croner` is not the user's library: Holdfast itself validates schedule rules with it.
   if (libraryOf(inner.at(-1)!) === 'croner') return undefined;
   const user = inner.find((frame) => !isOfNode(frame) && libraryOf(frame) === undefined);
   const { file, position } = user ?? first;
@@ -53,7 +57,10 @@ export function callSite(depth: number): CallSite | undefined {
   };
 }
 
-/** Frames without a file are left out: built-in functions, and conditions of breakpoints. */
+/**
+ * Parses the current stack. Omits frames without a file: built-in functions and breakpoint
+ * conditions.
+ */
 function currentFrames(): readonly Frame[] {
   const { stackTraceLimit } = Error;
   Error.stackTraceLimit = MOST_FRAMES;

@@ -1,4 +1,7 @@
-/** Notices the ambient inputs that a user's modules read while they load. */
+/**
+ * Detects the ambient inputs, such as the clock or the environment, that a user's modules read
+ * while they load.
+ */
 import { USUAL, WatchedCall, type Use } from './watched-call.ts';
 
 export interface Loaded<T> {

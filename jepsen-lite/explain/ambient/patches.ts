@@ -1,6 +1,6 @@
 /**
- * Replaces the ambient inputs of this thread by proxies that report to the watched call, if there
- * is one. For all other code they behave like the originals.
+ * Replaces this thread's ambient inputs (see `sources.ts`) by proxies that report each use to the
+ * current `WatchedCall`, if there is one. For all other code they behave like the originals.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import { format } from 'node:util';
@@ -32,10 +32,16 @@ export const whilePatched: During = shared(() => [
   ...[process.stdout, process.stderr].map((stream) => patchOutput(stream, 'write')),
 ]);
 
-/** No module may keep this proxy, since serializers compare `Date` with a value's constructor. */
+/**
+ * Installs the proxy for `Date`. It is separate from `whilePatched` because no module may capture
+ * it while loading: serializers compare `Date` with a value's constructor.
+ */
 export const whileDateIsPatched: During = shared(() => SOURCES.filter(isDate).map(patchFunction));
 
-/** Replicas of several runs may be active at once, so the last one to finish undoes the patches. */
+/**
+ * Reference-counts a set of patches. Replicas of several runs may be active at once, so the last
+ * one to finish undoes them.
+ */
 function shared(patch: () => readonly Undo[]): During {
   let users = 0;
   let undos: readonly Undo[] = [];
@@ -55,7 +61,10 @@ function shared(patch: () => readonly Undo[]): During {
   };
 }
 
-/** Until the patches end, `import { pid } from 'node:process'` is watched, too. */
+/**
+ * Makes named imports of numbers, such as `import { pid } from 'node:process'`, report their uses
+ * until the patches end.
+ */
 export function watchImportedNumbers(): void {
   givesStandIns = true;
   syncBuiltinESMExports();
@@ -84,7 +93,7 @@ function patchFunction(source: Source): Undo {
   return replace(source.owner, source.key, { value, writable: true });
 }
 
-/** The method `format` of a `DateTimeFormat` comes from a getter. */
+/** Patches `DateTimeFormat.prototype.format`, which is a getter rather than a plain method. */
 function patchFormat(): Undo {
   const { prototype } = Intl.DateTimeFormat;
   const own = Object.getOwnPropertyDescriptor(prototype, 'format')!;
@@ -129,7 +138,8 @@ function patchValue(key: string): Undo {
 }
 
 /**
- * An imported name cannot have a getter, but a proxy object detects when it is converted or stored.
+ * Returns a proxy object in place of a number. An imported name cannot have a getter, but the proxy
+ * detects when it is converted or stored.
  */
 function standIn(key: string, value: number): object {
   return new Proxy(
@@ -149,7 +159,10 @@ function standIn(key: string, value: number): object {
   );
 }
 
-/** Patching the prototype detects reads of unset variables, even through a captured reference. */
+/**
+ * Patches `process.env` and its prototype. The prototype detects reads of unset variables, even
+ * through a captured reference.
+ */
 function patchEnvironment(): Undo {
   const { env } = process;
   const prototype = Object.getPrototypeOf(env) as object;

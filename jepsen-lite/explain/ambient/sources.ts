@@ -9,7 +9,7 @@ export type Kind = 'clock' | 'chance' | 'environment' | 'locale';
 
 /** The clock and the random numbers that a replica gets in place of those of its process. */
 export interface Fakes {
-  /** In ms since 1970. */
+  /** The fake time, in ms since 1970. */
   now(): number;
   random(): number;
 }
@@ -18,7 +18,7 @@ type Arguments = readonly unknown[];
 
 /** A function whose result is an ambient input. */
 export interface Source {
-  /** For example `Date.now()`. */
+  /** The name in messages, such as `Date.now()`. */
   readonly name: string;
   readonly kind: Kind;
   readonly owner: object;
@@ -38,7 +38,10 @@ function words(text: string): readonly string[] {
   return text.split(' ');
 }
 
-/** Functions that this version of Node.js lacks are left out. */
+/**
+ * Builds a `Source` for each name in the space-separated `keys`, skipping functions that this
+ * version of Node.js lacks.
+ */
 function sources(
   kind: Kind,
   [prefix, owner]: readonly [string, object | undefined],
@@ -55,7 +58,10 @@ const { parse } = Date;
 const HAS_ZONE =
   /^[+-]?\d{4,6}(-\d\d){0,2}$|\dZ$|:\d\d(\.\d+)? ?[+-]\d\d|\b(GMT|UTC?|[ECMP][SD]T)\b/i;
 
-/** A date in parts, or in text without a time zone, is read in the zone of the process. */
+/**
+ * Whether a date is parsed in the process's time zone: it is given as separate numbers, or as text
+ * without a zone.
+ */
 function isLocalDate(given: Arguments): boolean {
   const [text] = given;
   if (given.length !== 1) return given.length > 1;

@@ -9,11 +9,14 @@ import type { Fakes, Kind } from './sources.ts';
 
 export interface AmbientValues {
   readonly clock: 'usual' | 'other' | 'past' | 'present' | 'future';
-  /** `lowest` and `highest` apply only to the first random number of each command, so loops end. */
+  /**
+   * Which random numbers a replica gets. `lowest` and `highest` apply only to each command's first
+   * number, so that retry loops still end.
+   */
   readonly chance: 'usual' | 'other' | 'lowest' | 'highest';
   /** Whether the environment, the locale and the time zone are altered. */
   readonly isElsewhere: boolean;
-  /** The uses of the locale and the time zone that keep their values even with `isElsewhere`. */
+  /** The names of locale and time zone inputs that are not altered even with `isElsewhere`. */
   readonly trusted?: readonly string[] | undefined;
 }
 
@@ -22,18 +25,18 @@ export const USUAL: AmbientValues = { clock: 'usual', chance: 'usual', isElsewhe
 export type Phase =
   'apply' | 'migrate' | 'snapshot' | 'restore' | 'state' | 'constructor' | 'a module';
 
-/** The use of an ambient input. */
+/** One use of an ambient input, such as the clock, by a state machine. */
 export interface Use {
   readonly kind: Kind;
-  /** For example `Date.now()` or `process.env.MODE`. */
+  /** The input's name, such as `Date.now()` or `process.env.MODE`. */
   readonly name: string;
-  /** For example `apply calls Date.now() at jobs.js:12:9`. */
+  /** The description for messages, such as `apply calls Date.now() at jobs.js:12:9`. */
   readonly text: string;
   /** The position of the command among those of the replica; undefined outside of commands. */
   readonly command: number | undefined;
   /**
-   * Whether it seems to be for logging or a temporary file. It then counts only if it changes a
-   * result or the state.
+   * Whether the use seems to serve only logging or a temporary file. It is then reported only if it
+   * changes a result or the state.
    */
   readonly isAside: boolean;
 }
@@ -50,7 +53,7 @@ interface SeenUse extends Use {
 
 const HOUR_MS = 3_600_000;
 /**
- * When each clock begins, and how far it advances with each command and each reading. With the
+ * The start of each fake clock, and how far it advances per command and per reading. With the
  * `future` clock, the commands cover every hour and every day of the week.
  */
 const CLOCKS = {
@@ -73,20 +76,20 @@ const NO_SITE: CallSite = {
 
 const calls = new AsyncLocalStorage<WatchedCall>();
 
-/** Undefined for all code but that of a watched state machine. */
+/** Returns the state machine call in progress; undefined when any other code is running. */
 export function currentCall(): WatchedCall | undefined {
   const call = calls.getStore();
   return call?.isListening === true ? call : undefined;
 }
 
-/** Ends the tracking of promises, which slows down all other code. */
+/** Disables `AsyncLocalStorage`, whose promise tracking slows down all other code. */
 export function stopTracking(): void {
   calls.disable();
 }
 
 export class WatchedCall implements Fakes {
   readonly uses: SeenUse[] = [];
-  /** False after the call, and while the watcher's own code runs. */
+  /** Whether uses are recorded. False after the call, and while this class's own code runs. */
   isListening = true;
   readonly #phase: Phase;
   readonly #surroundings: AmbientValues;
@@ -103,12 +106,18 @@ export class WatchedCall implements Fakes {
     this.#command = command?.at;
   }
 
-  /** Calls outside commands keep the real values, since they may name files with them. */
+  /**
+   * Whether the inputs are faked. Only commands get fakes: other calls may name files by the real
+   * time or a random number.
+   */
   get isFaked(): boolean {
     return this.#command !== undefined;
   }
 
-  /** The nodes have already printed the state machine's log lines, so replicas drop them. */
+  /**
+   * Whether console output is dropped. It is during a replay, since the nodes have already printed
+   * it.
+   */
   get isMuted(): boolean {
     return this.#phase !== 'a module';
   }
@@ -140,7 +149,8 @@ export class WatchedCall implements Fakes {
     );
     if (site === undefined) return value;
     const phase = site.isInFirstState ? 'state' : this.#phase;
-    // What a constructor stores shows in the snapshots, and its other uses do not matter.
+    // Ignore uses in a constructor: any value that it stores shows up as a difference between
+    // snapshots.
     if (phase === 'constructor') return value;
     const isSwitch = LOG_SWITCH.test(name) || (name === 'process.env.NODE_ENV' && !!site.library);
     const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()';
@@ -168,7 +178,10 @@ export class WatchedCall implements Fakes {
     return fromMs + this.#index * commandMs + this.#readings++ * stepMs;
   }
 
-  /** From 0 to below 1; the same for the same command, position in it, and surroundings. */
+  /**
+   * Returns a fake random number in [0, 1), determined by the command's log index, the count of
+   * draws so far, and `AmbientValues.chance`.
+   */
   random(): number {
     this.#drawn += 1;
     const { chance } = this.#surroundings;

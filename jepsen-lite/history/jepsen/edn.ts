@@ -47,7 +47,7 @@ export class EdnReader {
     this.#lineEnd = this.#breakFrom(0);
   }
 
-  /** The elements of the vector or list that the text consists of; its values if it has none. */
+  /** Yields the elements of the top-level vector or list, or else the text's top-level values. */
   *elements(): Generator<Located> {
     this.#skipSpace();
     const close = /[[(]/.test(this.#text[this.#at] ?? '') ? CLOSING[this.#text[this.#at++]!]! : '';
@@ -144,7 +144,7 @@ export class EdnReader {
     return CHARACTERS[name] ?? name;
   }
 
-  /** The value that a tag or `#_` belongs to. */
+  /** Parses the value that must follow a tag or `#_`. */
   #required(): unknown {
     const placed = this.#next('');
     if (placed === undefined) throw this.#fault('the text ends where a value belongs');

@@ -7,21 +7,24 @@ import type { Operation } from '../operation.ts';
 import { nameOf } from './edn.ts';
 import type { Event } from './events.ts';
 
-/** Events without a time are a millisecond apart. */
+/** The time assumed between two events that have no timestamp. */
 const STEP_NS = 1e6;
-/** Calls whose result may equal their argument. For other calls, equality means no result. */
+/**
+ * Calls whose `ok` value is always their result. For other calls, a value equal to the argument is
+ * only an echo.
+ */
 const READS: ReadonlySet<string> = new Set(['read', 'get', 'txn']);
 
 export interface LocatedOperation {
   readonly operation: Operation;
-  /** The line of its `invoke`. */
+  /** The line of the operation's `invoke` event. */
   readonly line: number;
 }
 
 interface Call {
   readonly event: Event;
   readonly at: number;
-  /** Its index among the calls. */
+  /** The call's index among all calls. */
   readonly position: number;
 }
 
@@ -39,7 +42,7 @@ function operationsOf(events: readonly Event[]): LocatedOperation[] {
   const operations: LocatedOperation[] = [];
   let now = 0;
   for (const event of events) {
-    // Keep the order of the events: their times may be equal, or measured slightly early.
+    // Force times to increase in file order: recorded times may be equal, or slightly too early.
     now = Math.max(now + 1, event.time ?? now + STEP_NS);
     const call = open.get(event.process);
     const who = `process ${String(event.process)}`;
@@ -61,7 +64,7 @@ function operationsOf(events: readonly Event[]): LocatedOperation[] {
   return operations;
 }
 
-/** The operation of a call. Without an end its outcome is unknown. */
+/** Builds the operation for a call and its ending event. Without one, the outcome is unknown. */
 function ended({ event, at }: Call, end?: Event, now = at): Operation {
   const { process, f, key, value } = event;
   const type = end === undefined || end.type === 'invoke' ? 'info' : end.type;
@@ -86,7 +89,10 @@ function resultOf(f: string, called: unknown, result: unknown): unknown {
   return JSON.stringify(called) === JSON.stringify(result) ? null : result;
 }
 
-/** Tests of many keys at once write each value as `[key value]`, so they read `[key nil]`. */
+/**
+ * Whether values have the form `[key value]`, as in Jepsen's multi-key tests. All reads are then
+ * invoked with `[key nil]`.
+ */
 function haveTuples(events: readonly Event[]): boolean {
   const reads = events.filter(({ type, f }) => type === 'invoke' && f === 'read');
   return reads.length > 0 && reads.every(({ value }) => isTuple(value) && value[1] === null);
