@@ -6,7 +6,10 @@ import type { PeerMessage } from '../../src/transport/index.ts';
 import type { LogView } from './log-view.ts';
 import type { Violations } from './violations.ts';
 
-/** The state of the other nodes at that moment. */
+/**
+ * The cluster's state when an acknowledgement is sent: each term's leader, and each node's log as
+ * it is on disk (`durable`) and including pending writes (`asked`).
+ */
 export interface AcknowledgementContext {
   readonly leaderOf: (term: number) => string | undefined;
   readonly durable: (node: string) => LogView;
@@ -33,7 +36,8 @@ export function checkAcknowledged(
     violations.report('acknowledged-leader', `${text} to ${to}, ${why}`, [from, to]);
     return;
   }
-  // In another term, the sender's log may have changed as well.
+  // If the sender has moved to another term, its log may have changed since, so skip the
+  // comparison.
   if (own.term !== term) return;
   const [mine, theirs] = [own.termAt(matchIndex), asked(to).termAt(matchIndex)];
   if (mine === undefined || theirs === undefined || mine === theirs) return;

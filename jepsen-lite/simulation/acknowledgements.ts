@@ -7,7 +7,10 @@ import type { Sometimes } from './sometimes.ts';
 import type { Violations } from './violations.ts';
 
 interface Proposal {
-  /** How often it was proposed to a node, and how many of these calls certainly had no effect. */
+  /**
+   * How often the command was proposed to a node. `rejected` counts the calls that certainly had no
+   * effect.
+   */
   calls: number;
   rejected: number;
   inLog: number;
@@ -22,7 +25,10 @@ export class Acknowledgements {
   readonly #violations: Violations;
   readonly #sometimes: Sometimes;
   readonly #proposals = new Map<string, Proposal>();
-  /** The kinds of reads that have to be fresh. Lease reads are not, where clocks drift apart. */
+  /**
+   * The read consistencies that must never return stale data. Lease reads are included only if
+   * clock drift is bounded.
+   */
   readonly freshReads: Set<string> = new Set(['linearizable']);
   /** The last log index known to be committed. */
   lastCommitted: () => number = () => 0;
@@ -99,7 +105,9 @@ export class Acknowledgements {
     }
   }
 
-  /** A read sees everything that was committed on any node when the read began. */
+  /**
+   * Checks that the node has applied everything that was committed on any node when the read began.
+   */
   #checkFresh({ id, appliedIndex }: RaftNode, consistency: string, committed: number): void {
     if (appliedIndex >= committed) return;
     const text = `${id} let a ${consistency} read through when it had applied ${appliedIndex}`;

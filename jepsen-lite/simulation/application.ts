@@ -29,9 +29,12 @@ export const CLUSTER_NAME = 'simulated';
 /** A node's application, from one start of the node to its end. */
 export interface Application {
   readonly stateMachine: StateMachine;
-  /** Absent if the application's log has no leader notes. */
+  /**
+   * Creates the keeper of the notes that a leader adds to log entries, such as its wall-clock time.
+   * Absent if the application has none.
+   */
   notes?(life: SimulatedProcess): LogNoteKeeper;
-  /** Hashes are equal if and only if the states are equal. */
+  /** Hashes the application's state. Two hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
    * Starts to serve clients; absent if clients call the node itself.
@@ -58,7 +61,7 @@ export interface ApplicationBackup {
 
 /** The parts of an application that depend on the cluster's level. */
 export interface ApplicationLevels {
-  /** The level of its state. */
+  /** The cluster level that the application's state has reached. */
   now(): number;
   /** The lowest level at which the command may be in the log. */
   neededFor(command: Uint8Array): number;
@@ -67,8 +70,8 @@ export interface ApplicationLevels {
 }
 
 /**
- * `login` is the credential that the client acts under. Without it, the client has a node's full
- * permissions.
+ * Opens a client's channel to the node. `login` is the credential that the client acts under.
+ * Without a login, the client has a node's full permissions.
  */
 export type OpenClientChannel = (events: ChannelEvents, login?: number) => Channel;
 
@@ -86,7 +89,7 @@ export interface Service {
   end(): void;
 }
 
-/** Called at each start of each node; `id` is that of the node. */
+/** Creates the application at each start of a node; `id` is the node's id. */
 export type CreateApplication = (id?: string) => Application;
 
 /** A hash of the application's whole state, computed from its snapshot. */
@@ -98,7 +101,10 @@ export async function snapshotHash(machine: Pick<StateMachine, 'snapshot'>): Pro
 
 const ANY_LOCK = { type: 'locks', start: '', end: undefined, limit: 1 } as const;
 
-/** Detects any read that sees a partly applied command. */
+/**
+ * A registry that fails an assertion if it is queried or snapshotted while a command is partly
+ * applied.
+ */
 class WatchedRegistry extends RegistryStateMachine {
   override query(request: Uint8Array, login?: number): Uint8Array {
     invariant(this.isWhole, 'no query is answered from the middle of a command');
@@ -111,7 +117,10 @@ class WatchedRegistry extends RegistryStateMachine {
   }
 }
 
-/** Logins that expire are left out, since a restored cluster removes them when they are due. */
+/**
+ * Summarizes users, roles and logins, for comparison with a restored cluster. Logins that expire
+ * are left out, since the restored cluster removes them when they are due.
+ */
 function rightsText(rights: Rights): string {
   if (rights.isOpen) return 'everybody may do everything';
   const { users, roles, logins } = rights.records;

@@ -1,7 +1,7 @@
 /**
- * An additional client that makes several concurrent calls. It gives every run with repeated
- * messages batches, writes that finish out of order, reads and a watch. `RetrySafety` checks its
- * commands, and its values make a snapshot span several chunks.
+ * An additional client that makes several concurrent calls. It ensures that every run with
+ * duplicated messages has batches, writes that finish out of order, reads and a watch.
+ * `RetrySafety` checks its commands, and its values make a snapshot span several chunks.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type { Extra } from '../faults/extras.ts';
@@ -70,8 +70,9 @@ export class BurstClient {
   }
 
   /**
-   * The registry rejects this for a key that has a value, and has to cache that rejection. If
-   * responses are being lost, the key is deleted at once, so that a second execution would succeed.
+   * Increments the key. The registry rejects this if the key holds `VALUE`, and must cache the
+   * rejection for retries. With the extra `lostResponses`, the key is deleted at once, so that a
+   * wrongly re-executed retry would succeed.
    */
   async #increment(key: string): Promise<void> {
     const { registry } = this.#client;
@@ -97,7 +98,10 @@ export class BurstClient {
     this.#cluster.violations.report('sessions', text);
   }
 
-  /** Every write changes one key, so each event has a later revision than the one before. */
+  /**
+   * Watches the client's keys, and checks that revisions rise strictly: every write changes one
+   * key.
+   */
   async #watch(): Promise<void> {
     let last = 0;
     const options = { prefix: PREFIX, signal: this.#stop.signal };

@@ -13,9 +13,12 @@ import { hostOf, type NodeCertificate } from '../../src/wire/index.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 import { RandomSource, randomFor } from './random.ts';
 
-/** Before its nodes get certificates of their own, a cluster may have one for all of them. */
+/** The name in the certificate that all nodes may share until each gets its own. */
 const SHARED = 'nodes';
-/** As in `TcpTransport`. */
+/**
+ * Backoff, as in `TcpTransport`: before it reconnects to ask peers for their members, a node waits
+ * this many retry intervals. The wait doubles each time, up to `MAX_DOUBLINGS` times.
+ */
 const REJECTIONS_BEFORE_ASKING = 5;
 const MAX_DOUBLINGS = 10;
 
@@ -34,7 +37,7 @@ class SimulatedCertificate implements NodeCertificate {
     return this.#names.has(name) ? name : undefined;
   }
 
-  /** Simulated hosts have names only. */
+  /** Never matches, since simulated hosts have names but no IP addresses. */
   checkIP(): undefined {
     return undefined;
   }

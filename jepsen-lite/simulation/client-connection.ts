@@ -31,19 +31,22 @@ export interface ConnectionHost {
   /** The node that runs at this address now. */
   nodeAt(address: string): SimulatedNode | undefined;
   /**
-   * Whether a connection attempt there gets `ECONNREFUSED`. If not, it gets no response, since the
-   * machine is off.
+   * Whether a connection attempt to an address without a running node gets `ECONNREFUSED`. If not,
+   * the machine is off, and the attempt gets no response.
    */
   respondsAt(address: string): boolean;
   opened(connection: ClientConnection): void;
   closed(connection: ClientConnection): void;
   broken(): void;
   acceptedDamage(): void;
-  /** Absent if no command arrives more than once. */
+  /**
+   * Creates the object that delivers a connection's completed commands again, late. Absent if the
+   * run has no such fault.
+   */
   readonly lateCommands?: () => LateCommands;
-  /** Absent if the client's commands are not checked. */
+  /** Checks the client's commands and their retries. Absent if they are not checked. */
   readonly retrySafety?: RetrySafety;
-  /** Absent if every response arrives once. */
+  /** Decides whether a response is lost or duplicated. Absent if every response arrives once. */
   readonly faultOf?: (response: Response) => ResponseFault | undefined;
   /** The login that the client acts under; undefined if it has a node's full permissions. */
   readonly login?: number | undefined;
@@ -51,7 +54,10 @@ export interface ConnectionHost {
   readonly namesCluster?: boolean;
 }
 
-/** Only nodes write logins into commands, so a node has to reject this request. */
+/**
+ * Forges a proposal that claims a node's login. Only nodes may write logins into commands, so the
+ * node must reject it.
+ */
 function forged(request: Request): Request {
   if (request.type !== 'propose') return request;
   return { ...request, command: withLogin(NODE, request.command) };
@@ -131,7 +137,10 @@ export class ClientConnection implements Channel {
     this.#channel = node.openChannel?.(events, this.#host.login);
   }
 
-  /** Sends the welcome, as over TCP. It names the leader, or says that none is known. */
+  /**
+   * Delivers the node's welcome to the client, as over TCP, followed by the leader's address (empty
+   * if unknown).
+   */
   #opened(nodeId: string, leaderAddress: string, clusterId: string): void {
     if (this.#closed) return;
     this.#events.opened(
@@ -214,7 +223,7 @@ export class ClientConnection implements Channel {
     if (stream !== undefined) stream.trouble = trouble;
   }
 
-  /** Drops everything in both directions until `untilMs`. */
+  /** Delays all traffic in both directions until `untilMs`. */
   silence(untilMs: number): void {
     this.#silentUntilMs = untilMs;
     for (const stream of [this.#toNode, this.#toClient]) {

@@ -18,9 +18,15 @@ interface SimulatedClient {
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
   silentUntilMs: number;
-  /** The login for the connections that it opens from now on; see `ConnectionHost`. */
+  /**
+   * The login for the connections that the client opens from now on; undefined for a node's full
+   * permissions.
+   */
   login: number | undefined;
-  /** Opens an additional connection, as an anonymous user or as the node's own program. */
+  /**
+   * Opens an additional connection to node `id`: anonymously, or with the node's full permissions
+   * if `asProgram`.
+   */
   readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
 }
 
@@ -28,7 +34,9 @@ export class ClientNetwork {
   readonly #cluster: SimulatedCluster;
   readonly #clients: SimulatedClient[] = [];
   readonly #beside: SimulatedClient[] = [];
-  /** Undefined while every response arrives once. */
+  /**
+   * Decides whether a response is lost or duplicated. Undefined while every response arrives once.
+   */
   responseFaults: ((response: Response) => ResponseFault | undefined) | undefined = undefined;
 
   constructor(cluster: SimulatedCluster) {

@@ -7,7 +7,7 @@ import { withFlippedBit } from './frame-bytes.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
-/** The fault that hits the next frame. */
+/** A fault for the next frame: `frame` cuts it short, and `corrupt` flips one of its bits. */
 export type FrameFault = 'frame' | 'corrupt';
 
 export interface StreamOptions {
@@ -18,7 +18,7 @@ export interface StreamOptions {
   readonly frame: (frame: Frame) => void;
   /** Called when the stream has ended, with the reason. */
   readonly broken: (reason: string) => void;
-  /** The receiver accepted a damaged frame. */
+  /** Called if the receiver has accepted a damaged frame. */
   readonly acceptedDamage: () => void;
 }
 

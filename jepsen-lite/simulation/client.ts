@@ -19,7 +19,7 @@ export interface ClientParts {
   readonly silenceMs: number;
 }
 
-/** The registry as `connect` returns it. */
+/** Creates a registry client like the one that `connect` returns, over simulated connections. */
 export function simulatedRegistry(parts: ClientParts): RegistryClient {
   const { life, endpoints, open, connectTimeoutMs, silenceMs } = parts;
   const settings = registrySettings(parts.options);

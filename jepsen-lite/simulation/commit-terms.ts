@@ -17,8 +17,8 @@ export class CommitTerms {
 
   /**
    * Checks a commit index that a leader sends. Entries up to `committedBefore` were committed by
-   * other leaders before its election. `reaches` returns whether a node's disk holds an entry of
-   * this term at the index or after it.
+   * earlier leaders. `reaches` returns whether a node's disk holds an entry of the leader's term at
+   * or after the commit index.
    */
   sent(
     { leader, term, commit }: { leader: string; term: number; commit: number },

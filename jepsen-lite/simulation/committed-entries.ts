@@ -2,7 +2,7 @@
 export class CommittedEntries {
   /** The term of each entry, by index. */
   readonly #terms = new Map<number, number>();
-  /** By term, the last entry that was first known to be committed in that term. */
+  /** For each term, the highest log index that was first seen committed during that term. */
   readonly #lastIn = new Map<number, number>();
   #last = 0;
 
@@ -14,7 +14,9 @@ export class CommittedEntries {
     return this.#terms.get(index);
   }
 
-  /** `nodeTerm` is the term of the node that first shows that the entry is committed. */
+  /**
+   * Records a committed entry. `nodeTerm` is the current term of the first node that applied it.
+   */
   add(index: number, term: number, nodeTerm: number): void {
     this.#terms.set(index, term);
     this.#last = Math.max(this.#last, index);
@@ -23,9 +25,9 @@ export class CommittedEntries {
   }
 
   /**
-   * The last entry that was committed in an earlier term; the leader must hold everything up to
-   * there (paper, figure 3). A leader that is elected by a late vote may lack entries that the
-   * leader of a later term has committed by then.
+   * Returns the last index committed before `leaderTerm`; that term's leader must hold everything
+   * up to there (paper, figure 3). Later commits do not count: a leader elected by a delayed vote
+   * may lack entries that the leader of a later term has committed by then.
    */
   lastBefore(leaderTerm: number): number {
     let last = 0;

@@ -9,7 +9,9 @@ import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
 
-/** Plain JSON, as in records and replay files. */
+/**
+ * The parameters of one run. They are plain JSON, so that records and replay files can store them.
+ */
 export interface Configuration {
   readonly workload: string;
   /** The number of initial members. */
@@ -21,14 +23,14 @@ export interface Configuration {
   readonly limits: Partial<RegistryLimits>;
   readonly client: RegistryOptions;
   readonly network: { readonly minLatencyMs: number; readonly maxLatencyMs: number };
-  /** One for each initial member. */
+  /** The disk of each initial member. */
   readonly disks: readonly DiskConfiguration[];
   /**
    * For each client, whether it connects to one node only, like a node's own registry. The other
    * clients follow the leader.
    */
   readonly pinnedClients: readonly boolean[];
-  /** Factor for a workload's pauses. */
+  /** The factor by which a workload's pauses are multiplied. */
   readonly pace: number;
   /** The rate of each node's clock; 1 is correct. */
   readonly clockRates: readonly number[];
@@ -64,9 +66,9 @@ export interface RunOverrides {
 }
 
 /**
- * The number of the client that makes a workload's last calls. The lower numbers belong to the
- * workload's clients, to one client that calls the healed core, and to one client pinned to each
- * initial member.
+ * Returns the number of the client that makes a workload's final calls. The lower numbers belong to
+ * the workload's clients, to one client that probes the healed quorum, and to one client pinned to
+ * each initial member.
  */
 export function lastClient({ clients, nodes }: Configuration): number {
   return clients + 1 + nodes;
@@ -74,41 +76,61 @@ export function lastClient({ clients, nodes }: Configuration): number {
 
 const DEFAULT_FAULTS_MS = 30_000;
 /**
- * The election timeout of the fastest cluster. Slower clusters scale all times by their slowness.
+ * The election timeout of the fastest cluster. Other clusters multiply all times by a factor from
+ * `SLOWNESS`.
  */
 const BASE_TIMEOUT_MS = 150;
 const SLOWNESS = [1, 2, 4, 8];
-/** For workloads that wait for fixed times. */
+/** The slowness factors for workloads that rely on fixed durations, which are not scaled. */
 const TIMED_SLOWNESS = [1, 2];
 
 /** The share of clusters in which some or all initial members run the first release. */
 const MIXED = 0.48;
 const ALL_OLDER = 0.6;
 
-/** Drawn separately, since this workload matters most while the level rises. */
+/**
+ * The name of the `levels` workload. It is drawn separately, and more often for clusters with older
+ * nodes, since it matters most while the cluster level rises.
+ */
 const LEVELS = 'levels';
 const OF_LEVELS = { mixed: 0.25, other: 0.03 };
-/** Drawn with a separate generator, so that the seeds of other workloads stay the same. */
+/**
+ * A group of workloads, and the share of seeds that run one of them. `dice` names a separate random
+ * generator, so that other seeds keep their workloads.
+ */
 const LATER = { names: ['commands', 'own-keys'], share: 0.12, dice: 'later workloads' };
-/** The workloads of state machines beside the registry, drawn in the same way. */
+/** The workloads for state machines beside the registry, drawn with their own generator. */
 const MACHINES = {
   names: ['machine-counters', 'machine-bank', 'machine-timers'],
   share: 0.12,
   dice: 'workloads with machines',
 };
-/** Drawn in the same way. */
+/** The access control workload, drawn with its own generator. */
 const RIGHTS = { names: ['rights'], share: 0.06, dice: 'workloads with rights' };
-/** Drawn in the same way, but not for mixed clusters: they need the newest level. */
+/**
+ * The etcd workloads, drawn with their own generator. They need the newest cluster level, so they
+ * never run with older nodes.
+ */
 const ETCD = { names: ['etcd', 'etcd-lock'], share: 0.08, dice: 'workloads with etcd' };
-/** Drawn like the etcd workloads: batches and owners need the newest level. */
+/**
+ * The `outcomes` workload, drawn with its own generator. Its batches and owners need the newest
+ * cluster level, so it never runs with older nodes.
+ */
 const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcomes' };
-/** Drawn with the first workloads. Older releases do not survive it, so no cluster is mixed. */
+/**
+ * A workload from the general draw that older releases do not survive, so it never runs with older
+ * nodes.
+ */
 const EXTREMES = 'extremes';
 
-/** Never drawn, so that seeds keep their workloads. */
+/**
+ * A workload that runs only on request. Drawing it would change the workloads of existing seeds.
+ */
 const ETCD_WATCH = 'etcd-watch';
 
-/** Drawn with the first workloads. Its older release is the first one that has machines. */
+/**
+ * A workload from the general draw. Its older nodes run the first release that has state machines.
+ */
 const JOBS = 'machine-jobs';
 
 const APART_FROM_FIRST: readonly Extra[] = ['founding', 'settings', 'certificates'];
@@ -118,7 +140,10 @@ const LARGE_CHUNK_BYTES = 262_144;
 const SHORT_LOG_ENTRIES = 60;
 const LONG_LOG_ENTRIES = 100_000;
 
-/** Workloads that are expected to pass. */
+/**
+ * Returns the workloads of the general draw: those that are expected to pass, and are not drawn
+ * separately.
+ */
 function drawable(): string[] {
   const groups = [LATER, MACHINES, RIGHTS, ETCD, OUTCOMES];
   const apart = new Set([LEVELS, ETCD_WATCH, ...groups.flatMap(({ names }) => names)]);
@@ -169,25 +194,27 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
     },
     network: { minLatencyMs: maxLatencyMs * dice.between(0.1, 0.9), maxLatencyMs },
     disks: Array.from({ length: nodes }, () => drawDisk(dice, slowness)),
-    // Jobs have fixed delays, and would seldom overlap at a slow pace.
+    // Jobs have fixed delays, and would seldom overlap if the workload's pauses were long.
     pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
   const isOwn = wishes.hasMachines === true;
   const leftOut = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
   const extras = wishes.extras ?? drawExtras(seed).filter((extra) => !leftOut.includes(extra));
-  // Nodes of the first release bootstrap by other rules, and exchange neither their timing settings
-  // nor the members that they know.
+  // These extras exclude nodes of the first release, which bootstrap by other rules, and exchange
+  // neither their timing settings nor the members that they know.
   const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));
   const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
   const hasRights = RIGHTS.names.includes(workload);
-  // Older releases lack machines and permissions, so half of these clusters have no older node.
+  // Older releases lack machines and permissions, so half of the runs that use them have no older
+  // node.
   const releases = new RandomSource(randomFor(seed, 'releases with machines'));
   const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   drawn.settings = withExtras(settings, extras);
   if (hasMachines || hasRights || needsNewest) {
-    // Otherwise a cluster that bootstraps under faults reaches the needed level only after the run.
+    // Raise the cluster level soon. Otherwise a cluster that bootstraps under faults reaches the
+    // workload's level only after the run.
     drawn.settings = { ...drawn.settings, levelDelayMs: 2 * (settings.electionTimeoutMs ?? 0) };
   }
   return {
@@ -201,19 +228,23 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
 function withExtras(drawn: Partial<NodeSettings>, extras: readonly Extra[]): Partial<NodeSettings> {
   return {
     ...drawn,
-    // Otherwise few runs send a snapshot in several chunks.
+    // Frequent snapshots and small chunks: otherwise few runs send a snapshot in several chunks.
     ...(extras.includes('lateMessages') && {
       snapshotEveryEntries: Math.min(drawn.snapshotEveryEntries!, SHORT_LOG_ENTRIES),
       snapshotChunkBytes: SMALL_CHUNK_BYTES,
     }),
-    // A large state in small chunks would take longer than the log is kept for a follower.
+    // Large chunks: in small ones, sending a large state would take longer than the leader keeps
+    // the log for the follower.
     ...(extras.includes('memory') && { snapshotChunkBytes: LARGE_CHUNK_BYTES }),
-    // Otherwise a restarted node finds nearly everything in its snapshot.
+    // Rare snapshots: otherwise a restarted node has almost no log to apply.
     ...(extras.includes('slowApplying') && { snapshotEveryEntries: LONG_LOG_ENTRIES }),
   };
 }
 
-/** The releases of a mixed cluster, whose level should rise within the run. */
+/**
+ * Draws which nodes of a mixed-version cluster run an older release, and a delay short enough for
+ * the cluster level to rise within the run.
+ */
 function drawLevels(
   dice: RandomSource,
   { nodes, settings, workload }: Pick<Configuration, 'nodes' | 'settings' | 'workload'>,

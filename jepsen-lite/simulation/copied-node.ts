@@ -1,8 +1,8 @@
 /**
  * Simulates a cloned machine: a copy of a node runs beside it, with the same id and store, at
- * another address. No message of the copy may count for the node, since each of them would
- * acknowledge and vote without the other's knowledge. The checks do not see the copy's messages, so
- * they detect a node that counts one: it leads or commits without a majority.
+ * another address. No message of the copy may count for the node, since copy and original would
+ * acknowledge and vote independently. The checks do not see the copy's messages, so a node that
+ * counts one appears to lead or commit without a majority, and is reported.
  */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { WriteBatch } from '../../src/log-store/index.ts';
@@ -40,7 +40,7 @@ export class CopiedNodes {
     this.#cluster = cluster;
   }
 
-  /** The node that has a copy now. */
+  /** The id of the node whose copy is running and has not been rejected yet. */
   get original(): string | undefined {
     return this.#copy?.isRejected === false ? this.#copy.of.id : undefined;
   }
@@ -64,12 +64,15 @@ export class CopiedNodes {
     return randomByTime(seed, `copy of ${id}`, () => world.now);
   }
 
-  /** The other nodes must already know the original, or they could not distinguish the two. */
+  /**
+   * Returns the reason why the node must not be copied now. All other nodes must already be
+   * connected to the original, or they could not distinguish it from the copy.
+   */
   #whyNot({ id, node, disk, peerAddress }: SimulatedHost): string | undefined {
     if (!this.#cluster.hasSimulatedDisks) return 'the stores are real';
     if (this.#copy !== undefined) return `${this.#copy.of.id} has a copy already`;
     if (node === undefined) return `${id} is down`;
-    // A process that cannot respond counts as one that was restarted.
+    // If the original cannot respond, its peers would take the copy for a restart of it.
     const isStalled = node.life.stalledUntil > this.#cluster.world.now;
     if (isStalled || disk.trouble !== undefined) return `${id} may be paused`;
     if (this.#cluster.network.hasCuts) return 'links are cut';
@@ -86,8 +89,8 @@ export class CopiedNodes {
   }
 
   /**
-   * Ends the copy of a node that has ended. Unless the copy was rejected, it would now become the
-   * node, with an old disk.
+   * Ends the copy when its original has ended. Otherwise a copy that was not rejected yet would
+   * take the node's place, with an old disk.
    */
   endBeside(id: string): void {
     if (this.original === id) this.end();
@@ -99,7 +102,8 @@ export class CopiedNodes {
   }
 
   /**
-   * The copy stops by itself. Its process runs on until it has recorded the reason in the store.
+   * Called when the copy has stopped by itself. Gives it time to record the reason in its store,
+   * and then restarts it.
    */
   #rejected(copy: Copy, node: SimulatedNode): void {
     const { world, sometimes, configuration } = this.#cluster;

@@ -29,7 +29,10 @@ export class DiskDelay {
     this.#poison = undefined;
   }
 
-  /** Runs one write after another, each with its latency around it. */
+  /**
+   * Runs writes one at a time. Part of each write's simulated latency passes before `work`, and the
+   * rest after it.
+   */
   write(work: () => Promise<void>): Promise<void> {
     const mine = this.#last.then(() => this.#write(work));
     this.#last = mine.catch(() => undefined);

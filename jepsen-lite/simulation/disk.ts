@@ -9,11 +9,14 @@ import type { SimulatedProcess } from './process-clock.ts';
 import type { RandomSource } from './random.ts';
 import { withFlippedBit } from './frame-bytes.ts';
 
-/** The bytes on the disk. They are immutable, so a copy of the maps is a full disk image. */
+/**
+ * The contents of the disk. The byte arrays are immutable, so a copy of the maps is a full disk
+ * image.
+ */
 export interface DiskImage {
   readonly records: Map<RecordName, Uint8Array>;
   readonly blocks: Map<number, Uint8Array>;
-  /** By snapshot, then by position. */
+  /** Snapshot chunks, by snapshot id and then by position. */
   readonly chunks: Map<number, Map<number, Uint8Array>>;
 }
 
@@ -40,7 +43,10 @@ function copyOf({ records, blocks, chunks }: DiskImage): DiskImage {
   };
 }
 
-/** Also undefined for a block before the log, which is never read. */
+/**
+ * Returns the block that starts at index `first`; undefined if it is missing, or precedes the log
+ * and so is never read.
+ */
 function blockOfLog(image: DiskImage, first: number): Uint8Array | undefined {
   return first < logBegin(image) ? undefined : image.blocks.get(first);
 }
@@ -81,13 +87,13 @@ export class SimulatedDisk {
   pending: PendingCommit | undefined = undefined;
   /** The process that last took ownership of the disk. */
   owner: Pick<SimulatedProcess, 'over' | 'isFrozen'> | undefined = undefined;
-  /** Whether a torn write left data that is dropped when the disk is next opened. */
+  /** Whether a torn write left partial data, which is dropped when the disk is next opened. */
   tornTail = false;
-  /** The next commit that adds a block overwrites another one with it. */
+  /** Whether the next block that a commit adds is misdirected, and overwrites another block. */
   misdirectNext = false;
   #damage: Damage | undefined = undefined;
   #wasDamaged = false;
-  /** The disk without the journal: the state at the last checkpoint. */
+  /** The contents at the last checkpoint, which remain if the journal is lost. */
   #checkpointed: DiskImage = emptyImage();
   /** Whether anything was written since the last checkpoint. */
   #needsJournal = false;
@@ -127,7 +133,7 @@ export class SimulatedDisk {
     return this.#lacksJournal;
   }
 
-  /** Moves the newest writes out of the journal. */
+  /** Simulates a checkpoint: all writes so far would now survive the loss of the journal. */
   checkpoint(): void {
     this.#checkpointed = copyOf(this.image);
     this.#needsJournal = false;

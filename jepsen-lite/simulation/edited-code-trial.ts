@@ -11,9 +11,12 @@ import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { unobserved } from './unobserved.ts';
 
-/** At most this many commands are sent. The node cannot compare those that arrive in a snapshot. */
+/**
+ * The most commands that the trial sends. One may not suffice, since the edited node cannot compare
+ * results for commands that it receives in a snapshot.
+ */
 const COMMANDS = 40;
-/** Longer than the leader waits between two commands with digests. */
+/** The pause between commands. It exceeds the leader's minimum interval between result digests. */
 const PAUSE_MS = 300;
 const MAX_WAIT_TIMEOUTS = 1_000;
 /** The log line of a run in which the trial ran and passed. */

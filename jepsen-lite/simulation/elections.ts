@@ -8,7 +8,10 @@ import type { Membership } from '../../src/raft/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { LogView } from './log-view.ts';
 
-/** Whether these nodes are a majority of both sets of voters. */
+/**
+ * Whether the nodes that `has` accepts are a majority of the voters and, in a joint membership, of
+ * the outgoing voters too.
+ */
 export function isQuorum({ voters, outgoing }: Membership, has: (id: string) => boolean): boolean {
   return [voters, outgoing].every(
     (set) => set.length === 0 || set.filter((id) => has(id)).length > set.length / 2,
@@ -18,7 +21,7 @@ export function isQuorum({ voters, outgoing }: Membership, has: (id: string) => 
 /** The votes that were granted, by term and candidate. */
 export class GivenVotes {
   readonly #given = new Map<string, Set<string>>();
-  /** The requests in which candidates describe their logs. */
+  /** The vote requests, by term and candidate. Each gives the end of the candidate's log. */
   readonly #asked = new Map<string, Extract<PeerMessage, { type: 'voteRequest' }>>();
 
   sent(message: Extract<PeerMessage, { type: 'voteResponse' }>): void {
@@ -33,7 +36,10 @@ export class GivenVotes {
     this.#asked.set(`${message.term} ${message.from}`, message);
   }
 
-  /** Describes what is wrong with a vote that is being written. `view` has all earlier writes. */
+  /**
+   * Returns a violation message if the batch records a vote for a candidate with a less up-to-date
+   * log. `view` is the voter's log before the batch.
+   */
   wrongWith(
     node: string,
     view: LogView,

@@ -37,7 +37,7 @@ export class EtcdAtNode {
   readonly #wake: () => void;
   readonly #setTimer: SetTimer;
 
-  /** @param wake is called whenever promises have to continue before the next event */
+  /** @param wake makes the simulation run pending promise callbacks before its next event */
   constructor(node: EtcdNode, wake: () => void, setTimer: SetTimer) {
     this.#setTimer = (delayMs, callback) =>
       setTimer(delayMs, () => {
@@ -72,7 +72,7 @@ export class EtcdAtNode {
     this.#client = client;
   }
 
-  /** Rejects with the error that a client of etcd sees. */
+  /** Handles one encoded request. Rejects with the error that an etcd client would see. */
   async handle(name: EtcdMethod, request: Uint8Array, timeoutMs: number): Promise<Uint8Array> {
     this.#wake();
     const method = SERVICES[name] as UnaryMethod;

@@ -1,4 +1,4 @@
-/** One watch of etcd's API at a simulated node, from its creation to a progress notice. */
+/** One watch of etcd's API at a simulated node, from its creation until a progress notification. */
 import { codec, etcdError, protobufFormat, type Draft } from '../../src/gateways/etcd/api/index.ts';
 import { StatusError } from '../../src/gateways/etcd/grpc/index.ts';
 import type { Client } from '../../src/gateways/etcd/node/index.ts';
@@ -8,7 +8,10 @@ import { WATCH } from '../../src/gateways/etcd/watches/watch.ts';
 type Response = Draft<'WatchResponse'>;
 export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 
-/** The watch gets live events for this share of its time, and then asks for the notice. */
+/**
+ * The share of its timeout for which the watch receives events, before it requests a progress
+ * notification.
+ */
 const LIVE_SHARE = 0.2;
 const ALL_WATCHES = -1n;
 

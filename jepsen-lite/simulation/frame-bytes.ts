@@ -30,7 +30,10 @@ export function encodeMessage(message: PeerMessage): Uint8Array {
 
 let decoder = new FrameDecoder(NO_LIMIT);
 
-/** Throws the error for which a receiver would close the connection. */
+/**
+ * Decodes one frame. For a damaged frame, throws the error that would make a receiver close the
+ * connection.
+ */
 export function decodeMessage(bytes: Uint8Array, from: NodeId, to: NodeId): PeerMessage {
   try {
     decoder.push(bytes);
@@ -45,7 +48,10 @@ export function decodeMessage(bytes: Uint8Array, from: NodeId, to: NodeId): Peer
   }
 }
 
-/** The same bytes with one bit flipped; a number from 0 to below 1 chooses it. */
+/**
+ * Returns a copy with one bit flipped. `where`, from 0 to below 1, gives the bit's relative
+ * position.
+ */
 export function withFlippedBit(bytes: Uint8Array, where: number): Uint8Array {
   const flipped = bytes.slice();
   const bit = Math.floor(where * flipped.length * 8);

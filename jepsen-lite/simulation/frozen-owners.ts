@@ -26,7 +26,7 @@ export class FrozenOwners {
     return this.#cluster.configuration.settings.electionTimeoutMs ?? 1_000;
   }
 
-  /** The next owner starts after `forMs`. */
+  /** Freezes the node's process, and starts another one on the same disk after `forMs`. */
   freeze(host: SimulatedHost, forMs: number): OperatorEffect {
     const { id, node } = host;
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
@@ -42,7 +42,10 @@ export class FrozenOwners {
     return { targets: [id] };
   }
 
-  /** Resumes the former owner once the next one has applied its whole log. */
+  /**
+   * Resumes the frozen process once its replacement has applied the whole log, and checks that it
+   * exits.
+   */
   #wakeAfter(host: SimulatedHost, former: SimulatedNode): void {
     const next = host.node;
     const { appliedIndex = 0, lastIndex = 0 } = next?.raft.status() ?? {};

@@ -23,7 +23,7 @@ export class FullMemory {
     this.#clients = clients;
   }
 
-  /** Whether everything that it wrote is deleted. */
+  /** Whether all keys that were written to fill the memory have been deleted. */
   get isFree(): boolean {
     return this.#step === undefined;
   }

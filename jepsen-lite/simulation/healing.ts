@@ -11,14 +11,14 @@ import type { Operator } from './operator.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { levelDifference } from './release-operator.ts';
 
-/** A healed core must accept a write and serve a read within this many election timeouts. */
+/** A healed quorum must accept a write and serve a read within this many election timeouts. */
 const PROGRESS_TIMEOUTS = 120;
 /** All nodes must be equal within this many election timeouts after everything is healed. */
 const CONVERGENCE_TIMEOUTS = 300;
 /**
- * The share of runs in which all nodes restart before they are compared: the state from a node's
- * own snapshot and log has to be the one it had. In the other runs a node that hangs has to recover
- * by itself.
+ * The share of runs in which all nodes restart before they are compared, to check the state that
+ * each rebuilds from its snapshot and log. The other runs check that a stuck node recovers without
+ * a restart.
  */
 const RESTARTS = 0.5;
 const PROGRESS_KEY = 'jepsen-lite/progress';
@@ -43,11 +43,13 @@ export class Healing {
   readonly #isOver = (): boolean => this.#cluster.violations.isOver;
 
   /**
-   * Heals a core, partitions it from the unhealed rest, and requires a write and a read to succeed.
+   * Heals a quorum of nodes (the core), cuts it off from the rest, and requires a write and a read
+   * to succeed.
    */
   async healCore(): Promise<void> {
     const { network, hosts, world, violations } = this.#cluster;
-    // A pending membership change could later rely on voters outside the core.
+    // Wait for pending membership changes, which could later rely on voters outside the healed
+    // quorum.
     const { members } = this.#operator;
     members.mayOnlyHeal = true;
     this.#operator.memory.end();
@@ -86,8 +88,8 @@ export class Healing {
     const { life, registry } = this.#clients.add(core);
     const calls = new NodeCalls(this.#cluster, life);
     const isRegistry = this.#cluster.running().some((node) => node.openChannel !== undefined);
-    // The commands of a user's state machine are unknown; a read works too, since it needs an entry
-    // of the leader's term.
+    // No valid command of a user's state machine is known here. A linearizable read shows progress
+    // too, since it needs a committed entry of the leader's term.
     const probe = (): Promise<unknown> =>
       isRegistry
         ? registry.put(PROGRESS_KEY, 'made').then(() => registry.get(PROGRESS_KEY))
@@ -122,7 +124,8 @@ export class Healing {
     const core: string[] = [];
     const suffices = (): boolean =>
       memberships.every((membership) =>
-        // A leader may promote its waiting learners just before the partition cuts them off.
+        // Include promotable learners: a leader may promote them just before the partition cuts
+        // them off.
         setsThatDecide(membership).every((set) => {
           const healthy = set.filter((id) => {
             const { storeId } = this.#cluster.at(id);
@@ -131,7 +134,8 @@ export class Healing {
           return set.length === 0 || healthy.length > set.length / 2;
         }),
       );
-    // A node whose disk was rolled back needs an operator, and no operator helps yet.
+    // Skip nodes whose disk was rolled back: they need a leadership transfer, which only `healAll`
+    // makes.
     const { revertedNodes } = this.#operator;
     for (const { id, disk } of this.#dice.shuffled(hosts)) {
       if (suffices()) break;

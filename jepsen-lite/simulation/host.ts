@@ -38,7 +38,7 @@ export interface SimulatedHost {
   isPowered: boolean;
   /** The highest cluster level that its release supports. */
   newestLevel: number;
-  /** Whether it keeps the cluster at its level until an operator raises that. */
+  /** Whether the node holds back the cluster level until an operator raises it. */
   holdsLevel: boolean;
   /** Identity of the store that was last opened here. */
   storeId: string;
@@ -46,16 +46,21 @@ export interface SimulatedHost {
   disksLost: number;
   /** The membership that was last seen active here. */
   membership: Membership | undefined;
-  /** Its latest appended memberships, some of which may not last until the next `recordNodes`. */
+  /**
+   * The last few memberships appended to its log. Some may be replaced before `recordNodes` sees
+   * them.
+   */
   readonly memberships: Membership[];
-  /** Log index of the last of them. */
+  /** The log index of the newest entry of `memberships`. */
   membershipIndex: number;
-  /** Whether nothing was written, applied or decided since the last `recordNodes`. */
+  /**
+   * Whether the node has had no write, applied entry or leader change since the last `recordNodes`.
+   */
   isStill: boolean;
   wasLeader: boolean;
   /**
-   * `fails`: its process lacks memory for the next command. `failed`: that command has failed, and
-   * the node has to stop.
+   * The state of an `apply` fault. `fails`: the next command will run out of memory. `failed`: it
+   * did, and the node has to stop.
    */
   applying: 'well' | 'fails' | 'failed';
   /** Log index of the snapshot that was last opened. */
@@ -64,7 +69,7 @@ export interface SimulatedHost {
   settings: Partial<NodeSettings>;
   /** The address at which its peers find it; clients still use `address`. */
   peerAddress: string;
-  /** Undefined if the cluster needs no certificates. */
+  /** The node's certificate; undefined if the cluster uses none. */
   readonly certificate: CertificateFile | undefined;
   /** The list of initial members that it is started with. */
   peers: AddressFault['peers'];
@@ -72,7 +77,7 @@ export interface SimulatedHost {
   left: LeftCluster | undefined;
   /** The observers of its present process. */
   observed: HostObservers | undefined;
-  /** Replaces the observers of its cluster. */
+  /** If set, these observers are used instead of the cluster's at the node's next start. */
   observers: HostObservers | undefined;
 }
 

@@ -39,10 +39,10 @@ import { startRepeats } from './repeats.ts';
  */
 interface Effect {
   readonly targets: readonly string[];
-  /** Called after `forMs`, unless the faults have ended by then. */
+  /** Undoes the fault. Called after `forMs`, unless the run's fault phase has ended by then. */
   readonly undo?: () => void;
   readonly note?: string;
-  /** Absent if injecting the fault is proof enough that it took effect. */
+  /** Shows whether the fault took effect. Absent if injecting the fault is proof enough. */
   readonly evidence?: Evidence;
 }
 
@@ -105,7 +105,7 @@ export class FaultInjector {
     this.#beside?.end();
   }
 
-  /** Undoes all faults that are still in effect. */
+  /** Records the present time as the end of all faults that were still in effect. */
   healed(): void {
     this.#beside?.healed();
     for (const entry of this.#entries) {
@@ -354,7 +354,8 @@ export class FaultInjector {
     const evidence = new Evidence('the crash still waited for a write', () => hasCrashed);
     const crash = (): void => {
       if (this.#isOver || host.node !== node) return;
-      // A power loss first waits for a moment at which it loses data, which is rare.
+      // A power loss spends half of its polls waiting for unsynced data, which is rare, before a
+      // pending write suffices.
       const isSoon = disk.pending !== undefined && (!power || looksLeft <= PENDING_LOOKS / 2);
       if (looksLeft > 0 && !isSoon && !(power && disk.hasUnsynced)) {
         looksLeft -= 1;
@@ -388,7 +389,10 @@ export class FaultInjector {
     return { targets: [id], undo };
   }
 
-  /** Data sent to a sleeping machine is retransmitted only some time after it wakes. */
+  /**
+   * Cuts the links of a sleeping machine until a little after it wakes, since TCP retransmits only
+   * after a delay.
+   */
   #cutWhileAsleep(id: string, forMs: number): void {
     const { network, world } = this.#cluster;
     const links = this.#linksOf(id);

@@ -17,10 +17,10 @@ export class LateCommands {
   readonly #cluster: SimulatedCluster;
   readonly #random: () => number;
   readonly #safety: RetrySafety;
-  /** Commands without a response, by the ids of their requests. */
+  /** The commands chosen for a second delivery that await their response, by request id. */
   readonly #open = new Map<number, Proposal>();
 
-  /** For one connection of a client. */
+  /** Each client connection has its own instance. */
   constructor(cluster: SimulatedCluster, random: () => number, safety: RetrySafety) {
     this.#cluster = cluster;
     this.#random = random;

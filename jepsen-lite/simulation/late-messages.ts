@@ -15,9 +15,12 @@ const FREQUENT: ReadonlySet<PeerMessage['type']> = new Set([
   'heartbeatResponse',
 ]);
 const SHARES = { frequent: 0.04, rare: 0.4 };
-/** The messages that are kept for each receiver and type. A new one replaces a random one. */
+/**
+ * How many old messages are kept for later replay, per receiver and type. A new one replaces a
+ * random one.
+ */
 const KEPT = 8;
-/** The share of the kept messages that do not arrive on time. */
+/** The share of the messages kept for replay whose original is not delivered. */
 const HELD_BACK = 0.1;
 /** The delay of a copy, in election timeouts. */
 const DELAY = { least: 0.01, most: 20 };
@@ -30,7 +33,7 @@ interface Session {
   readonly target: { readonly id: string; identity(): PeerIdentity | undefined };
 }
 
-/** The fields of the network's parcels that are read or replaced here. */
+/** The fields of the network's `Packet` that are read or replaced here. */
 interface Routed {
   readonly link: unknown;
   readonly session: Session;
@@ -49,7 +52,10 @@ export class LateMessages<Packet extends Routed> {
   readonly #deliver: (parcel: Packet) => void;
   readonly #kept = new Map<string, Copy<Packet>[]>();
   readonly #routes = new WeakMap<Session, string>();
-  /** By route, the last message. A copy uses the connection of that message. */
+  /**
+   * The last message on each route (sender and receiver, with their stores). A late copy uses that
+   * message's connection.
+   */
   readonly #latest = new Map<string, Packet>();
   /** By receiver and type, the first message to the receiver's latest process. */
   readonly #first = new Map<string, Copy<Packet>>();
@@ -88,8 +94,8 @@ export class LateMessages<Packet extends Routed> {
   }
 
   /**
-   * The first message to a restarted node is overtaken by the first one to its previous process.
-   * A node that numbers its requests from the same start again would confuse the two.
+   * Precedes the first message to a restarted node with the first one that its previous process
+   * received. A node that reuses request numbers after a restart would confuse the two.
    */
   #repeatFirst(key: string, copy: Copy<Packet>): void {
     const first = this.#first.get(key);
@@ -98,7 +104,10 @@ export class LateMessages<Packet extends Routed> {
     if (first !== undefined) this.#send(first, 0);
   }
 
-  /** A whole snapshot arrives again, in order. Copies of single chunks would never complete one. */
+  /**
+   * Delivers all chunks of a snapshot again, in order. Random copies of single chunks would never
+   * complete a snapshot.
+   */
   #repeatSnapshot(copy: Copy<Packet>): void {
     const { sent, session } = copy.parcel;
     const { message } = sent;
@@ -116,7 +125,10 @@ export class LateMessages<Packet extends Routed> {
     return this.#electionTimeoutMs * this.#dice.magnitude(least, most);
   }
 
-  /** A handshake verifies the stores at both ends, so no copy reaches a node with another store. */
+  /**
+   * Returns the route of a connection: its two nodes and their store ids. Handshakes verify the
+   * stores, so a late copy must not reach a node with another store.
+   */
   #routeOf(session: Session): string {
     const { sender, target } = session;
     const route =

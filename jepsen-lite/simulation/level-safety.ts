@@ -7,7 +7,7 @@ import type { Violations } from './violations.ts';
 export class LevelSafety {
   readonly #violations: Violations;
   readonly #sometimes: Sometimes;
-  /** The highest level that any node has written, or is writing, to its disk. */
+  /** The highest cluster level that any node has written, or is writing, to its disk. */
   highest: number = FIRST_LEVEL;
   /** Log index at which the level last rose; 0 if the cluster began at this level. */
   #roseAt = 0;
@@ -39,7 +39,10 @@ export class LevelSafety {
     if (meanwhile.hasCuts) this.#sometimes.met('levelRaisedInPartition');
   }
 
-  /** A running node that had applied entries up to `applied` received a snapshot. */
+  /**
+   * Counts a snapshot installed on a running node whose `applied` index precedes the last rise of
+   * the cluster level.
+   */
   installed(applied: number, snapshot: number): void {
     if (applied >= this.#roseAt) return;
     this.#sometimes.met(snapshot < this.#roseAt ? 'snapshotBeforeLevel' : 'snapshotAfterLevel');

@@ -19,7 +19,7 @@ const TERM_SPACE = 2 ** 20;
 
 interface KnownEntry {
   readonly digest: number;
-  /** Undefined if no node that reported this entry held the one before it. */
+  /** The term of the preceding entry; undefined if no node that wrote this entry held that one. */
   previousTerm: number | undefined;
 }
 
@@ -69,8 +69,8 @@ export class LogSafety {
   }
 
   /**
-   * The node's disk was lost, or replaced by an older one. Its former log still counts for earlier
-   * decisions.
+   * Called when the node's disk is lost or rolled back. Its former log still counts towards the
+   * quorums of earlier commits.
    */
   forget(node: string): void {
     const logs = this.#nodes.get(node);
@@ -79,8 +79,8 @@ export class LogSafety {
   }
 
   opened(node: string, opened: RecoveredLog): void {
-    // The bootstrap agreement is stored in the same record as a vote, and may change before the
-    // first vote.
+    // Ignore the bootstrap agreement: it is stored in the same record as the vote, and may change
+    // before the first vote.
     const recovered = { ...opened, metadata: withoutAgreement(opened.metadata) };
     const logs = this.#logsOf(node);
     const { durable, keptThrough } = logs;
@@ -131,7 +131,7 @@ export class LogSafety {
     }
   }
 
-  /** The entries that a batch truncates, by index. */
+  /** Returns the terms of the entries that a batch truncates, by index. */
   #cutBy(view: LogView, { truncateFrom }: WriteBatch): ReadonlyMap<number, number> | undefined {
     if (truncateFrom === undefined || truncateFrom > view.last) return undefined;
     const cut = new Map<number, number>();
@@ -165,8 +165,8 @@ export class LogSafety {
   }
 
   /**
-   * Entries with equal index and term are the same, and so are the entries before them (log
-   * matching, by induction).
+   * Checks Log Matching: entries with equal index and term have equal contents, and their
+   * predecessors have equal terms. By induction, all earlier entries are equal.
    */
   #checkEntry(node: string, view: LogView, entry: Entry): void {
     const { index, term } = entry;
@@ -201,7 +201,10 @@ export class LogSafety {
     durable.snapshotAt(index);
   }
 
-  /** The contents of a message must be on the sender's disk when the message leaves. */
+  /**
+   * Checks a message as it is sent: a leader's election and commit index must be valid, and a vote
+   * or an acknowledged entry must be on the sender's disk.
+   */
   sent(
     message: PeerMessage,
     membershipsOf: MembershipsOf,
@@ -252,7 +255,8 @@ export class LogSafety {
       return;
     }
     this.#leaders.set(term, node);
-    // The leader may not have reported yet which entries it committed in an earlier term.
+    // Include the leader's own commit index: it may have committed entries in an earlier term that
+    // no node has applied yet.
     this.#committedBefore.set(term, Math.max(this.#committed.last, commitOf(node)));
     this.#sometimes.met('leaderElected');
     if (!this.#votes.suffice(node, term, membershipsOf(node))) {
@@ -269,8 +273,8 @@ export class LogSafety {
   }
 
   /**
-   * Finds an entry of an earlier term on a majority, which must not be committed by counting
-   * (section 5.4.2).
+   * Counts the situation of the paper's figure 8: an uncommitted entry of an earlier term is on a
+   * majority, and must not be committed by counting replicas (section 5.4.2).
    */
   #detectFigure8(log: LogView, term: number): void {
     for (let index = log.last; index > this.#committed.last; index--) {
@@ -290,11 +294,14 @@ export class LogSafety {
     if (durable.term === term && durable.votedFor === votedFor) return;
     const on = `on disk stand term ${durable.term} and ${durable.votedFor ?? 'no vote'}`;
     const text = `${node} spoke of its vote for ${votedFor} in term ${term}, but ${on}`;
-    // Replies to requests of an earlier term may leave late.
+    // A vote of an earlier term may be sent after a later term has reached the disk.
     if (durable.term <= term) this.#report('vote-durable', text, node);
   }
 
-  /** The node passes an entry to its state machine, so the entry must be committed. */
+  /**
+   * Checks an entry that a node applies: it must be durable on a quorum, and equal the entry that
+   * other nodes applied at this index.
+   */
   applied(
     node: string,
     index: number,
@@ -334,11 +341,11 @@ export class LogSafety {
     return this.#committed.last;
   }
 
-  /** Whether one node durably holds everything that another does. */
+  /** Whether the node `one` durably holds every entry that `other` does. */
   holdsAll(one: string, other: string): boolean {
     const { durable } = this.#logsOf(other);
     const held = this.#logsOf(one).durable;
-    // Entries that a log has replaced by a snapshot are committed.
+    // Entries that `other` has compacted are committed, so compare with the committed log too.
     const last = Math.min(this.#committed.last, durable.last);
     const term = this.#committed.termAt(last);
     if (term !== undefined && !held.holds(last, term)) return false;

@@ -20,18 +20,19 @@ export class LogView {
   votedFor: string | undefined = undefined;
   #snapshotIndex = 0;
 
-  /** The term of an entry in the log; undefined for all others. */
+  /** Returns the term of the entry at `index`; undefined if the log does not hold it. */
   termAt(index: number): number | undefined {
     return this.#terms.get(index);
   }
 
-  /** Whether it holds this entry, or a snapshot in its place. */
+  /** Whether the log holds this entry, or has compacted it into a snapshot. */
   holds(index: number, term: number): boolean {
     return index < this.first || this.#terms.get(index) === term;
   }
 
   /**
-   * Whether it holds an entry of this term or a later one at the index or after it, or a snapshot.
+   * Whether the log extends to `index` and ends in `term` or a later one, or a snapshot covers
+   * `index`.
    */
   reaches(index: number, term: number): boolean {
     if (index < this.first) return true;
@@ -88,7 +89,7 @@ export class LogView {
     this.#settleIfEmpty();
   }
 
-  /** A snapshot became current; an empty log continues after it. */
+  /** Records a new snapshot at `index`. An empty log continues after it. */
   snapshotAt(index: number): void {
     this.#snapshotIndex = index;
     this.#settleIfEmpty();

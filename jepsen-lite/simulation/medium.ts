@@ -10,8 +10,8 @@ import type { SimulatedProcess } from './process-clock.ts';
 import type { World } from './world.ts';
 
 /**
- * The journal holds this many commits, and detects by itself when its end is lost. The next commit
- * moves all of them out of it.
+ * The number of commits that the simulated journal holds before a checkpoint empties it. Within the
+ * journal, the medium itself detects lost final writes.
  */
 const JOURNALED_COMMITS = 8;
 
@@ -44,7 +44,7 @@ export class SimulatedMedium implements BlockMedium {
       if (isBroken) throw new HoldfastError('disk-failed', systemError('EIO').message);
     });
     this.#world.wakeFully();
-    // Real stores detect this too: SQLite in its database, LevelDB from a file beside it.
+    // Real stores detect a lost journal too: SQLite in its database, LevelDB from a file beside it.
     if (this.#disk.lacksJournal) throw corruptData('entry', 'the newest are in a missing journal');
     const { records } = this.#disk.image;
     if (!records.has('identity')) records.set('identity', identity);
@@ -83,7 +83,7 @@ export class SimulatedMedium implements BlockMedium {
     const disk = this.#disk;
     disk.pending = { change };
     return this.#step(() => {
-      // The write lands in a file that the next owner no longer reads.
+      // Another process owns the disk now, so the write lands in a file that is no longer read.
       if (disk.owner !== this.#life) return;
       disk.pending = undefined;
       this.#failIfTroubled(() => disk.commit(change));
@@ -136,8 +136,9 @@ export class SimulatedMedium implements BlockMedium {
   }
 
   /**
-   * Applies one step to the disk after its latency. With a synchronous disk the node is paused
-   * afterwards instead, unless the disk is stuck: then the pause would never end.
+   * Runs one disk operation after the disk's latency. A synchronous disk runs it at once, and
+   * pauses the process for the latency instead, unless the disk is stuck: that pause would never
+   * end.
    */
   #step(work: () => void): void | Promise<void> {
     const disk = this.#disk;

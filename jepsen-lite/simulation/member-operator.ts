@@ -19,7 +19,10 @@ export interface DiskKnowledge {
   end(id: string, power: boolean): void;
   /** The reason why this node's disk must not be lost now. */
   whyNotLose(host: SimulatedHost): string | undefined;
-  /** A voter that may lack data that the cluster relies on. */
+  /**
+   * Returns a message that names a voter that may lack data that the cluster relies on; undefined
+   * if there is none.
+   */
   incompleteVoter(membership: Membership): string | undefined;
 }
 
@@ -31,11 +34,11 @@ const RAISE: MembershipChange = { type: 'raiseLevel' };
 export class MemberOperator {
   readonly #cluster: SimulatedCluster;
   readonly #disks: DiskKnowledge;
-  /** From now on only healing steps are taken; pending changes are not undone. */
+  /** Set when healing begins. From then on, undoing a membership fault is no longer retried. */
   mayOnlyHeal = false;
   /**
-   * Nodes that were asked for a change and may still carry it out, even if they lead again only
-   * later.
+   * Nodes with a pending operator request. Such a node may still execute it, even if it first loses
+   * and regains leadership.
    */
   readonly #asked = new Set<{ readonly node: SimulatedNode }>();
 
@@ -80,7 +83,10 @@ export class MemberOperator {
     return { targets: [leader.id, to] };
   }
 
-  /** The cluster rejects this while a member does not support a higher level. */
+  /**
+   * Asks the leader to raise the cluster level. It rejects this while a member does not support a
+   * higher level.
+   */
   raiseLevel(): OperatorEffect {
     const leader = this.#cluster.leader();
     if (leader === undefined) return nothing('there is no leader');
@@ -105,7 +111,9 @@ export class MemberOperator {
     }
   }
 
-  /** With one voter fewer, the remaining cluster must not depend on a lost disk. */
+  /**
+   * Demotes a voter to a learner, unless some voter has lost data that a smaller quorum might need.
+   */
   #demote(id: NodeId): OperatorEffect {
     const membership = this.active();
     const why =
@@ -127,7 +135,7 @@ export class MemberOperator {
     return { targets: [id], undo: () => this.#insist(isBack, () => this.#readmit(host)) };
   }
 
-  /** A node that was removed rejoins as a new node; one that was not simply continues. */
+  /** Wipes a removed node and adds it as a new one. Does nothing if the node is still a member. */
   #readmit(host: SimulatedHost): void {
     const membership = this.active();
     if (membership === undefined || isMember(membership, host.id)) return;
@@ -147,7 +155,9 @@ export class MemberOperator {
     return this.admit(this.#cluster.addHost(configuration.disks[0]!, false));
   }
 
-  /** Adds a node with an empty disk, until that is undone. */
+  /**
+   * Starts a node with an empty disk and adds it to the cluster. The returned `undo` removes it.
+   */
   admit({ id, peerAddress }: SimulatedHost): OperatorEffect {
     this.#cluster.start(id);
     this.#ask({ type: 'add', id, address: peerAddress, promote: true });
@@ -175,12 +185,15 @@ export class MemberOperator {
   #ask(change: MembershipChange): void {
     const leader = this.#cluster.leader();
     if (leader === undefined) return;
-    // Healing ends with the initial members, whether or not a fault has changed them.
+    // Do not count changes made while healing: they only restore the initial members.
     const situation = this.mayOnlyHeal ? undefined : 'membershipChanged';
     void this.met(situation, leader, leader.raft.changeMembership(change));
   }
 
-  /** Counts `situation`, if given, when the change succeeds. The cluster may reject the change. */
+  /**
+   * Tracks an operator's request until it settles, and counts `situation`, if given, on success. A
+   * rejection is only logged.
+   */
   async met(
     situation: Situation | undefined,
     node: SimulatedNode,

@@ -2,7 +2,7 @@
 import type { PeerMessage } from '../../src/transport/index.ts';
 import type { Message, MessageSample } from './run-record.ts';
 
-/** Keeps the latest, since a failing run ends with its failure. */
+/** The number of messages kept. They are the latest, since a failing run ends with its failure. */
 const KEPT = 20_000;
 
 export interface SentMessage {

@@ -1,7 +1,7 @@
 /**
  * A second cluster in the same network, with the same name. It must never merge with the cluster
- * under test, but hosts may move from it to that one. It has its own client, whose acknowledged
- * writes must be there at the end.
+ * under test, though its hosts may move there. It has its own client, whose acknowledged writes
+ * must still exist at the end.
  */
 import type { Registry } from '../../src/client/index.ts';
 import { ClientNetwork } from './client-network.ts';
@@ -13,9 +13,9 @@ import { Operator } from './operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
 const NODES = 3;
-/** The prefix of its hosts' names. */
+/** The prefix of the neighbouring cluster's node names. */
 const PREFIX = 'm';
-/** The largest number of keys that its client checks. */
+/** The most keys that the neighbouring cluster's client writes and reads back. */
 const MAX_KEYS = 200;
 
 export const neighbourNames: readonly string[] = Array.from(
@@ -108,7 +108,7 @@ export class Neighbour {
     this.isDone = true;
   }
 
-  /** Retries the read until it returns a result. */
+  /** Checks that an acknowledged key exists, retrying the read until it succeeds. */
   async #find(key: string): Promise<void> {
     const { violations } = this.cluster;
     while (!violations.isOver) {

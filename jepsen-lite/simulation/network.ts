@@ -31,21 +31,21 @@ export interface NetworkNode {
   readonly id: NodeId;
   readonly life: SimulatedProcess;
   readonly closed: boolean;
-  /** Undefined before the start and after the end. */
+  /** The node's transport handlers; undefined before its start and after its end. */
   readonly handlers: TransportHandlers | undefined;
   readonly observer: NetworkObserver;
-  /** Undefined if the cluster needs no certificates. */
+  /** Verifies the certificates of peers; undefined if the cluster uses none. */
   readonly check: CertificateCheck | undefined;
-  /** Every station it has connected to: each must notice when this one ends. */
+  /** Every process that this one has connected to. Each must notice when this one ends. */
   readonly reached: Set<NetworkNode>;
   /** The identity that it sends to `listener`; undefined before the start and after the end. */
   identity(listener?: NodeId): PeerIdentity | undefined;
   linkTo(target: NetworkNode): Link | undefined;
-  /** The node with this id has closed its connection to this one. */
+  /** Called when the node with this id has closed its connection to this one. */
   dialerGone(id: NodeId): void;
-  /** Called when another station's identity has changed. */
+  /** Called when the identity of another process has changed. */
   targetChanged(target: NetworkNode): void;
-  /** Another station has closed; it may have dialed this one. */
+  /** Called when another process has ended. `wasConnected`: it had dialed this one. */
   targetGone(target: NetworkNode, wasConnected: boolean): void;
 }
 
@@ -56,11 +56,11 @@ export interface Link {
   readonly observer: NetworkObserver;
   readonly random: () => number;
   readonly session: LinkSession | undefined;
-  /** When the last message sent arrives. */
+  /** The arrival time of the last message sent. Later messages do not overtake it. */
   lastArrivalMs: number;
   /**
-   * On a link of low bandwidth: when the last message has arrived, on the connection for bulk data
-   * and on the other one.
+   * On a link of low bandwidth: when the connection for bulk data, and the one for other messages,
+   * finish delivering their last message.
    */
   readonly freeAtMs: { bulk: number; quick: number };
   /** The connection broke, and the messages in transit are lost. */
@@ -129,7 +129,10 @@ export class SimulatedNetwork {
   /** By link, its bandwidth in bytes per ms, where that is low. */
   readonly #narrow = new Map<string, number>();
   #weather = CALM;
-  /** By link, how often a cut stopped something, and how many messages were slowed down. */
+  /**
+   * By link, how many messages and handshakes a cut has stopped, and how many messages were slowed
+   * down.
+   */
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
   /** The number of messages that the `weather` fault has lost, delayed, damaged or repeated. */
   weatherHits = 0;
@@ -157,7 +160,10 @@ export class SimulatedNetwork {
     return this.#cuts.size > 0 && this.#cuts.has(linkName(from, to));
   }
 
-  /** Like `isCut`, for a message or a handshake, which counts as a hit of the cut. */
+  /**
+   * Like `isCut`, but also counts the stopped message or handshake as evidence that the cut took
+   * effect.
+   */
   stops(from: string, to: string): boolean {
     const isCut = this.isCut(from, to);
     if (isCut) this.#hit('cut', from, to);
@@ -217,7 +223,9 @@ export class SimulatedNetwork {
     this.#stations.set(address, station);
   }
 
-  /** With `silently`, peers are not notified, and each notices it after some time. */
+  /**
+   * Removes a process from the network. With `silently`, its peers notice only after `noticeMs`.
+   */
   leave(address: string, station: NetworkNode, { silently, reached }: Departure): void {
     if (this.#stations.get(address) === station) this.#stations.delete(address);
     const gone = (): void => {
@@ -232,7 +240,10 @@ export class SimulatedNetwork {
     return [...this.#stations.values()].some((one) => one.id === id && one.linkTo(target));
   }
 
-  /** The link of another running process that uses the newcomer's store. */
+  /**
+   * Returns the link to `target` from another responsive process that uses the same store as
+   * `newcomer`.
+   */
   rivalOf(newcomer: PeerIdentity, target: NetworkNode): Link | undefined {
     for (const station of this.#stations.values()) {
       const link = station.linkTo(target);
@@ -283,13 +294,16 @@ export class SimulatedNetwork {
     }
   }
 
-  /** The second copy arrives late, so that other messages come in between. */
+  /** Returns the delay of a duplicate, long enough for other messages to arrive in between. */
   #repeatMs(link: Link, delayMs: number): number {
     const { maxLatencyMs } = this.options;
     return 2 * Math.max(delayMs, REPEAT_LATENCIES * maxLatencyMs) * link.random();
   }
 
-  /** Messages keep their order, unless the `weather` fault reorders them. */
+  /**
+   * Returns a message's arrival time. Messages keep their order, unless the `weather` fault
+   * reorders them.
+   */
   #arrivalAt(link: Link, from: string, to: string, delayMs: number): number {
     const { now } = this.world;
     const slowMs = this.#slow.size === 0 ? 0 : (this.#slow.get(linkName(from, to)) ?? 0);
@@ -301,8 +315,9 @@ export class SimulatedNetwork {
   }
 
   /**
-   * When the last byte has arrived, if the first one does at `firstMs`. On a link of low bandwidth,
-   * messages of one connection wait for each other, and the receiver notices their parts.
+   * Returns when a message's last byte arrives, if its first byte does at `firstMs`. On a link of
+   * low bandwidth, the messages of one connection queue up, and the receiver is notified as parts
+   * arrive.
    */
   #passed(parcel: Packet, firstMs: number): number {
     const { link, session, sent, bytes } = parcel;

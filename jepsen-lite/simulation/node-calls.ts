@@ -25,7 +25,10 @@ interface CalledCluster {
 
 const FRESH: CallResult = { type: 'ok', payload: new Uint8Array(0) };
 
-/** An error that the state machine throws is returned to the caller. */
+/**
+ * Queries the node's state machine. An error that it throws is passed to `done` as
+ * `invalid-argument`.
+ */
 async function queryMachine(
   { application: { stateMachine } }: SimulatedNode,
   request: Uint8Array,

@@ -15,7 +15,7 @@ export interface ProgramNode {
   pause(ms: number): Promise<void>;
 }
 
-/** Called at each start of each node. Its timers end with the process. */
+/** A user's program, called at each start of each node. Its timers end with the node's process. */
 export type NodeProgram = (node: ProgramNode) => void;
 
 interface Host {
@@ -46,7 +46,7 @@ export function runProgram(
   const local = (name: string): LocalMachine => ({
     guest: () => stateMachine.machineOf(name),
     leaderships: (options) => leaderships.read(options),
-    // Simulated nodes only crash.
+    // The hook is never called: simulated nodes crash, and never stop gracefully.
     beforeStop: () => () => {},
     warn: (text) => life.log('warn', text),
     isServed: () => stateMachine.serves(name),
@@ -59,7 +59,10 @@ export function runProgram(
   });
 }
 
-/** Unlike the node itself, a program has promises that wait for timers. */
+/**
+ * Returns timers that make the simulation run promise callbacks when they fire. Unlike the node
+ * itself, a program awaits timers.
+ */
 function timersOf(life: SimulatedProcess, world: World): TimerSource {
   const waking = (callback: () => void) => (): void => {
     world.wake();

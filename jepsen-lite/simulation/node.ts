@@ -26,9 +26,9 @@ export interface NodeParts {
   readonly holdsLevel: boolean;
   /** The initial members; empty to join a cluster. */
   readonly peers: ReadonlyMap<NodeId, string>;
-  /** Present if it is the node of a replica. */
+  /** The options for automatic membership; present only for an auto-joining replica. */
   readonly replica?: Pick<NodeOptions, 'autopilot' | 'joins'>;
-  /** Undefined if the cluster needs no certificates. */
+  /** The node's certificate; undefined if the cluster uses none. */
   readonly certificate: CertificateFile | undefined;
   readonly world: World;
   readonly life: SimulatedProcess;
@@ -44,11 +44,11 @@ export interface NodeParts {
   readonly traffic: NetworkObserver;
   /** Wraps the node to observe its proposals; clients are served by the returned node. */
   readonly watching: (node: RaftNode) => RaftNode;
-  /** The node should end, and restart with an empty store. */
+  /** Called when the node should end, and restart with an empty store. */
   readonly restartEmpty: () => void;
   /** Called when the node learns of another leader, or loses its leader. */
   readonly leaderChanged: () => void;
-  /** The node could not start, or stopped by itself. */
+  /** Called if the node could not start, or has stopped by itself. */
   readonly failed: (error: unknown) => void;
 }
 
@@ -83,12 +83,12 @@ export class SimulatedNode {
     void this.#start(node, parts.failed);
   }
 
-  /** Undefined if clients call the node itself. */
+  /** Undefined if the node serves no registry, so that clients call the Raft node directly. */
   get openChannel(): OpenClientChannel | undefined {
     return this.#service?.openChannel;
   }
 
-  /** Undefined if clients call the node itself. */
+  /** Undefined if the node serves no registry, so that clients call the Raft node directly. */
   get etcd(): EtcdNode | undefined {
     return this.#service?.etcd;
   }
@@ -131,17 +131,17 @@ export class SimulatedNode {
     }
   }
 
-  /** Undefined if the application does not support it. */
+  /** Reinstalls the node. Returns undefined if the application does not support that. */
   reinstall(timeoutMs: number): Promise<void> | undefined {
     return this.#service?.reinstall(timeoutMs);
   }
 
-  /** Its certificate was renewed. */
+  /** Notifies the transport that the node's certificate was renewed. */
   renewed(): void {
     this.#transport.renewed();
   }
 
-  /** Whether messages to this peer have a connection. */
+  /** Whether the node has an open connection for sending to this peer. */
   isConnectedTo(id: NodeId): boolean {
     return this.#transport.isConnectedTo(id);
   }

@@ -27,7 +27,8 @@ export interface ObservedStoreParts {
   readonly world: World;
   readonly life: SimulatedProcess;
   /**
-   * Set for a real store: virtual time stands still while that works, and passes before and after.
+   * Adds simulated latency before and after the work of a real store, during which virtual time
+   * stands still. Undefined for a simulated store.
    */
   readonly real: DiskDelay | undefined;
   readonly observer: StoreObserver;
@@ -130,12 +131,15 @@ export class ObservedStore implements LogStore {
     const { real, life } = this.#parts;
     if (real !== undefined) await this.#saveHolding(meta, chunks, real);
     else await this.#inner.saveSnapshot(meta, chunks);
-    // The process may have crashed in the moment in which the snapshot was complete.
+    // The process may have crashed just as the snapshot was completed.
     if (life.over) return new Promise(() => {});
     this.#observer.saved(meta);
   }
 
-  /** Virtual time stands still while the store works, but not while it waits for a chunk. */
+  /**
+   * Saves a snapshot to a real store. Virtual time stands still while the store works, but not
+   * while it waits for a chunk.
+   */
   async #saveHolding(
     meta: SnapshotMeta,
     chunks: AsyncIterable<Uint8Array>,

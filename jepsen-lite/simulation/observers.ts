@@ -22,8 +22,8 @@ import type { Violations } from './violations.ts';
 import type { World } from './world.ts';
 
 /**
- * This many suffice: a change begins only after the previous one is committed and the leader has
- * sent that commit index.
+ * The number of recent memberships kept per node. This suffices, since a change begins only after
+ * the previous one is committed and the leader has sent that commit index.
  */
 const MEMBERSHIPS_KEPT = 3;
 
@@ -71,8 +71,9 @@ export class ClusterObservers {
   }
 
   /**
-   * The node's active and recently active memberships. Its own disk may lag, but any membership
-   * that it has used for a quorum is by now on the disks of other nodes.
+   * Returns the memberships that the node may have used for a quorum: its active one, and the
+   * recent ones of all nodes. Its own disk may lag, but other nodes have written any such
+   * membership by now.
    */
   #membershipsOf(id: string): readonly Membership[] {
     const { node, membership } = this.#cluster.at(id);
@@ -81,7 +82,10 @@ export class ClusterObservers {
     return known.flatMap((one) => one ?? []);
   }
 
-  /** A membership is active as soon as it is appended; messages that rely on it come later. */
+  /**
+   * Records the memberships in a write. A membership is active as soon as it is appended, so it
+   * must be known before messages that rely on it are checked.
+   */
   #noteMembership(host: SimulatedHost, { entries = [] }: WriteBatch): void {
     for (const { type, index, data } of entries) {
       if (type !== 'membership') continue;
@@ -101,7 +105,10 @@ export class ClusterObservers {
     );
   }
 
-  /** All nodes have the same code, so none may find that a machine differs from the leader's. */
+  /**
+   * Reports a node whose digests show that its state machine differs from the leader's. All nodes
+   * run the same code, so this must never happen.
+   */
   #checkDigests({ id, node }: SimulatedHost, index: number): void {
     if (node?.application.stateMachine.isSuspect !== true) return;
     const text = `at entry ${index}, ${id} found that a machine differs from the leader's`;

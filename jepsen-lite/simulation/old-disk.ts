@@ -1,18 +1,18 @@
 /**
- * Replaces a disk by an earlier copy of itself. No node can distinguish that copy from its own
- * disk. A cluster therefore survives it only if a leader detects the rollback and rejects the node,
- * or if nothing depends on the lost data: the vote and the membership are the same, and all other
- * nodes hold everything that the disk held.
+ * Replaces a disk by an earlier copy of itself. The node cannot distinguish that copy from its own
+ * disk. A cluster therefore survives this only if a leader detects the rollback and rejects the
+ * node, or if nothing depends on the lost data: the vote and the membership are the same, and all
+ * other nodes hold everything that the disk held.
  */
 import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost } from './host.ts';
 import type { DiskImage } from './disk.ts';
 
-/** A copy of a disk, and the position of its node at that time. */
+/** A copy of a disk, with the node's last durable index (`through`) and membership at that time. */
 export interface OldDisk {
   readonly image: DiskImage;
   readonly through: number;
-  /** The copy may hold entries up to this index, whose writes were in progress. */
+  /** The highest index that the copy may hold, including entries whose writes were in progress. */
   readonly reached: number;
   readonly membership: string;
 }
@@ -63,12 +63,12 @@ export class OldDisks {
   }
 
   /**
-   * The reason why the copy must not replace the node's disk now. `isKnown`: a leader would reject
-   * the node.
+   * Returns the reason why the copy must not replace the node's disk now. `isKnown` says that a
+   * leader would detect the rollback and reject the node.
    */
   whyNot(host: SimulatedHost, old: OldDisk, isKnown: boolean): string | undefined {
     const { image, through, membership } = old;
-    // With another membership, the voters of that time could elect it, or it could elect itself.
+    // With an outdated membership, the node could be elected by former voters, or by itself alone.
     if (host.membershipIndex > through || membershipOf(host) !== membership) {
       return 'its membership differs';
     }

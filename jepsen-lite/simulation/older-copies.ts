@@ -1,8 +1,8 @@
 /**
- * Tracks nodes that restart with an older copy of their disk while the leader can detect it: it has
- * received acknowledgements of entries that the copy lacks. The leader must reject such a node.
- * That is required only while it leads and can be reached. Otherwise the operator replaces the disk
- * before the node may vote, since no node can notice the copy then.
+ * Tracks nodes that restart with an older copy of their disk. The leader must reject such a node if
+ * the node had acknowledged entries to it that the copy lacks. That is required only while it still
+ * leads and can be reached. Otherwise no node can detect the rollback, so the operator replaces the
+ * disk before the node may vote.
  */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { PeerMessage } from '../../src/transport/index.ts';
@@ -19,7 +19,10 @@ interface Witness {
 }
 
 const CHECKS_PER_TIMEOUT = 50;
-/** A restarted node withholds its vote for an election timeout, by a clock that may run faster. */
+/**
+ * The election timeouts that the leader gets to reject the node, before the disk is replaced. This
+ * must end before the node may vote: one timeout after its restart, by a clock that may run fast.
+ */
 const MAX_WAIT_TIMEOUTS = 0.5;
 
 export class OlderCopies {
@@ -36,7 +39,9 @@ export class OlderCopies {
     cluster.onDelivered = (message) => this.#delivered(message);
   }
 
-  /** Nodes on an older copy that was neither rejected nor replaced yet. */
+  /**
+   * Nodes that run on an older copy of their disk, and have been neither rejected nor wiped yet.
+   */
   get unnoticed(): readonly string[] {
     return [...this.#watched];
   }
@@ -61,7 +66,10 @@ export class OlderCopies {
     return witness.through > last && this.#isAtWork(witness, host) ? witness : undefined;
   }
 
-  /** Whether the witness still leads, and the node can reach it. */
+  /**
+   * Whether the leader that received the node's acknowledgements still leads, and the node can
+   * reach it.
+   */
   #isAtWork({ leader, term }: Witness, { id, newestLevel, node }: SimulatedHost): boolean {
     const { network, world } = this.#cluster;
     const host = this.#cluster.at(leader.id);
@@ -75,7 +83,10 @@ export class OlderCopies {
     return !isCut && leader.life.stalledUntil <= world.now + network.options.retryMs;
   }
 
-  /** The node has just started on the older copy. */
+  /**
+   * Polls a node that has just started on an older copy. Reports a violation if the leader accepts
+   * it, and replaces its disk if the leader does not reject it in time.
+   */
   watch(host: SimulatedHost, witness: Witness): void {
     const { id, node } = host;
     const { world, violations, configuration } = this.#cluster;

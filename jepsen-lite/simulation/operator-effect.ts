@@ -1,4 +1,7 @@
-/** The effect of an operator's action, or of the attempt. */
+/**
+ * The effect of an operator's action: the nodes that it hit and how to undo it, or a note on why it
+ * was skipped.
+ */
 export interface OperatorEffect {
   readonly targets: readonly string[];
   readonly undo?: () => void;

@@ -1,6 +1,7 @@
 /**
- * Does the work of a human operator: restarts stopped nodes and replaces damaged disks. As faults,
- * it does the same at bad moments, within the limits that the cluster can survive.
+ * Does the work of a human operator: restarts stopped nodes and replaces damaged disks. It also
+ * injects the faults that wipe, damage or reconfigure a node, within the limits that the cluster
+ * can survive.
  */
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { memberOf } from '../../src/raft/index.ts';
@@ -20,7 +21,7 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 import { ReleaseOperator } from './release-operator.ts';
 import { Restores } from './restores.ts';
 
-/** How many times it polls for a moment at which a disk may be replaced. */
+/** How many times the operator polls for a safe time to roll back a disk. */
 const MOMENT_LOOKS = 60;
 const CHECKS_PER_TIMEOUT = 20;
 /** A reinstallation may take this many election timeouts until the node is empty. */
@@ -138,7 +139,10 @@ export class Operator implements DiskKnowledge {
     return others.some(({ disk }) => disk.mayBeDamaged) ? 'another disk is damaged' : undefined;
   }
 
-  /** A voter that lacks, or may lack, data that the cluster relies on. */
+  /**
+   * Returns a message that names a voter that may lack data that the cluster relies on; undefined
+   * if there is none.
+   */
   incompleteVoter(membership: Membership): string | undefined {
     const regaining = this.revertedNodes;
     for (const voter of membership.voters) {
@@ -165,7 +169,7 @@ export class Operator implements DiskKnowledge {
     return note === undefined ? nothing('nothing is stored') : { targets: [host.id], undo, note };
   }
 
-  /** The node is down until the fault ends. */
+  /** Stops the node and deletes its store's journal. The node stays down until the fault ends. */
   #loseJournal({ id, disk }: SimulatedHost): OperatorEffect {
     this.end(id, false);
     const note = disk.loseJournal() ? undefined : 'the journal was empty';
@@ -209,9 +213,10 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * Several nodes may move at once if each gets a list of the current addresses: of any two nodes,
-   * the one that is started last then knows where the other is. Without such lists they would lose
-   * contact permanently, so then only one node moves at a time.
+   * Stops the node, and changes its peer list and perhaps its address. Several nodes may move at
+   * once if each gets a list of the current addresses: of any two nodes, the one started last then
+   * knows where the other is. Without such lists they would lose contact permanently, so only one
+   * node moves at a time.
    */
   changeAddress(host: SimulatedHost, { isNew, peers }: AddressFault): OperatorEffect {
     const { id } = host;
@@ -231,7 +236,10 @@ export class Operator implements DiskKnowledge {
     return { targets: [id], undo: () => this.#cluster.start(id) };
   }
 
-  /** A member whose address is unknown to another; undefined if there is none. */
+  /**
+   * Returns a message if some node is down, or does not know a member's current address; otherwise
+   * undefined.
+   */
   #unknownAddress(): string | undefined {
     for (const { id, node } of this.#cluster.hosts.values()) {
       const members = Object.entries(node?.raft.status().membership?.members ?? {});
@@ -256,7 +264,9 @@ export class Operator implements DiskKnowledge {
     node?.renewed();
   }
 
-  /** The node is down until the change is undone. */
+  /**
+   * Stops the node and changes its settings. The returned `undo` starts it with the new settings.
+   */
   changeSettings(host: SimulatedHost, settings: SettingsFault['settings']): OperatorEffect {
     this.end(host.id, false);
     host.settings = settings;
@@ -272,8 +282,8 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * Waits for a moment at which nothing depends on the lost data, or a leader can detect the loss.
-   * There may be no such moment.
+   * Rolls the disk back to the copy once nothing depends on the lost data, or a leader can detect
+   * the loss. Gives up after `looksLeft` polls.
    */
   #putBack(host: SimulatedHost, old: OldDisk, looksLeft: number): void {
     if (this.members.mayOnlyHeal || looksLeft === 0) return;
@@ -302,9 +312,8 @@ export class Operator implements DiskKnowledge {
   }
 
   /**
-   * A leader continues from the log index that it remembers for a follower, even if the follower's
-   * disk was rolled back. Only a new leader probes it again, so leadership is transferred until no
-   * follower needs that.
+   * Transfers leadership while a node with a rolled-back disk lags. A leader continues from the log
+   * index that it remembers for a follower, and only a new leader probes the follower's log again.
    */
   helpRevertedNodes(): void {
     const lagging = this.revertedNodes;
@@ -323,7 +332,8 @@ export class Operator implements DiskKnowledge {
     disk.misdirectNext = false;
     clock.rate = clockRate;
     host.applying = 'well';
-    // Nodes that already have their own certificate reject peers with the original shared one.
+    // Give the node its own certificate: peers that already have theirs reject the original shared
+    // one.
     this.#certify(host);
     if (node === undefined) this.#cluster.start(id);
     else node.life.endPause();

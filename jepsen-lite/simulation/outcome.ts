@@ -5,9 +5,10 @@ import { isVacuous } from './vacuity.ts';
 export type Outcome = 'passed' | 'violation' | 'unknown';
 
 /**
- * The outcome of a run. A violation counts even if no checker could reach a verdict. If the harness
- * itself failed with real processes, only the history counts. A vacuous run on real processes is
- * unknown. Simulated runs are short and many, so `Tally` checks all of them together for vacuity.
+ * Returns the outcome of a run. A violation counts even if no checker could reach a verdict. If the
+ * harness itself failed with real processes, only the history counts. A run on real processes that
+ * tested nothing is unknown. Simulated runs are short and many, so `Tally` checks whether they
+ * tested something as a whole.
  */
 export function outcomeOf(record: RunRecord): Outcome {
   const { harness, violation } = record;

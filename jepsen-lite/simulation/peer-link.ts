@@ -14,9 +14,9 @@ import type {
 /** A node's connection to one peer. */
 export class PeerLink implements Link {
   #session: LinkSession | undefined = undefined;
-  /** Both ends of the connection, where certificates are checked. */
+  /** Both ends of the connection; empty if certificates are not checked. */
   #ends: readonly ConnectionEnd[] = [];
-  /** When the last message sent arrives. */
+  /** The arrival time of the last message sent. Later messages do not overtake it. */
   lastArrivalMs = 0;
   readonly freeAtMs: Link['freeAtMs'] = { bulk: 0, quick: 0 };
   readonly id: NodeId;
@@ -29,7 +29,7 @@ export class PeerLink implements Link {
   #attempt = 0;
   /** The connection that was closed in favour of a new one, until that one is open. */
   #before: LinkSession | undefined = undefined;
-  /** The last reason that was logged. */
+  /** The reason why the last handshake failed, kept so that it is logged only once. */
   #said: string | undefined = undefined;
 
   constructor(owner: NetworkNode, handlers: TransportHandlers, id: NodeId, address: string) {
@@ -84,7 +84,10 @@ export class PeerLink implements Link {
     this.#owner.life.setTimer(this.#network.latencyMs(this.random), this.#attemptNow());
   }
 
-  /** The peer's identity changed. It closes the connection if it would no longer accept it. */
+  /**
+   * Called when the peer's identity has changed. Breaks the connection if the peer would no longer
+   * accept it.
+   */
   reverify(target: NetworkNode): void {
     const { session } = this;
     if (session?.target !== target) return;
@@ -93,7 +96,7 @@ export class PeerLink implements Link {
     if (recheckPeer(own, session.sender) !== undefined) this.lost();
   }
 
-  /** An attempt that was replaced by a newer one does nothing. */
+  /** Returns a callback that connects, unless a newer attempt has begun by then. */
   #attemptNow(): () => void {
     const attempt = this.#attempt;
     return () => {
@@ -147,7 +150,10 @@ export class PeerLink implements Link {
     target.life.run(() => target.dialerGone(this.#owner.id));
   }
 
-  /** As over TCP, the side that was dialed verifies its peer first. */
+  /**
+   * Verifies both certificates, and returns the reason for a rejection. As over TCP, the side that
+   * was dialed verifies first.
+   */
   #checkCertificates(
     target: NetworkNode,
     peer: PeerIdentity,

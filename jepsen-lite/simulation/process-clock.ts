@@ -27,7 +27,7 @@ export class Clock {
     return this.#rate;
   }
 
-  /** 1 is the correct rate. */
+  /** Sets the clock's speed relative to simulated time; 1 is correct. */
   set rate(rate: number) {
     this.#read = this.now();
     this.#readAt = this.#world.now;
@@ -88,7 +88,10 @@ export class SimulatedProcess implements Environment {
   /** The process is paused, and its events wait, until this time. */
   stalledUntil = 0;
 
-  /** With `wakes`, promises may wait for its timers; see `World.wake`. */
+  /**
+   * Set `wakes` if promises await this process's timers: the simulation then runs promise callbacks
+   * after each of its events (`World.wake`).
+   */
   constructor(
     world: World,
     name: string,
@@ -96,7 +99,10 @@ export class SimulatedProcess implements Environment {
       readonly clock?: Clock;
       readonly random?: () => number;
       readonly wakes?: boolean;
-      /** If absent, a command is applied within one loop iteration, and takes no time. */
+      /**
+       * Spreads commands over several loop iterations. If absent, a command is applied within one
+       * iteration, and takes no time.
+       */
       readonly longTurns?: LongTurns | undefined;
     } = {},
   ) {
@@ -130,7 +136,7 @@ export class SimulatedProcess implements Environment {
     const nowMs = this.clock.now();
     const sinceMs = this.#asleepSinceMs;
     if (sinceMs === undefined) return nowMs - this.#asleepMs;
-    // The simulation also reads the clocks of sleeping machines.
+    // The machine is still asleep, so its clock stands still. Only the simulation reads it now.
     if (this.stalledUntil > this.#world.now) return sinceMs - this.#asleepMs;
     this.#asleepSinceMs = undefined;
     this.#asleepMs += Math.max(0, nowMs - sinceMs - FALLING_ASLEEP_MS);
@@ -233,12 +239,15 @@ export class SimulatedProcess implements Environment {
     return this.#random();
   }
 
-  /** For the next `forMs`, each command takes this long. */
+  /** Makes each command take `stepMs` to apply, for the next `forMs`. */
   applySlowly(stepMs: number, forMs: number): void {
     this.#slowApplying = { stepMs, untilMs: this.#world.now + forMs };
   }
 
-  /** Whether the process is paused. One that is busy with a slow command responds after it. */
+  /**
+   * Whether the process is paused. Being busy with a slow command does not count, since it responds
+   * afterwards.
+   */
   get standsStill(): boolean {
     return this.stalledUntil > this.#world.now && this.stalledUntil !== this.#commandUntilMs;
   }
@@ -248,7 +257,10 @@ export class SimulatedProcess implements Environment {
     return this.#world.now < this.#slowApplying.untilMs;
   }
 
-  /** Lets the time of the steps so far pass, so that other events run before the next step. */
+  /**
+   * Decides whether a command in progress yields to the event loop. If so, pauses the process for
+   * the simulated duration of its work, so that other events run first.
+   */
   endsTurn(): boolean {
     if (this.appliesSlowly) {
       this.#commandUntilMs = this.#world.now + this.#slowApplying.stepMs;

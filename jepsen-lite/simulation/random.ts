@@ -38,9 +38,9 @@ const moment = new Float64Array(1);
 const momentBits = new Uint32Array(moment.buffer);
 
 /**
- * A generator whose numbers depend on the current moment (`now`, in any unit), not on how many were
- * drawn before. If something is left out of a run, unrelated parts therefore stay the same, which
- * makes it possible to shrink failing runs.
+ * A generator whose numbers depend on the current time (`now`, in any unit), not on how many were
+ * drawn at earlier times. If something is left out of a run, unrelated parts therefore stay the
+ * same, which makes it possible to shrink failing runs.
  */
 export function randomByTime(seed: number, purpose: string, now: () => number): () => number {
   const begin = stateFor(seed, purpose);
@@ -66,7 +66,7 @@ function mixed(bits: number): number {
   return h ^ (h >>> 16);
 }
 
-/** Draws from one generator. */
+/** Helpers that draw ranges, choices and permutations from one random generator. */
 export class RandomSource {
   readonly random: () => number;
 
@@ -74,12 +74,15 @@ export class RandomSource {
     this.random = random;
   }
 
-  /** From `from` to below `to`. */
+  /** Returns a uniformly random number from `from` to below `to`. */
   between(from: number, to: number): number {
     return from + (to - from) * this.random();
   }
 
-  /** Like `between`, but with all magnitudes equally likely, for ranges that span several. */
+  /**
+   * Returns a number from `from` to below `to`, log-uniformly: each order of magnitude is equally
+   * likely.
+   */
   magnitude(from: number, to: number): number {
     return from * (to / from) ** this.random();
   }
@@ -93,7 +96,7 @@ export class RandomSource {
     return this.random() < probability;
   }
 
-  /** One of a list that is not empty. */
+  /** Returns a random element of a non-empty list. */
   pick<T>(list: readonly T[]): T {
     return list[this.below(list.length)]!;
   }

@@ -15,18 +15,23 @@ import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
 
 const NS_PER_MS = 1e6;
-/** A client with no further scheduled calls waits this long at each call that it skips. */
+/**
+ * In a replay, a client with no scheduled calls left waits this long at each call that it skips.
+ */
 const IDLE_MS = 20;
 /** An etcd client pauses for the call timeout divided by this before it tries the next node. */
 const NODES_IN_TIMEOUT = 4;
-/** If a client makes more calls than this at one moment, its workload lets no time pass. */
+/**
+ * The most calls that a client may make without simulated time passing. More indicate an endless
+ * loop.
+ */
 const MOST_CALLS_AT_ONCE = 10_000;
 
 /** A call of a client. It is recorded so that a run can be repeated with fewer calls. */
 export interface ScheduledOperation {
-  /** Counts from 0. */
+  /** The number of the client, from 0. */
   readonly client: number;
-  /** Counts the client's calls, from 0. */
+  /** The number of the call among this client's calls, from 0. */
   readonly number: number;
   /** When it was called, in milliseconds of simulated time. */
   readonly atMs: number;
@@ -35,9 +40,12 @@ export interface ScheduledOperation {
 export class Recorder extends OperationRecorder {
   readonly world: World;
   readonly scheduled: ScheduledOperation[] = [];
-  /** Only these calls are made, and not before their times; all calls if undefined. */
+  /**
+   * In a replay, the calls to make and their earliest times, keyed by `client/number`. If
+   * undefined, all calls are made.
+   */
   readonly #wanted: ReadonlyMap<string, number> | undefined;
-  /** By client, the number of its last wanted call. */
+  /** For each client, the number of its last call in the replayed schedule. */
   readonly #lastWanted = new Map<number, number>();
 
   constructor(world: World, wanted: readonly ScheduledOperation[] | undefined) {
@@ -60,7 +68,7 @@ export class Recorder extends OperationRecorder {
     return this.#wanted.get(`${client}/${number}`);
   }
 
-  /** Whether this call of the client, or any later one, is wanted. */
+  /** Whether the replayed schedule has this call of the client, or a later one. */
   wantsMore(client: number, number: number): boolean {
     return number <= (this.#lastWanted.get(client) ?? -1);
   }
@@ -79,7 +87,7 @@ export interface ContextParts {
   readonly initialMembers: readonly string[];
   /** How long the client waits for a response. */
   readonly timeoutMs: number;
-  /** Factor for a workload's pauses. */
+  /** The factor by which a workload's pauses are multiplied. */
   readonly pace: number;
   /** Lets the client's machine fall asleep now, for this long. */
   readonly fallAsleep: (ms: number) => void;
@@ -123,7 +131,7 @@ export class RecordingContext implements LoginContext {
     return this.#parts.registry.machine(definition);
   }
 
-  /** Without a login, the client has a node's full permissions. */
+  /** Makes the client use this login from now on. Until then, it has a node's full permissions. */
   actAs({ id }: Pick<TokenLogin, 'id'>): void {
     this.#parts.actAs(id);
   }
@@ -162,7 +170,10 @@ export class RecordingContext implements LoginContext {
     return await this.#record.invoke(f, what, call, output);
   }
 
-  /** Without this check, a loop of calls that fail at once would block the event loop forever. */
+  /**
+   * Throws if the client makes too many calls without simulated time passing. A loop of calls that
+   * fail at once would otherwise block the event loop forever.
+   */
   #checkTimePasses(): void {
     const { now } = this.#parts.recorder.world;
     this.#callsAtOnce = now === this.#calledAt ? this.#callsAtOnce + 1 : 0;

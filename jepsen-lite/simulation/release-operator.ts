@@ -40,7 +40,10 @@ export class ReleaseOperator {
     return { targets: [id], undo: () => this.#cluster.start(id) };
   }
 
-  /** An older release cannot take part once the level has risen. */
+  /**
+   * Returns the reason why the node must not be downgraded now: an older release cannot take part
+   * once the cluster level has risen.
+   */
   #whyNotBack({ id, holdsLevel }: SimulatedHost, newestLevel: number): string | undefined {
     if (this.#cluster.levels.highest > newestLevel) return 'the level has risen';
     if (!holdsLevel) return `the level could rise while ${id} is away`;

@@ -7,10 +7,13 @@ import type { SimulatedNode } from './node.ts';
 import { RandomSource, randomByTime } from './random.ts';
 import { responseFaults } from './response-faults.ts';
 
-/** The polling interval for new processes, in election timeouts. */
+/** How often to poll for newly started nodes, in election timeouts. */
 const POLL_SHARE = 0.1;
 
-/** Returns the function that stops the clients' part. Late messages end when the network heals. */
+/**
+ * Starts duplicating messages and responses. The returned function stops the faults on clients;
+ * late messages between nodes end only when the network heals.
+ */
 export function startRepeats(cluster: SimulatedCluster, clients: ClientNetwork): () => void {
   const { world, network, sometimes, seed } = cluster;
   const { extras = [], settings } = cluster.configuration;

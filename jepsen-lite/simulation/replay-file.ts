@@ -25,7 +25,7 @@ export interface ReplayFound {
 
 export interface ReplayFile extends WholeSchedule {
   readonly version: typeof VERSION;
-  /** Absent if the run passed. */
+  /** The violation that the run found; absent if it passed. */
   readonly found?: ReplayFound | undefined;
 }
 
@@ -161,7 +161,9 @@ const drawnFields = z.looseObject({
   extras: z.array(z.enum(EXTRAS)).optional(),
 });
 
-/** If the number of nodes is edited, the lists for each node have to match it. */
+/**
+ * Requires a disk and a clock rate for each node, since a user may have edited the number of nodes.
+ */
 const configuration: z.ZodType<Configuration> = drawnFields.superRefine((drawn, context) => {
   for (const list of ['disks', 'clockRates'] as const) {
     const count = drawn[list].length;
@@ -213,7 +215,7 @@ export function parseReplay(text: string): ReplayFile {
   );
 }
 
-/** Checks the version first, since the rules for this one do not apply to others. */
+/** Checks the file's version before its schema, since other versions have other schemas. */
 function checkVersion(json: unknown): void {
   if (typeof json !== 'object' || json === null || Array.isArray(json)) {
     throw new ReplayFileError('not a run: an object is expected');

@@ -27,7 +27,10 @@ export function absentName(schedule: WholeSchedule): AbsentName | undefined {
   return { path: ['operations', i, 'client'], rule: text };
 }
 
-/** Includes a node that may join, which gets the next number. */
+/**
+ * Returns the names of all nodes of the run, including a node that may join, which gets the next
+ * number.
+ */
 function nodesOf({ configuration, faults }: WholeSchedule): readonly string[] {
   const joins = faults.some((fault) => fault.type === 'membership' && fault.how === 'join');
   const count = configuration.nodes + (joins ? 1 : 0);

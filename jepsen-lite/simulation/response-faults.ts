@@ -6,14 +6,20 @@ import { finishes, type Response } from '../../src/protocol/index.ts';
 import type { RandomSource } from './random.ts';
 
 export interface ResponseFault {
-  /** `lost`: all later responses are lost too, and the connection breaks after the delay. */
+  /**
+   * `repeated`: the response arrives again after the delay. `lost`: it and all later responses are
+   * lost, and the connection breaks after the delay.
+   */
   readonly type: 'lost' | 'repeated';
   readonly delayMs: number;
 }
 
 /** The share of the responses that each of the two faults hits. A run draws it from this range. */
 const SHARE = { least: 0.01, most: 0.2 };
-/** In election timeouts. A long delay leaves time for a snapshot or another leader. */
+/**
+ * The range of a fault's delay, in election timeouts. A long delay leaves time for a snapshot or a
+ * new leader.
+ */
 const DELAY = { least: 0.002, most: 3 };
 
 /** Returns the function that draws the fault of each response of a run. */

@@ -48,7 +48,7 @@ export class RestartTrial {
     if (others.length < 2) return;
     await this.#passes(APPLYING_TIMEOUTS, this.#write([leader, ...others], WRITES));
     const late = this.#dice.pick(others);
-    // Writes continue without a slow follower. But while one lacks most of the log, it could not
+    // Wait until all followers have caught up. A follower that lacks most of the log could not
     // lead, and the next leader could commit nothing without it.
     const areReady = (): boolean => others.every((id) => this.#hasApplied(id, leader));
     await this.#passes(APPLYING_TIMEOUTS, areReady);
@@ -80,7 +80,10 @@ export class RestartTrial {
     return (hosts.get(id)?.node?.raft.appliedIndex ?? 0) >= lastIndex;
   }
 
-  /** Returns whether the node is now applying a long log. */
+  /**
+   * Restarts the node, and makes it apply slowly. Returns whether it is now still applying a long
+   * log.
+   */
   async #restart(id: string): Promise<boolean> {
     const { node } = this.#cluster.at(id);
     const { snapshotIndex, lastIndex } = node!.raft.status();
@@ -91,7 +94,7 @@ export class RestartTrial {
     const again = this.#cluster.at(id).node!;
     again.life.applySlowly(stepMs, APPLYING_TIMEOUTS * this.#timeoutMs);
     await this.#passes(MAX_WAIT_TIMEOUTS, () => again.raft.appliedIndex > snapshotIndex + 1);
-    // Let the other nodes learn that it is behind.
+    // Wait until the other nodes have learned that the restarted node is behind.
     await this.#passes(3, this.#isOver);
     return again.raft.appliedIndex < lastIndex && !this.#isOver();
   }
@@ -102,7 +105,10 @@ export class RestartTrial {
     await world.runUntil(deadline, () => until() || this.#isOver());
   }
 
-  /** Starts this many concurrent writes, with retries. The result reports whether all are done. */
+  /**
+   * Starts `count` concurrent writes, with retries. The returned function reports whether all are
+   * done.
+   */
   #write(nodes: readonly string[], count: number): () => boolean {
     const { registry } = this.#clients.add(nodes);
     let left = count;

@@ -1,7 +1,7 @@
 /**
  * Restores backups of a simulated cluster after the run: two new clusters from the same backup, and
- * a third from a backup of the first new one. Fencing tokens and session ids that any of them
- * issues must be new. Otherwise a resource could confuse lock holders of different clusters.
+ * a third from a backup of the second. Fencing tokens and session ids that any of them issues must
+ * be new. Otherwise a resource could confuse lock holders of different clusters.
  */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
@@ -22,7 +22,7 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 const NEW_CLUSTERS = ['r', 's', 't'] as const;
 const NODES = 3;
 const LOCKS = 5;
-/** Election timeouts that a new cluster has for all its tasks. */
+/** A restored cluster must grant all of the test's locks within this many election timeouts. */
 const MAX_WAIT_TIMEOUTS = 400;
 
 /** A store whose identity does not depend on the platform's random numbers. */
@@ -42,7 +42,7 @@ class RestoredStore extends MemoryLogStore {
 export class Restores {
   readonly #cluster: SimulatedCluster;
   #backup: Uint8Array | undefined = undefined;
-  /** The users' permissions in the backup, as `application.ts` describes them. */
+  /** A summary of the users' permissions in the backup, from `ApplicationBackup.rights`. */
   #rights = '';
 
   constructor(cluster: SimulatedCluster) {
@@ -94,7 +94,7 @@ export class Restores {
         await this.#giveOut(cluster, name, given);
         this.#cluster.sometimes.met('backupRestored');
         this.#compareRights(cluster, name);
-        // The third cluster starts from the state of the previous one.
+        // The third cluster is restored from a backup of the second.
         const leader = cluster.leader();
         if (name === NEW_CLUSTERS[1] && leader !== undefined) {
           await this.#keep(cluster.at(leader.id));
@@ -106,7 +106,10 @@ export class Restores {
     }
   }
 
-  /** The permissions in a new cluster are never changed, so they must equal those of the backup. */
+  /**
+   * Checks that a restored cluster's permissions equal those of the backup, since the test never
+   * changes them.
+   */
   #compareRights(cluster: SimulatedCluster, name: string): void {
     const leader = cluster.leader();
     const found = leader?.application.backup?.()?.rights ?? this.#rights;

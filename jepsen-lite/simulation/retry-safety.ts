@@ -27,7 +27,7 @@ interface NumberedCommand {
 }
 
 interface SessionRecord {
-  /** The highest number that the client has acknowledged in a request. */
+  /** The highest sequence number whose result the client has acknowledged. */
   acknowledged: number;
   readonly commands: Map<number, NumberedCommand>;
 }
@@ -65,7 +65,10 @@ export class RetrySafety {
     this.#violations = violations;
   }
 
-  /** A client uses a number for one command, and never sends a number that it has acknowledged. */
+  /**
+   * Checks that the client uses each sequence number for one command only, and never resends one
+   * that it has acknowledged.
+   */
   sent(parts: readonly SentPart[]): void {
     for (const part of parts) {
       const { session: id, sequence, acknowledged } = part.header;
@@ -83,7 +86,10 @@ export class RetrySafety {
     }
   }
 
-  /** Every copy of a command gets the same result, until the client has acknowledged it. */
+  /**
+   * Checks that every retry of a command gets the same result, until the client has acknowledged
+   * it.
+   */
   responded(parts: readonly SentPart[], response: Response): void {
     if (response.type !== 'ok') return;
     resultsOf(parts, response.payload).forEach((result, at) => {
@@ -91,7 +97,10 @@ export class RetrySafety {
     });
   }
 
-  /** Whether a node has returned a cached result, so that a copy of the command must do nothing. */
+  /**
+   * Whether a node has returned a result that it caches, so that a duplicate of the command must
+   * have no effect.
+   */
   isDone({ header }: SentPart): boolean {
     return this.#sessions.get(header.session)?.commands.get(header.sequence)?.result !== undefined;
   }

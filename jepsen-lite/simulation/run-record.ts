@@ -19,12 +19,13 @@ export const RUN_RECORD_VERSION = 1;
 export type Changes<T> = readonly (readonly [atMs: number, value: T])[];
 
 /**
+ * A phase of a run:
  * - `safety`: faults occur, and no result may be wrong.
- * - `liveness`: a core (a quorum) is healed, all other failures are permanent, and the core has to
- *   make progress.
+ * - `liveness`: a quorum is healed, all other failures are permanent, and that quorum has to make
+ *   progress.
  * - `convergence`: everything is healed, and every replica has to reach the same state.
- * - `snapshots`: on real processes, nodes start from snapshots while clients go on, and every
- *   replica has to reach the same state again.
+ * - `snapshots`: on real processes, nodes start from snapshots while clients keep working, and
+ *   every replica has to reach the same state again.
  */
 export interface Phase {
   readonly name: 'setup' | 'safety' | 'liveness' | 'convergence' | 'snapshots' | 'finish';
@@ -81,7 +82,7 @@ export interface Message {
   /** The transport's name for it: `append`, `vote`, ... */
   readonly type: string;
   readonly sentMs: number;
-  /** Null if it never arrived. */
+  /** When the message arrived; null if it never did. */
   readonly receivedMs: number | null;
   /** Its contents in short: `term 3, 41..44 after 40`. */
   readonly text?: string;
@@ -91,7 +92,7 @@ export interface Message {
 export interface MessageSample {
   /** The number of messages in the whole run. */
   readonly sent: number;
-  /** Sorted by the time of sending. */
+  /** The sampled messages, sorted by the time they were sent. */
   readonly kept: readonly Message[];
   /** Which messages were kept: `all from 12.0 s to 14.5 s, every 20th elsewhere`. */
   readonly choice: string;
@@ -116,8 +117,8 @@ export interface CheckResult {
 export interface Violation {
   /**
    * The kind of violation: the name of a checker, or of a check that runs at every event
-   * (`election-safety`, `log-matching`, ...), `liveness`, `convergence` or `determinism`. Shrinking
-   * keeps it.
+   * (`election-safety`, `log-matching`, ...), `liveness`, `convergence` or `determinism`. A shrunk
+   * run must fail the same check.
    */
   readonly check: string;
   /** The contradiction, in one sentence. */
@@ -127,7 +128,7 @@ export interface Violation {
   readonly nodes: readonly string[];
   /** Operations that are involved, as positions in the history. */
   readonly operations: readonly number[];
-  /** What differs, and why, as far as that could be found out. */
+  /** Details of the differences found and their causes, as far as they could be determined. */
   readonly explanations?: readonly Explanation[];
 }
 
@@ -144,7 +145,7 @@ export interface Explanation {
 /** The whole run. The harness limits the length of every list. */
 export interface RunRecord {
   readonly version: typeof RUN_RECORD_VERSION;
-  /** `recorded`: a history that another program wrote. */
+  /** How the run was made. `recorded` means that another program wrote its history. */
   readonly harness: 'simulation' | 'real' | 'recorded';
   /** The seed of a simulation; with real processes, the seed of the schedule. */
   readonly seed: number;
@@ -156,9 +157,9 @@ export interface RunRecord {
   /** The command that repeats this run; with real processes, the repetition is only similar. */
   readonly replay: string;
   readonly phases: readonly Phase[];
-  /** Sorted by `fromMs`. */
+  /** The injected faults, sorted by `fromMs`. */
   readonly faults: readonly InjectedFault[];
-  /** Sorted by the time of the calls. */
+  /** The clients' operations, sorted by call time. */
   readonly history: readonly Operation[];
   /**
    * The number of successful writes, if the harness can count them better than the history shows.
@@ -166,10 +167,13 @@ export interface RunRecord {
   readonly writes?: number;
   readonly nodes: readonly NodeTimeline[];
   readonly messages: MessageSample;
-  /** How often each situation that runs should reach occurred; 0 shows what was not tested. */
+  /**
+   * Coverage counters: how often each situation of interest occurred. A count of 0 shows what was
+   * not tested.
+   */
   readonly sometimes: Readonly<Record<string, number>>;
   readonly results: readonly CheckResult[];
-  /** Absent if the run passed, or reached no verdict (see `results`). */
+  /** The first violation found. Absent if the run passed, or reached no verdict (see `results`). */
   readonly violation?: Violation;
   /** The kinds of faults that this run could have; all if absent. */
   readonly possibleFaults?: readonly Fault['type'][];
@@ -179,9 +183,12 @@ export interface RunRecord {
   readonly traceHash: string | null;
   /** Duration of the run on its own clock. */
   readonly durationMs: number;
-  /** Duration on the platform's clock. */
+  /** The duration of the run in real time. */
   readonly wallMs: number;
-  /** With `tick`, each millisecond of this record stands for 1 in the recorded history. */
+  /**
+   * The time unit of a recorded history. With `tick`, each millisecond of this record stands for
+   * one tick.
+   */
   readonly timeUnit?: TimeUnit;
   /** The initial value of the registers, if they had one. */
   readonly initial?: unknown;

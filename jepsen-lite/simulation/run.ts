@@ -37,7 +37,7 @@ export interface Schedule {
 export type WholeSchedule = Required<Schedule>;
 
 export interface SimulationOptions extends Schedule {
-  /** Values of the configuration that are not drawn. */
+  /** Configuration values that override what the seed would draw. */
   readonly wishes?: RunOverrides;
   /** The run ends, without a verdict, at this simulated time. */
   readonly endsAtMs?: number;
@@ -60,12 +60,15 @@ export interface SimulationResult {
 
 /** The time allowed for bootstrapping a cluster, in election timeouts. */
 const SETUP_TIMEOUTS = 100;
-/** Additional time for the end of a workload, which may wait for fixed times. */
+/**
+ * Additional time allowed for a workload's setup and final calls, which may wait for fixed
+ * durations.
+ */
 const ALONE_MS = 120_000;
-/** The nodes are observed this many times in an election timeout. */
+/** How many times per election timeout the nodes' states are sampled. */
 const LOOKS = 10;
 
-/** Runs a simulation. It does not reject for failures in the run, which are in the record. */
+/** Runs a simulation. Violations are returned in the record, and do not reject the promise. */
 export async function runSimulation(options: SimulationOptions): Promise<SimulationResult> {
   return await new SimulationRun(options).run();
 }
@@ -105,7 +108,8 @@ class SimulationRun {
     this.#clients = new ClientNetwork(this.#cluster);
     this.#operator = new Operator(this.#cluster, this.#clients);
     const { members } = this.#operator;
-    // The neighbouring cluster runs the registry, and its hosts have to work in both clusters.
+    // Only the registry can have a neighbouring cluster: the neighbour runs the registry, and its
+    // hosts move to this cluster.
     const isRegistry = this.#cluster.createApplication().backup !== undefined;
     if (isRegistry && configuration.extras?.includes('neighbour') === true) {
       this.#neighbour = new Neighbour(this.#cluster, (host) => members.admit(host));
@@ -186,7 +190,7 @@ class SimulationRun {
   #recordNodes(): void {
     this.#cluster.recordNodes();
     this.#neighbour?.cluster.recordNodes();
-    // Resume any promise that its own event did not wake.
+    // Run any promise callbacks left pending by an event that did not call `wake`.
     this.#cluster.world.wakeFully();
     this.#cluster.world.after(this.#timeoutMs / LOOKS, () => this.#recordNodes());
   }
@@ -210,14 +214,17 @@ class SimulationRun {
     await this.#carriedOut('the setup of the workload', this.#workload.setup(first));
   }
 
-  /** Returns the context of the first client, if there are any. */
+  /** Creates the workload's clients, and returns the first one's context, if any. */
   #addClients(): WorkloadContext | undefined {
     const { clients } = this.#schedule.configuration;
     for (let client = 0; client < clients; client++) this.#contexts.push(this.#newContext());
     return this.#contexts[0];
   }
 
-  /** Clients make calls from the first start on, even if no node can serve them yet. */
+  /**
+   * Runs the workload's setup and then its clients, without waiting for a leader. Used when faults
+   * hit the bootstrap.
+   */
   async #beginWithSetup(): Promise<void> {
     const first = this.#addClients();
     this.#cluster.world.wake();
@@ -279,11 +286,14 @@ class SimulationRun {
     if (this.#workload.finish === undefined) return;
     const before = this.#recorder.history().length;
     await this.#carriedOut('the end of the workload', this.#workload.finish(this.#newContext(1)));
-    // These calls are made by one client alone.
+    // The final calls come from a single client on a healed cluster, so each must get a result.
     checkNoStuckCalls(this.#recorder.history(), before, this.#cluster.violations);
   }
 
-  /** Runs a client's calls without faults; they have to finish. */
+  /**
+   * Runs the simulation until `doing` has finished, and reports a liveness violation if it takes
+   * too long.
+   */
   async #carriedOut(what: string, doing: Promise<void>): Promise<void> {
     const { world, violations } = this.#cluster;
     let isDone = false;

@@ -1,6 +1,6 @@
 /** Parses ranges of seeds. */
 
-/** Includes both ends. */
+/** A range of seeds, including both ends. */
 export interface SeedRange {
   readonly from: number;
   readonly to: number;

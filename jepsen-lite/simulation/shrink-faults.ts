@@ -1,7 +1,7 @@
 /** Simpler replacements for a fault, which make a run easier to understand. */
 import type { Fault } from '../faults/fault.ts';
 
-/** Shortening a fault below this is not worth another run. */
+/** A fault shorter than this is not shortened further, since that is not worth another run. */
 const SHORTEST_MS = 2;
 
 /** Weaker forms of the same fault, the weakest first. */

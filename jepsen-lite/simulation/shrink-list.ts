@@ -1,12 +1,11 @@
 /** Finds a small part of a list that still shows a failure: delta debugging. */
 
 /**
- * Removes unnecessary elements, in ever smaller pieces, until no single element can be removed
+ * Removes unnecessary elements, in ever smaller chunks, until no single element can be removed
  * (`ddmin` of Zeller and Hildebrandt, 2002). The remaining elements keep their order.
- *
- * @param shows whether this part of the list still shows the failure; the whole list does
- * @param mostPieces the largest number of pieces; with a limit, the result may contain unnecessary
- * elements
+ * @param shows whether a part of the list still shows the failure; the whole list must
+ * @param mostPieces the most chunks to split the list into; with a limit, unnecessary elements may
+ * remain
  */
 export async function shrinkList<T>(
   list: readonly T[],
@@ -30,7 +29,10 @@ export async function shrinkList<T>(
   return left;
 }
 
-/** Begins at the end: the last elements most often come after the failure. */
+/**
+ * Returns the list without one chunk, if it then still shows the failure. Tries the last chunk
+ * first, since late elements most often come after the failure.
+ */
 async function withoutAPiece<T>(
   list: readonly T[],
   pieces: number,

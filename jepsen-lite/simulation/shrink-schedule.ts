@@ -5,9 +5,9 @@ import { lastClient } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import type { WholeSchedule } from './run.ts';
 
-/** The length to which gaps are shortened. */
+/** The length to which a long idle gap between two events is shortened. */
 const SHORT_GAP_MS = 20;
-/** Fewer entries between snapshots than any seed draws. */
+/** A snapshot interval, in log entries, that is shorter than any that a seed draws. */
 const EAGER_ENTRIES = 4;
 
 /** Ends the faults at `endMs`, and drops those that begin later. */
@@ -18,8 +18,7 @@ export function upTo(schedule: WholeSchedule, endMs: number): WholeSchedule {
 }
 
 /**
- * Keeps only what happens from `fromMs` after the beginning of the faults, and moves it forward by
- * that time.
+ * Drops the first `fromMs` of the fault phase, and moves all later events earlier by that time.
  * @param faultsFromMs when the faults begin, since operations count from the beginning of the run
  */
 export function since(
@@ -33,7 +32,7 @@ export function since(
     ...one,
     atMs: one.atMs - byMs,
   });
-  // The workload's setup makes its calls before the faults begin.
+  // Keep the calls of the workload's setup, which come before the faults begin.
   const isKept = ({ atMs }: { readonly atMs: number }): boolean =>
     atMs < faultsFromMs || atMs >= faultsFromMs + byMs;
   return {
@@ -46,7 +45,7 @@ export function since(
   };
 }
 
-/** Keeps only the first nodes, and the faults that concern no others. */
+/** Keeps only the first `nodes` nodes, and drops the faults that name a removed node. */
 export function fewerNodes(schedule: WholeSchedule, nodes: number): WholeSchedule {
   const { configuration } = schedule;
   const left = new Set<string>(Array.from({ length: nodes }, (_, i) => nodeName(i)));
@@ -103,7 +102,7 @@ export function withoutLevels(schedule: WholeSchedule): WholeSchedule | undefine
   return { ...schedule, configuration, faults };
 }
 
-/** One schedule for each of the extras, without that extra and its faults. */
+/** Returns one schedule for each extra, with that extra removed from the configuration. */
 export function withoutExtras(schedule: WholeSchedule): readonly WholeSchedule[] {
   const { extras = [], ...configuration } = schedule.configuration;
   return extras.map((left) => {
@@ -115,7 +114,8 @@ export function withoutExtras(schedule: WholeSchedule): readonly WholeSchedule[]
 /** Removes the last clients if they make no calls; undefined if each is needed. */
 export function fewerClients(schedule: WholeSchedule): WholeSchedule | undefined {
   const { clients } = schedule.configuration;
-  // Higher numbers are the harness's own clients, for the last reads.
+  // Ignore higher client numbers: they belong to the harness's own clients, which make the final
+  // reads.
   const busy = schedule.operations.map(({ client }) => client).filter((one) => one < clients);
   const needed = Math.max(0, ...busy.map((client) => client + 1));
   if (needed === clients) return undefined;

@@ -1,6 +1,6 @@
 /**
  * Shrinks a failing run: fewer faults, operations, clients and nodes, less time, weaker faults. The
- * result fails with the same kind of violation. It first removes large pieces and time, because
+ * result fails with the same kind of violation. Large parts and time are removed first, because
  * later runs are then cheaper. A removal may shift everything after it, so a smaller schedule is
  * tried with several seeds before it is given up.
  */
@@ -25,9 +25,9 @@ export interface ShrinkRun {
   readonly schedule: WholeSchedule;
 }
 
-/** The schedule of a trial. */
+/** A smaller schedule, to be run to see whether it still fails. */
 export interface ShrinkTrial extends WholeSchedule {
-  /** Events after this time do not matter. */
+  /** The simulated time at which the trial may stop, since a later violation would not count. */
   readonly endsAtMs: number;
 }
 
@@ -52,16 +52,22 @@ export interface Shrunk extends ShrinkRun {
 const NS_PER_MS = 1e6;
 const MAX_RUNS = 3_000;
 /**
- * The number of seeds that a smaller schedule is tried with. The more it leaves out, the more seeds
- * it is worth, and the more its timing shifts.
+ * The fewest and the most seeds that a smaller schedule is tried with. The more it removes, the
+ * more seeds it gets, since the gain is larger and the timing shifts more.
  */
 const FEWEST_SEEDS = 2;
 const MOST_SEEDS = 12;
-/** Gaps in time that it tries to close, the longest first. */
+/** How many idle gaps between events the shrinker tries to shorten, the longest first. */
 const GAPS_TRIED = 6;
-/** Shares of the time before the violation; each is tried alone. */
+/**
+ * Shares of the time before the violation. For each, the shrinker tries keeping only that final
+ * part of the run.
+ */
 const WINDOWS = [1 / 32, 1 / 16, 1 / 8, 1 / 4, 1 / 2];
-/** A trial ends if its violation comes later than the known one by more than this. */
+/**
+ * A trial is stopped once it has outlasted the known violation's time by this share, plus
+ * `LATER_TIMEOUTS` election timeouts.
+ */
 const LATER_SHARE = 0.25;
 const LATER_TIMEOUTS = 2;
 
@@ -69,11 +75,14 @@ const LATER_TIMEOUTS = 2;
 interface Stage {
   /** The largest number of seeds to try. */
   readonly seeds: number;
-  /** The largest number of pieces that faults and operations are divided into. */
+  /** The most chunks that the lists of faults and operations are split into. */
   readonly pieces: number;
 }
 
-/** The cheapest stages come first. The original seed is the most likely to fail again. */
+/**
+ * The number of chunks in the coarse stages. `STAGES` begins with the cheapest, and with the
+ * original seed, which is the most likely to fail again.
+ */
 const COARSE = 8;
 const STAGES: readonly Stage[] = [
   { seeds: 1, pieces: COARSE },
@@ -149,7 +158,10 @@ class Shrinking {
     }
   }
 
-  /** A measure for the size of the schedule; the most important part has the largest factor. */
+  /**
+   * Returns a size by which schedules are compared. Faults and operations weigh most, then nodes
+   * and clients, then durations.
+   */
   #size(): number {
     const { faults, operations, configuration } = this.#schedule;
     const { nodes, clients, faultsMs } = configuration;
@@ -188,7 +200,7 @@ class Shrinking {
     return Math.min(seeds, this.#stage.seeds);
   }
 
-  /** A trial that has reached this time without a violation will not show the same one. */
+  /** The simulated time after which a trial is not expected to show the same violation any more. */
   get endsAtMs(): number {
     const { record, schedule } = this.reached;
     const { violation, results } = record;
@@ -215,7 +227,7 @@ class Shrinking {
     await this.#latest();
   }
 
-  /** The last events before the violation are its most likely cause. */
+  /** Tries keeping only the last events before the violation, which are its most likely cause. */
   async #latest(): Promise<void> {
     const untilMs = this.#foundMs();
     for (const share of WINDOWS) {
@@ -224,7 +236,10 @@ class Shrinking {
     }
   }
 
-  /** Possible ends of the faults, in milliseconds since they began, earliest first. */
+  /**
+   * Returns earlier times at which to try ending the fault phase, in ms since its start, earliest
+   * first.
+   */
   #ends(): number[] {
     const { faultsMs } = this.#schedule.configuration;
     const foundMs = this.#foundMs();
@@ -233,7 +248,7 @@ class Shrinking {
     return ends.filter((endMs) => endMs > 0 && endMs < faultsMs).toSorted((a, b) => a - b);
   }
 
-  /** Keeps only the calls on the keys that the contradiction is about. */
+  /** Tries keeping only the calls on the keys that the violation involves. */
   async #subject(): Promise<void> {
     const { history, violation } = this.reached.record;
     const keys = new Set(violation?.operations.map((position) => history[position]?.key));

@@ -6,9 +6,15 @@ import type { SimulatedCluster } from './cluster.ts';
 
 /** The delay in each direction, in election timeouts. */
 const DELAY_TIMEOUTS = 1.5;
-/** The follower hears from its leader again within this many election timeouts. */
+/**
+ * The election timeouts to wait after slowing the links, until the follower hears from its leader
+ * again.
+ */
 const SETTLE_TIMEOUTS = 6;
-/** The follower may need many round trips to catch up before it can read. */
+/**
+ * The read's timeout, in election timeouts. The follower may need many round trips to catch up
+ * first.
+ */
 const MAX_WAIT_TIMEOUTS = 200;
 
 export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {

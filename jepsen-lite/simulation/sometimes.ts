@@ -67,8 +67,8 @@ export const SITUATIONS = {
 export type Situation = keyof typeof SITUATIONS;
 
 /**
- * Situations that one kind of fault causes. On real processes they take the count of that fault, so
- * that two counters of the same thing cannot disagree.
+ * For some fault types, the situation that only they cause. On real processes, the situation's
+ * count is copied from the fault's, so that the two cannot disagree.
  */
 export const SITUATIONS_OF_FAULTS: Readonly<Partial<Record<Fault['type'], Situation>>> = {
   partition: 'messageCut',
@@ -107,8 +107,8 @@ export const REAL_SITUATIONS: readonly Situation[] = [
 ];
 
 /**
- * Adds situations that a run cannot reach, with 0: programs that read the JSON of runs find each
- * name there.
+ * Adds a count of 0 for each missing situation, so that programs that read a run's JSON find every
+ * name.
  */
 export function withAllSituations(counts: Readonly<Record<string, number>>): typeof counts {
   return { ...Object.fromEntries(Object.keys(SITUATIONS).map((name) => [name, 0])), ...counts };

@@ -3,11 +3,12 @@ import type { StateBudget } from '../../src/transport/index.ts';
 import type { Configuration } from './configuration.ts';
 import type { SimulatedHost } from './host.ts';
 
-/** Several times what the workloads need. */
+/** Each node's memory budget for the state: several times what the workloads need. */
 const STATE_BYTES = 1_500_000;
 /**
- * A process dies if the state takes this many times its budget. A replica that is slow to save a
- * snapshot still holds what was deleted meanwhile, and nodes reserve memory for that.
+ * A process runs out of memory when its state exceeds its budget by this factor. Real nodes reserve
+ * that margin, because a replica that is slow to save a snapshot still holds what was deleted
+ * meanwhile.
  */
 const DEADLY_FACTOR = 2.2;
 
@@ -17,7 +18,7 @@ export function stateBudgetOf({ extras = [] }: Configuration): StateBudget | und
   return { heapBytes: STATE_BYTES, totalBytes: STATE_BYTES };
 }
 
-/** Throws what a process throws when its state has outgrown its memory. */
+/** Throws an out-of-memory error if the node's state has far outgrown its budget. */
 export function checkMemory({ node }: SimulatedHost, configuration: Configuration): void {
   const limit = stateBudgetOf(configuration)?.totalBytes;
   const memory = node?.application.stateMachine.memory;
@@ -26,7 +27,10 @@ export function checkMemory({ node }: SimulatedHost, configuration: Configuratio
   if (usedBytes > DEADLY_FACTOR * limit) runOutOfMemory();
 }
 
-/** Fails a real allocation. A `RangeError` constructed in code would only reject the command. */
+/**
+ * Throws by making a real allocation fail. A `RangeError` constructed in code would only reject the
+ * command, and not stop the node.
+ */
 export function runOutOfMemory(): void {
   void new ArrayBuffer(Number.MAX_SAFE_INTEGER);
 }

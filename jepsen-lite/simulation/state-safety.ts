@@ -19,13 +19,13 @@ export class StateSafety {
   readonly #commands = new Map<number, AppliedCommand>();
   /** The indexes of all commands, ascending. */
   readonly #order: number[] = [];
-  /** By node, the last command it applied. */
+  /** For each node, the log index of the last command that it applied. */
   readonly #positions = new Map<string, number>();
   /** By index of the last included command, the hash of a whole snapshot. */
   readonly #snapshots = new Map<number, string>();
-  /** By node, the level of its state. */
+  /** For each node, the cluster level that its state has reached. */
   readonly #levels = new Map<string, number>();
-  /** By level, the log index from which on the cluster is at that level. */
+  /** For each cluster level, the log index at which it took effect. */
   readonly #rises = new Map<number, number>();
 
   /** Every restore of a snapshot. */
@@ -44,7 +44,7 @@ export class StateSafety {
     return this.#positions.get(node) ?? 0;
   }
 
-  /** The node starts with an empty state. */
+  /** Records that the node starts with an empty state. */
   begun(node: string): void {
     this.#positions.set(node, 0);
     this.#levels.set(node, FIRST_LEVEL);
@@ -80,7 +80,10 @@ export class StateSafety {
     return known === undefined;
   }
 
-  /** Returns true if no other node applied it before. */
+  /**
+   * Checks an applied command against what other nodes applied. Returns true if this node is the
+   * first to apply it.
+   */
   applied(node: string, index: number, command: Uint8Array, result: Uint8Array): boolean {
     const before = this.positionOf(node);
     this.#positions.set(node, index);
@@ -126,7 +129,7 @@ export class StateSafety {
     this.#levels.set(node, Math.max(FIRST_LEVEL, ...levels));
   }
 
-  /** Compares a snapshot of the node's state after the command at `position`. */
+  /** Checks that all snapshots taken after the command at `position` have the same hash. */
   snapshot(node: string, position: number, hash: string): void {
     const known = this.#snapshots.get(position);
     if (known === undefined) this.#snapshots.set(position, hash);

@@ -78,12 +78,18 @@ export class Tally {
     return this.#counted.unknown > 0 ? 'unknown' : 'passed';
   }
 
-  /** What every run lacked; empty if the runs together tested something. */
+  /**
+   * What every run lacked for a meaningful test, such as successful writes; empty if the runs
+   * together tested something.
+   */
   get lacks(): readonly Lack[] {
     return this.#lacks;
   }
 
-  /** One run may have no successful write by chance. If no run has one, none has passed. */
+  /**
+   * The counts of outcomes. If no run had a successful write, all count as unknown; a single run
+   * may lack one by chance.
+   */
   get #counted(): Readonly<Record<Outcome, number>> {
     if (!this.#lacks.includes('writes')) return this.#outcomes;
     return { passed: 0, violation: 0, unknown: this.runs };

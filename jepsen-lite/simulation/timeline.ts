@@ -61,7 +61,7 @@ export class Timeline {
     this.#disk.note(atMs, disk);
   }
 
-  /** The node is not a member, so its counters do not matter. */
+  /** Records that the node is not a member of the cluster. */
   outside(atMs: number): void {
     this.#role.note(atMs, 'outside');
   }

@@ -10,7 +10,7 @@ export interface TransferView {
   readonly isLeader: boolean;
   readonly transferTo: string | undefined;
   readonly lastIndex: number;
-  /** On the sender's own clock. */
+  /** The present time on the sender's own clock. */
   readonly nowMs: number;
 }
 
@@ -23,8 +23,9 @@ interface Handover {
 }
 
 /**
- * A transfer is given up after an election timeout, and the next one may begin at once, to the same
- * node. Within this share of the timeout it is certainly still the same transfer.
+ * The share of an election timeout within which two observations certainly belong to the same
+ * transfer. A transfer is given up after one timeout, and another to the same node may begin at
+ * once.
  */
 const SURELY_THE_SAME = 0.5;
 
@@ -33,7 +34,7 @@ type LeadersMessage = Extract<
   { type: 'timeoutNowRequest' | 'appendRequest' | 'heartbeatRequest' }
 >;
 
-/** Messages that only leaders send, and often. */
+/** Whether this is a message type that only leaders send, and that this check looks at. */
 function isLeaders(message: PeerMessage): message is LeadersMessage {
   const { type } = message;
   return type === 'timeoutNowRequest' || type === 'appendRequest' || type === 'heartbeatRequest';
@@ -47,7 +48,10 @@ export class TransferSafety {
   #term = 0;
   /** Nodes whose disks were replaced by an older copy, with the value of `#term` at that time. */
   readonly #wentBack = new Map<string, number>();
-  /** The check runs only during and shortly after a requested transfer, since it costs time. */
+  /**
+   * The time until which messages are checked. The check is costly, so it runs only during and
+   * shortly after a requested transfer.
+   */
   #looksUntilMs = -Infinity;
 
   constructor(violations: Violations, electionTimeoutMs: number) {
@@ -61,14 +65,14 @@ export class TransferSafety {
   }
 
   /**
-   * Records that the node holds less than it has acknowledged. Only the leader of a later term
-   * probes its log again.
+   * Records that the node's disk was rolled back, so it holds less than it has acknowledged. Only
+   * the leader of a later term probes its log again.
    */
   wentBack(node: string): void {
     this.#wentBack.set(node, this.#term);
   }
 
-  /** `lastDurable` returns the last entry on a node's disk. */
+  /** Checks a message as it is sent. `lastDurable` returns the last log index on a node's disk. */
   sent(
     message: PeerMessage,
     nowMs: number,
@@ -80,7 +84,8 @@ export class TransferSafety {
     if (term > this.#term) this.#term = term;
     if (nowMs > this.#looksUntilMs) return;
     const view = viewOf(from);
-    // A node that gives up leadership for another reason has stepped down already.
+    // Check only requested transfers. A leader that hands over for another reason has already
+    // stepped down.
     if (view === undefined || !view.isLeader || view.transferTo === undefined) {
       this.#handovers.delete(from);
       return;

@@ -21,14 +21,14 @@ export class SimulatedTransport implements Transport, NetworkNode {
   #peers: ReadonlyMap<NodeId, string> = new Map();
   #handlers: TransportHandlers | undefined = undefined;
   #closed = false;
-  /** False for nodes of the first release, which do not name their release. */
+  /** Whether the handshake names the node's release. Nodes of the first release do not send it. */
   sendsRelease = true;
   /**
    * All nodes that it has connected to, even if the connection was replaced: each must notice when
    * this one ends.
    */
   readonly reached: Set<NetworkNode> = new Set();
-  /** Set before the start; undefined if the cluster needs no certificates. */
+  /** The node's certificate, set before the start; undefined if the cluster uses none. */
   certificate: CertificateFile | undefined = undefined;
   check: CertificateCheck | undefined = undefined;
   /** Observes the messages that it sends. */
@@ -54,7 +54,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
     return this.#closed;
   }
 
-  /** Undefined before the start and after the end. */
+  /** The node's transport handlers; undefined before its start and after its end. */
   get handlers(): TransportHandlers | undefined {
     return this.#closed ? undefined : this.#handlers;
   }
@@ -91,7 +91,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
     return [...this.#links.values()].find(({ session }) => session?.target === target);
   }
 
-  /** New connections present the new certificate. */
+  /** Called after the certificate was renewed. New connections present the new one. */
   renewed(): void {
     this.check?.renewed();
   }
@@ -123,7 +123,10 @@ export class SimulatedTransport implements Transport, NetworkNode {
     return this.#links.get(id)?.session !== undefined;
   }
 
-  /** False also while this node has not noticed yet that the other process is gone. */
+  /**
+   * Whether the link to this peer is connected and the peer's process is alive, even if this node
+   * has not noticed its end yet.
+   */
   isConnectedTo(id: NodeId): boolean {
     return this.#links.get(id)?.session?.target.life.over === false;
   }
@@ -133,7 +136,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
     return Promise.resolve();
   }
 
-  /** With `silently`, peers are not notified, as in a power loss. */
+  /** Closes the transport. With `silently`, peers are not notified, as in a power loss. */
   end(silently: boolean): void {
     if (this.#closed) return;
     this.#closed = true;

@@ -7,7 +7,10 @@ export class UniqueTokens {
   readonly #lastSession: number;
   readonly #by = new Map<string, string>();
 
-  /** @param lastToken the first cluster has issued tokens and session ids up to this one */
+  /**
+   * @param lastToken an upper bound of the fencing tokens that the original cluster has issued;
+   * `lastSession` is that of its session ids
+   */
   constructor(violations: Violations, lastToken: number, lastSession: number) {
     this.#violations = violations;
     this.#lastToken = lastToken;

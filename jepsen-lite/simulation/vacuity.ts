@@ -2,7 +2,10 @@
 import type { Operation } from '../history/operation.ts';
 import type { RunRecord } from './run-record.ts';
 
-/** What a run lacked, as `-w json` names it. */
+/**
+ * What a run lacked for a meaningful test: a successful write, a fault that took effect, or
+ * anything to check. `-w json` prints these names.
+ */
 export type Lack = 'writes' | 'faults' | 'checks';
 
 const LACK_TEXTS: Readonly<Record<Lack, string>> = {
@@ -11,16 +14,25 @@ const LACK_TEXTS: Readonly<Record<Lack, string>> = {
   checks: 'nothing was checked',
 };
 
-/** If this many faults all have no effect, chance does not explain it. */
+/**
+ * A run counts as having tested nothing if it has at least this many faults, and none took effect.
+ * Fewer may miss by chance.
+ */
 const SEVERAL_FAULTS = 3;
-/** The first words of the names of reads. Every other call may be a write. */
+/** Matches the first word of a read operation's name. Every other call may be a write. */
 const READ = /^(get|read|query|list|range|scan|watch)$/i;
-/** A later word that makes the call a write, as in `getAndSet` or `list-push`. */
+/**
+ * Matches a later word of an operation's name that makes it a write, as in `getAndSet` or
+ * `list-push`.
+ */
 const WRITE = /^(and|or|write|set|put|add|append|insert|push|pop|update|delete|remove)$/i;
 /** The output `false` of these calls means that they changed nothing. */
 const CONDITIONAL: ReadonlySet<string> = new Set(['cas', 'add', 'transfer']);
 
-/** Empty if the run tested something, or found a violation. */
+/**
+ * Returns what the run lacked for a meaningful test. Empty if it tested something, or found a
+ * violation.
+ */
 export function lacksOf(record: RunRecord): readonly Lack[] {
   const { harness, violation, results, faults } = record;
   const isIllegal = results.some(({ verdict }) => verdict.type === 'illegal');
@@ -35,7 +47,10 @@ export function lacksOf(record: RunRecord): readonly Lack[] {
   return lacks;
 }
 
-/** Whether the run must not count as passed. A short run may miss its few faults by chance. */
+/**
+ * Whether the run tested nothing, and so must not count as passed. A short run whose few faults all
+ * missed still counts.
+ */
 export function isVacuous(record: RunRecord): boolean {
   return lacksOf(record).some((lack) => {
     return lack !== 'faults' || record.faults.length >= SEVERAL_FAULTS;
@@ -53,7 +68,10 @@ export function failingCalls(history: readonly Operation[]): readonly string[] {
   return [...new Set(history.map(({ f }) => f))].filter((f) => !succeeded.has(f));
 }
 
-/** A note takes no time, and is not a call. */
+/**
+ * Whether the operation is a successful write. Entries without a duration are recorded events, not
+ * calls.
+ */
 function isWrite({ type, f, value, output, call, return: end }: Operation): boolean {
   if (type !== 'ok' || end === call || (output === false && CONDITIONAL.has(f))) return false;
   if (f === 'txn' && Array.isArray(value)) return value.some((step) => Object(step)[0] !== 'r');

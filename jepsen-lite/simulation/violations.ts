@@ -7,7 +7,7 @@ import type { Violation } from './run-record.ts';
 export class Violations {
   readonly #now: () => number;
   first: Violation | undefined = undefined;
-  /** Violations after this time do not matter. */
+  /** The simulated time at which the run stops. Later violations are not recorded. */
   endsAtMs: number = Infinity;
 
   constructor(now: () => number) {

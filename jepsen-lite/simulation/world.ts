@@ -5,8 +5,8 @@ import { createRandom } from './random.ts';
 /** The number of log lines kept for a failing run. */
 const LOG_LINES = 400;
 /**
- * After an event, chains of promises continue for this many steps before the next event. Longer
- * chains continue after that event, in the same order in every run.
+ * The number of microtask turns that run after an event that called `wake`. Longer promise chains
+ * continue after the next event, in the same order in every run.
  */
 const STEPS_AFTER_WAKING = 12;
 
@@ -14,8 +14,8 @@ const DONE = Promise.resolve();
 
 export interface WorldOptions {
   /**
-   * Lets promises continue only after events that called `wake`. That is much faster, and as
-   * deterministic, since no promise waits for anything but memory.
+   * Runs promise callbacks only after events that called `wake`, rather than after every event.
+   * That is much faster, and still deterministic, since no promise waits for real I/O.
    */
   readonly wakesOnly?: boolean;
 }
@@ -69,7 +69,7 @@ export class World {
     if (this.#woken === 'no') this.#woken = 'some';
   }
 
-  /** Like `wake`, for work that may take many steps: all of them come before the next event. */
+  /** Like `wake`, but lets promise chains of any length finish before the next event. */
   wakeFully(): void {
     this.#woken = 'all';
   }
@@ -85,8 +85,8 @@ export class World {
   }
 
   /**
-   * Holds virtual time for a promise, and returns its result after the results of all such promises
-   * before it.
+   * Stops virtual time until the promise settles, like `hold`. Results are returned in the order of
+   * the calls to this method.
    */
   async inOrder<T>(promise: Promise<T>): Promise<T> {
     const before = this.#lastInOrder;
@@ -105,8 +105,8 @@ export class World {
   }
 
   /**
-   * Lets all code that waits for a settled promise continue. No promise waits for anything but
-   * memory.
+   * Resolves after all pending promise callbacks have run. That completes all work, since no
+   * simulated promise waits for real I/O.
    */
   static settled(): Promise<void> {
     return new Promise((resolve) => {
@@ -114,7 +114,7 @@ export class World {
     });
   }
 
-  /** Removes and returns the next event that is due by then. */
+  /** Removes and returns the next event that is due by `byMs`. */
   #next(byMs: number): (() => void) | undefined {
     const { first } = this.#heap;
     const isDue = first !== undefined && first.at <= this.now;
@@ -133,7 +133,10 @@ export class World {
     return run;
   }
 
-  /** Lets promises continue, as far as the last event asked for it. */
+  /**
+   * Runs promise callbacks as the last event requested with `wake` or `wakeFully`, and awaits held
+   * promises.
+   */
   async #settle(): Promise<void> {
     while (this.#woken !== 'no' || this.#held.size > 0) {
       const woken = this.#woken;
@@ -145,12 +148,12 @@ export class World {
   }
 
   /**
-   * Runs all events up to that time. Ends early when `isOver`, which is called after every event,
+   * Runs all events up to `endMs`. Ends early when `isOver`, which is called after every event,
    * returns true, or when no event is left.
    */
   async runUntil(endMs: number, isOver: () => boolean = () => false): Promise<void> {
     await World.settled();
-    // Time must not pass for work that began before this call either.
+    // Real I/O that began before this call must also finish before virtual time passes.
     if (this.#held.size > 0) await this.#settle();
     for (let run = this.#next(endMs); run !== undefined; run = this.#next(endMs)) {
       this.events += 1;
