@@ -1,4 +1,4 @@
-/** Valid commands that fail on one replica. */
+/** Draws faults in which a valid command fails to apply on one replica only. */
 import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';

@@ -8,16 +8,19 @@ import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
 
-/** The share of nodes that start late, or more than once. */
+/** The share of nodes that start late (`LATE`), and that restart during bootstrap (`RESTARTED`). */
 const LATE = 0.3;
 const RESTARTED = 0.5;
 /** The share of runs in which two nodes cannot reach each other at first. */
 const PARTED = 0.7;
-/** The share of those runs in which a node loses its disk after it has contacted the others. */
+/**
+ * Among runs with such a partition, the share in which one of the two nodes loses its disk after it
+ * has learned of the cluster.
+ */
 const HALF_BOOTSTRAPPED = 0.6;
 const LOST_DISKS = 0.4;
 
-/** `atMs` counts from the first start. */
+/** Draws the faults of a bootstrap. Their `atMs` counts from the first start of the nodes. */
 export function drawBootstrapFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs } = targets;
   const someMs = (from: number, to: number): number =>

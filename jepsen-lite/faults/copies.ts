@@ -1,16 +1,16 @@
-/** Stores that two processes run on at once. */
+/** Faults that copy a node's store, and run a second process on the copy beside the original. */
 import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
 
-/**
- * In this share of cases other nodes restart while the copy runs, so that they do not know the
- * first process.
- */
+/** The share of copies during which another node restarts, and so forgets the original process. */
 const RESTARTS = 0.6;
 
-/** Several copies, one after the other, since a copy cannot begin at every moment. */
+/**
+ * Draws several copies in sequence, since the simulation skips a copy that is not allowed at its
+ * time.
+ */
 export function drawCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
@@ -22,7 +22,7 @@ export function drawCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
     const forMs = someMs(4, 40);
     faults.push({ type: 'copy', atMs, forMs, node: node! });
     if (!dice.chance(RESTARTS)) continue;
-    // Entries that are committed while one node is away exist on the original, but not on its copy.
+    // Cut off one node. The entries committed meanwhile exist on the original, but not on its copy.
     const [behind] = others;
     const cut = { type: 'partition', shape: 'one', flapMs: 0 } as const;
     const links = bothDirections([behind!], [node!, ...others.slice(1)]);

@@ -16,7 +16,10 @@ export interface Draw {
 
 type DrawFault = (draw: Draw) => Fault;
 
-/** Kinds that are drawn more often than the others, and that more mixes include. */
+/**
+ * Weights of the fault kinds that appear in more runs, and more often in a run. Other kinds weigh
+ * 1.
+ */
 const FAVOURED: Readonly<Record<string, number>> = {
   crash: 3,
   partition: 3,
@@ -77,7 +80,7 @@ export function drawFaults(dice: RandomSource, targets: FaultTargets): Fault[] {
     .toSorted((a, b) => a.atMs - b.atMs);
 }
 
-/** Draws a fault of this kind, which must be one that depends only on the targets. */
+/** Draws one fault of this kind. Throws if the kind is not listed in `DRAWS`. */
 export function drawFault(kind: string, draw: Draw): Fault {
   const drawn = DRAWS[kind];
   if (drawn === undefined) throw new Error(`${kind} cannot be drawn alone`);
@@ -97,12 +100,12 @@ function weighted(
   return kinds[Math.max(0, at)]!;
 }
 
-/** A random node, or in half of the cases the leader. */
+/** Returns the leader in 40% of the cases, otherwise a random node. */
 function someNode({ dice, targets }: Draw): string {
   return dice.chance(0.4) ? LEADER : dice.pick(targets.nodes);
 }
 
-/** In every other pause the machine sleeps. */
+/** Makes half of all pauses, those with an odd duration, a sleep of the whole machine. */
 function sleep({ forMs }: Draw): { readonly asleep?: true } {
   return forMs % 2 === 1 ? { asleep: true } : {};
 }

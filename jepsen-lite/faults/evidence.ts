@@ -16,7 +16,7 @@ export class Evidence {
     return this.#atEnd ?? this.#hasActed();
   }
 
-  /** The fault is over, so later hits belong to other faults. */
+  /** Freezes `hasActed` when the fault ends, since later effects belong to other faults. */
   end(): void {
     this.#atEnd = this.hasActed;
   }

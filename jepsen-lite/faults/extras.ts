@@ -1,6 +1,6 @@
 /**
- * Extras: optional fault types that involve more than one moment in a running cluster. Some seeds
- * have one or more of these kinds, in addition to the faults that every run may have.
+ * Extras: optional fault types, most of which consist of several steps. Some seeds have one or more
+ * of them, in addition to the faults that every run may have.
  */
 import { RandomSource, randomFor } from '../simulation/random.ts';
 
@@ -28,19 +28,22 @@ const SHARES = {
   journals: 0.1,
   /** Nodes have a small memory budget for the state, and it fills up. */
   memory: 0.1,
-  /** Commands that are applied in steps span several loop iterations, with other events between. */
+  /** A long command is applied over several event loop iterations, with other events in between. */
   steps: 0.3,
   /** Nodes need certificates, which are renewed. */
   certificates: 0.15,
   /** After a start, nodes apply their logs slowly, and the leader is killed meanwhile. */
   slowApplying: 0.15,
-  /** Frozen processes wake up when another one has taken over their store. */
+  /** A frozen process resumes after another process has taken over its store. */
   frozenOwners: 0.1,
   /** Commands that have already completed are delivered once more, late. */
   lateCommands: 0.2,
   /** The leader freezes, with its connections open, until it is replaced. */
   frozenLeaders: 0.1,
-  /** The links of a node are slower than the election timeout, and reads there have to finish. */
+  /**
+   * A round trip on one node's links exceeds the election timeout, yet reads on that node must
+   * finish.
+   */
   slowLinks: 0.1,
   /** Messages between nodes arrive again, also in later terms and after restarts. */
   lateMessages: 0.25,
@@ -51,7 +54,7 @@ const SHARES = {
 export type Extra = keyof typeof SHARES;
 
 /**
- * These kinds repeat messages and calls. They test Holdfast's own code, and they matter most
+ * The extras that duplicate messages and calls. They test Holdfast's own code, and they matter most
  * together with other faults.
  */
 export const REPEATS: readonly Extra[] = ['lateMessages', 'lostResponses'];
@@ -64,10 +67,14 @@ export const EXTRAS = Object.keys(SHARES) as readonly Extra[];
  */
 const KNOWN_FAILING: ReadonlySet<Extra> = new Set<Extra>();
 
-/** The extras of a seed. One number is drawn for each name, so that a new name changes no other. */
+/**
+ * Draws the extras of a seed. One random number is drawn per extra, so that appending an extra does
+ * not change which of the existing ones a seed gets.
+ */
 export function drawExtras(seed: number): readonly Extra[] {
   const dice = new RandomSource(randomFor(seed, 'extras'));
-  // This generator draws no repeats for the seeds up to 7, which the manual and the tests describe.
+  // With this separate generator, seeds up to 7 get none of `REPEATS`. The manual and the tests
+  // describe the runs of those seeds.
   const ofRepeats = new RandomSource(randomFor(seed, 'kinds of calls'));
   const drawn = EXTRAS.filter((extra) =>
     (REPEATS.includes(extra) ? ofRepeats : dice).chance(SHARES[extra]),

@@ -10,32 +10,38 @@ import { bothDirections } from './partition-links.ts';
 
 /** The share of seeds that lose one leader after the other, in addition to their other faults. */
 const SUCCESSIONS = 0.3;
-/** The share of seeds with trusted leases whose leaders receive everything late. */
+/**
+ * Among seeds whose clocks are trusted for leases, the share in which leaders receive responses
+ * late.
+ */
 const LATE_RESPONSES = 0.4;
-/** The share in which all disks but one are slow together, like volumes of one storage system. */
+/**
+ * The share of seeds in which all disks but one are slow together, like volumes of one storage
+ * system.
+ */
 const SLOW_VOTERS = 0.15;
-/** The share in which a node loses its disk just before its vote decides an election. */
+/** The share of seeds in which a node loses its disk just before its vote decides an election. */
 const LOST_VOTES = 0.2;
-/** The share in which machines sleep for longer than their sessions and leases last. */
+/** The share of seeds in which machines sleep for longer than their sessions and leases last. */
 const LONG_SLEEPS = 0.25;
-/** Sessions of clients last 2 s. */
+/** The range of a client's sleep. It exceeds the TTL of client sessions, which is 2 s. */
 const CLIENT_SLEEP_MS = [2_200, 4_000] as const;
-/** Time in which clients take locks again. */
+/** The range of the gap between two faults, which lets clients acquire locks again. */
 const AWAKE_MS = [1_000, 4_000] as const;
 
-/** The share in which one clock of a machine jumps independently of the others. */
+/** The share of seeds in which one clock of a machine jumps independently of its other clocks. */
 const CLOCK_LEAPS = 0.25;
 const LONGEST_LEAP_MS = 90 * 86_400_000;
 
-/** The share in which no node reaches another for about as long as a session lasts. */
+/** The share of seeds in which no node reaches another for about one session TTL. */
 const OUTAGES = 0.25;
 const OUTAGE_MS = [1_800, 2_400] as const;
 
-/** Draws some of the sequences, or none; they need at least three nodes. */
+/** Draws zero or more fault sequences. The cluster must have at least three nodes. */
 export function drawFaultSequences(dice: RandomSource, targets: FaultTargets): Fault[] {
   const faults: Fault[] = [];
   if (dice.chance(SUCCESSIONS)) faults.push(...drawSuccession(dice, targets));
-  // Leases are used where clocks are trusted.
+  // Late responses test leader leases, which are used only if clocks are trusted.
   if (!targets.clocksMayPart && dice.chance(LATE_RESPONSES)) {
     faults.push(...drawLateResponses(dice, targets));
   }
@@ -48,8 +54,8 @@ export function drawFaultSequences(dice: RandomSource, targets: FaultTargets): F
 }
 
 /**
- * Leaders are lost one after the other, each with entries that the next does not know, and return
- * while others are being lost. (Figure 8 of the Raft paper is such a sequence.)
+ * Leaders fail one after the other, each with entries that its successor lacks, and return while
+ * later leaders fail. (Figure 8 of the Raft paper is such a sequence.)
  */
 function drawSuccession(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { electionTimeoutMs, faultsMs } = targets;
@@ -169,11 +175,12 @@ function drawLostVotes(
     const behind = order.slice(majority);
     const keepers = order.slice(0, majority).filter((node) => node !== wiped);
     const partAtMs = atMs + Math.round(electionTimeoutMs * dice.between(0.5, 1.5));
-    // All of this happens before the leader steps down; from here on it receives no reply that
-    // counts.
+    // The wipe and the restart happen before the leader steps down. From then on it hears from no
+    // quorum.
     const wipeAtMs = partAtMs + Math.round(electionTimeoutMs * dice.magnitude(0.03, 0.3));
     const awayMs = Math.round(electionTimeoutMs * dice.magnitude(0.01, 0.1));
-    // The entries arrive in pieces, so that the node knows the members before it has everything.
+    // A slow link delivers the log in parts, so that the node learns the membership before it has
+    // caught up.
     const delayMs = Math.round(electionTimeoutMs * dice.magnitude(0.03, 0.3));
     const cutAtMs = wipeAtMs + Math.round(electionTimeoutMs * dice.between(0.3, 1.2));
     const endAtMs = cutAtMs + Math.round(electionTimeoutMs * dice.between(3, 8));
@@ -205,8 +212,9 @@ function drawLostVotes(
 }
 
 /**
- * Clients and leaders sleep for so long that another one has taken over when they wake. A process
- * that trusts a clock that stopped would continue as if nothing had happened.
+ * A client or the leader sleeps until its locks or its leadership have passed to another process.
+ * If it trusted a clock that stopped during the sleep, it would continue as if nothing had
+ * happened.
  */
 function drawLongSleeps(
   dice: RandomSource,
@@ -230,8 +238,8 @@ function drawLongSleeps(
 }
 
 /**
- * Clients lose their sessions because no node leads, and then reach a leader that still has them.
- * It gives each session a full TTL when it is elected.
+ * Cuts all links for about one session TTL. Clients consider their sessions lost, and then reach a
+ * leader that still has them, since a new leader gives each session a full TTL.
  */
 function drawOutages(dice: RandomSource, { nodes, faultsMs }: FaultTargets): Fault[] {
   const links = nodes.flatMap((from) =>

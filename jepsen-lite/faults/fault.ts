@@ -18,11 +18,11 @@ export type PartitionShape =
   | 'pair'
   /** One node is isolated. */
   | 'one'
-  /** Two parts. */
+  /** The cluster is split into two halves. */
   | 'halves'
   /** Every node reaches a majority, and no two nodes reach the same one. */
   | 'majorityRing'
-  /** Two parts, and one node that reaches both. */
+  /** The cluster is split in two, but one node reaches both sides. */
   | 'bridge'
   /** Messages from one node to another are lost; the other direction works. */
   | 'oneWay'
@@ -30,7 +30,7 @@ export type PartitionShape =
   | 'leader';
 
 interface Timed {
-  /** Milliseconds from the beginning of the faults. */
+  /** The start of the fault, in milliseconds after the run's fault phase begins. */
   readonly atMs: number;
   /** Its duration; 0 for faults that happen at once. */
   readonly forMs: number;
@@ -52,7 +52,7 @@ export interface WeatherFault extends Timed {
   readonly duplicate: number;
   /** The longest additional delay; messages can overtake each other. */
   readonly delayMs: number;
-  /** A bit of the frame is flipped. */
+  /** The probability that a bit of the frame is flipped. */
   readonly corrupt: number;
   /** A message that would be lost breaks its connection instead. */
   readonly isOverTcp?: true;
@@ -64,7 +64,9 @@ export interface SlowLinkFault extends Timed {
   readonly from: string;
   readonly to: string;
   readonly delayMs: number;
-  /** Its bandwidth. If absent: unlimited in simulated clusters, and 100 on real processes. */
+  /**
+   * The link's bandwidth. If absent: unlimited in simulated clusters, and 100 on real processes.
+   */
   readonly bytesPerMs?: number | undefined;
 }
 
@@ -72,11 +74,11 @@ export interface SlowLinkFault extends Timed {
 export interface CrashFault extends Timed {
   readonly type: 'crash';
   readonly node: NodeTarget;
-  /** Waits briefly until the node's disk has an unfinished write. */
+  /** Whether the crash waits briefly until the node's disk has an unfinished write. */
   readonly whilePending: boolean;
   /**
-   * The machine loses power too: writes that were not synced are lost, and peers get no closed
-   * connections.
+   * Whether the machine loses power too: unsynced writes are lost, and peers do not see their
+   * connections close.
    */
   readonly power: boolean;
 }
@@ -100,9 +102,9 @@ export interface PauseFault extends Timed {
 /** A client's event loop is blocked. */
 export interface ClientPauseFault extends Timed {
   readonly type: 'clientPause';
-  /** Counts from 0. */
+  /** The number of the client, from 0. */
   readonly client: number;
-  /** As in `PauseFault`. */
+  /** Whether the whole machine sleeps, so that its monotonic clock stops too. */
   readonly asleep?: boolean | undefined;
 }
 
@@ -110,7 +112,10 @@ export interface ClientPauseFault extends Timed {
 export interface ClientCutFault extends Timed {
   readonly type: 'clientCut';
   readonly client: number;
-  /** `frame`: in the middle of a frame; `corrupt`: after a flipped bit. */
+  /**
+   * `reset` breaks a connection at once, `frame` in the middle of a frame, and `corrupt` after a
+   * flipped bit. With `silence`, nothing arrives for `forMs`.
+   */
   readonly how: 'reset' | 'frame' | 'corrupt' | 'silence';
 }
 
@@ -118,7 +123,7 @@ export interface ClientCutFault extends Timed {
 export interface ClockRateFault extends Timed {
   readonly type: 'clockRate';
   readonly node: NodeTarget;
-  /** 1 is the correct rate. */
+  /** The clock's speed relative to true time; 1 is correct. */
   readonly rate: number;
 }
 
@@ -141,13 +146,13 @@ export interface ClockLeapFault extends Timed {
   readonly byMs: number;
 }
 
-/** How a disk misbehaves while it keeps the data it was given. */
+/** A disk is slow, stuck or full, or fails writes. Data that is already stored stays intact. */
 export interface DiskFault extends Timed {
   readonly type: 'disk';
   readonly node: NodeTarget;
   readonly how:
     | { readonly type: 'slow'; readonly latencyMs: number }
-    /** No operation ends before the fault does. */
+    /** No disk operation completes until the fault ends. */
     | { readonly type: 'stuck' }
     /** Writes fail; `written` says whether the data reached the disk anyway. */
     | { readonly type: 'error'; readonly written: boolean }
@@ -171,8 +176,8 @@ export interface DamageFault extends Timed {
 }
 
 /**
- * The node loses its disk, and restarts with an empty one after `forMs`. Limited in the same way as
- * damage.
+ * The node loses its disk, and restarts with an empty one after `forMs`. This happens only while a
+ * majority of good copies is left.
  */
 export interface WipeFault extends Timed {
   readonly type: 'wipe';
@@ -181,7 +186,8 @@ export interface WipeFault extends Timed {
 
 /**
  * The node's disk is copied, and after `forMs` the node restarts with the copy in place of the
- * disk. Limited in the same way as damage, and to cases that a cluster cannot notice.
+ * disk. This happens only while a majority of good copies is left, and in cases that a cluster
+ * cannot notice.
  */
 export interface OldDiskFault extends Timed {
   readonly type: 'oldDisk';
@@ -269,13 +275,16 @@ export interface ReinstallFault extends Timed {
 export interface AddressFault extends Timed {
   readonly type: 'address';
   readonly node: NodeTarget;
-  /** Its peers find it at a new address from then on. */
+  /** Whether the node also moves to a new address. */
   readonly isNew: boolean;
-  /** The initial members with their current addresses, with their first ones, or an empty list. */
+  /**
+   * The node's new peer list: the initial members at their current addresses (`today`), at their
+   * original addresses (`first`), or empty (`none`).
+   */
   readonly peers: 'today' | 'first' | 'none';
 }
 
-/** The node gets a new certificate, which names it, while it runs. */
+/** The running node gets a new certificate, issued for its own name. */
 export interface CertificateFault extends Timed {
   readonly type: 'certificate';
   readonly node: NodeTarget;
@@ -297,7 +306,7 @@ export interface UpgradeFault extends Timed {
   readonly newestLevel: number;
   /** The node keeps the cluster at its level until an operator raises it. */
   readonly holdsLevel: boolean;
-  /** As in `CrashFault`. */
+  /** Whether the machine loses power when the node stops, so that unsynced writes are lost. */
   readonly power: boolean;
 }
 

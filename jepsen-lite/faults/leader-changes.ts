@@ -1,4 +1,7 @@
-/** Short faults that change the state in which an old message or call arrives again. */
+/**
+ * Short faults that change leaders and terms, so that a duplicated message or call meets a
+ * different state than the original did.
+ */
 import type { RandomSource } from '../simulation/random.ts';
 import { drawFault } from './draw-faults.ts';
 import type { FaultTargets } from './fault-targets.ts';

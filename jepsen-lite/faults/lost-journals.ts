@@ -3,7 +3,10 @@ import type { RandomSource } from '../simulation/random.ts';
 import { LEADER, type Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-/** Draws several, since damaging a disk is not allowed at every moment. */
+/**
+ * Draws several journal losses, since the simulation skips one that would leave no majority of good
+ * disks.
+ */
 export function drawLostJournals(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   const someMs = (from: number, to: number): number =>

@@ -3,7 +3,7 @@ import type { RandomSource } from '../simulation/random.ts';
 import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
-/** The share of seeds in which the moved host replaces another one. */
+/** The share of seeds in which a member is removed after the moved host has joined. */
 const REPLACING = 0.7;
 const MOST_ELECTIONS = 8;
 
@@ -17,7 +17,8 @@ export function drawNeighbourFaults(
   const someMs = (from: number, to: number): number =>
     Math.round(electionTimeoutMs * dice.magnitude(from, to));
   const faults: Fault[] = [];
-  // Elections make the terms of the other cluster higher or lower than those of this one.
+  // Force elections in the neighbouring cluster, so that its term may be above or below this
+  // cluster's.
   const elections = dice.below(MOST_ELECTIONS);
   let atMs = someMs(2, 20);
   for (let i = 0; i < elections && atMs < faultsMs / 2; i++) {

@@ -4,7 +4,10 @@ import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 import { bothDirections } from './partition-links.ts';
 
-/** Draws several copies in sequence, since a rollback is not allowed at every moment. */
+/**
+ * Draws several disk rollbacks in sequence, since the simulation skips one that is not allowed at
+ * its time.
+ */
 export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Fault[] {
   const { nodes, electionTimeoutMs, faultsMs } = targets;
   if (nodes.length < 3) return [];
@@ -15,7 +18,8 @@ export function drawOlderCopies(dice: RandomSource, targets: FaultTargets): Faul
     const [node, behind, ...others] = dice.shuffled(nodes);
     const forMs = someMs(1, 8);
     faults.push({ type: 'oldDisk', atMs, forMs, node: node! });
-    // The node on the older copy and this one could form a majority without the latest writes.
+    // Cut off `behind`, which could then form a majority with the rolled-back node, without the
+    // latest writes.
     const links = bothDirections([behind!], [node!, ...others]);
     const cut = { type: 'partition', shape: 'one', flapMs: 0, links } as const;
     faults.push({ ...cut, atMs: atMs + Math.round(forMs / 2), forMs: forMs + someMs(0.5, 4) });

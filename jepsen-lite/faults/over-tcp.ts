@@ -1,12 +1,15 @@
 /** Adapts the `weather` fault (an unreliable network) to real sockets. */
 import type { Fault } from './fault.ts';
 
-/** A `weather` fault that would only repeat messages delays them by at least this much. */
+/**
+ * The minimum delay of a `weather` fault without loss or corruption. TCP cannot duplicate messages,
+ * so the fault might otherwise do nothing.
+ */
 const LEAST_DELAY_MS = 20;
 
 /**
- * TCP neither repeats bytes nor lets them overtake each other, and what it cannot deliver ends the
- * connection. Other faults stay as they are.
+ * Adapts a `weather` fault to TCP, which neither duplicates nor reorders bytes, and breaks the
+ * connection if it cannot deliver them. Returns other faults unchanged.
  */
 export function overTcp<T extends Fault>(fault: T): T {
   if (fault.type !== 'weather') return fault;

@@ -2,7 +2,10 @@
 import { unreachable } from '../../src/base/index.ts';
 import type { DirectedLink, PartitionShape } from './fault.ts';
 
-/** The links that a shape cuts, for nodes in a random order. */
+/**
+ * Returns the links that a shape cuts. The caller shuffles `nodes` to choose the nodes that are
+ * hit.
+ */
 export function linksOf(shape: PartitionShape, nodes: readonly string[]): DirectedLink[] {
   const half = Math.floor(nodes.length / 2);
   switch (shape) {
@@ -35,7 +38,10 @@ export function bothDirections(some: readonly string[], others: readonly string[
   );
 }
 
-/** Each node keeps enough neighbours on a ring to form a majority with them. */
+/**
+ * Arranges the nodes in a ring, and cuts all links except those to enough neighbours for a
+ * majority.
+ */
 function ringCuts(nodes: readonly string[]): DirectedLink[] {
   const count = nodes.length;
   const reach = Math.ceil(Math.floor(count / 2) / 2);

@@ -4,7 +4,8 @@ import type { Fault } from './fault.ts';
 import type { FaultTargets } from './fault-targets.ts';
 
 /**
- * The share of reinstallations that fail, because the node ends just before its disk is emptied.
+ * The share of reinstalls that are followed closely by a crash, which may hit before the disk is
+ * emptied.
  */
 const BROKEN_OFF = 0.4;
 

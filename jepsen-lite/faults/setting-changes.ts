@@ -9,7 +9,7 @@ const LEADING = 0.7;
 const AT_ONCE = 0.3;
 const FACTORS = [1, 1, 3, 6, 10] as const;
 
-/** Changes from one value to the next, for as long as there is time. */
+/** Draws one round of setting changes after another, until the fault phase ends. */
 export function drawSettingChanges(
   dice: RandomSource,
   targets: FaultTargets,
@@ -43,7 +43,10 @@ export function drawSettingChanges(
   return faults.filter((fault) => fault.atMs < faultsMs);
 }
 
-/** No node with the former settings is left to report them to the other nodes. */
+/**
+ * Cuts off the leader, and restarts all other nodes with the new settings at once. No reachable
+ * node is left to report the former settings.
+ */
 function drawChangeAtOnce(
   dice: RandomSource,
   { nodes, electionTimeoutMs }: FaultTargets,
@@ -66,8 +69,8 @@ function drawChangeAtOnce(
 }
 
 /**
- * Election timeouts grow or stay the same, and heartbeats stay frequent enough for the node with
- * the shortest timeout.
+ * Draws new settings. The election timeout is at least the initial one, and heartbeats stay
+ * frequent enough for the node with the shortest timeout.
  */
 function drawSettings(
   dice: RandomSource,

@@ -10,17 +10,15 @@ export interface UpgradeTargets {
   readonly electionTimeoutMs: number;
 }
 
-/**
- * The share of runs in which nodes hold the level, so that it rises only when an operator raises
- * it.
- */
+/** The share of runs in which nodes hold back the cluster level until an operator raises it. */
 const HELD = 0.3;
 /** The share of nodes that return to the older release once before their final upgrade. */
 const GOING_BACK = 0.2;
 /** The share of runs in which one node keeps the older release. */
 const UNFINISHED = 0.1;
 /**
- * The share of runs, among those that do not hold the level, in which an operator raises it early.
+ * Among runs in which the cluster level rises automatically, the share in which an operator also
+ * tries to raise it early.
  */
 const IMPATIENT = 0.3;
 const RAISES = 4;
@@ -32,8 +30,8 @@ export function drawUpgrades(dice: RandomSource, targets: UpgradeTargets): Fault
   const order = dice.shuffled(nodes);
   const upgraded = dice.chance(UNFINISHED) ? order.slice(1) : order;
   const last = { newestLevel: NEWEST_LEVEL, holdsLevel };
-  // Only a node that holds the level can return to the older release: otherwise the level may rise
-  // meanwhile.
+  // A node that will be downgraded holds back the cluster level. Otherwise the level could rise
+  // beyond what the older release supports.
   const steps = upgraded.flatMap((node) => [
     ...(dice.chance(GOING_BACK)
       ? [
