@@ -1,4 +1,7 @@
-/** Lists in values. To append, a client reads the list and swaps it for a longer one. */
+/**
+ * A workload that stores lists as values. To append, a client reads the list and compare-and-swaps
+ * it for a longer one.
+ */
 import { append } from '../checkers/append.ts';
 import { revisions } from '../checkers/revisions.ts';
 import type { Registry } from '../../src/client/index.ts';
@@ -40,7 +43,10 @@ async function appendTo(context: WorkloadContext, key: string, value: number): P
   );
 }
 
-/** A rejected swap has changed nothing, so an error here is about the last attempt. */
+/**
+ * Retries the compare-and-swap until it succeeds. Failed swaps have no effect, so an error's
+ * outcome is that of the whole append.
+ */
 async function swapIn(registry: Registry, key: string, value: number): Promise<number> {
   for (;;) {
     const before = await registry.get(key);
@@ -50,7 +56,10 @@ async function swapIn(registry: Registry, key: string, value: number): Promise<n
   }
 }
 
-/** The revision is left out: it is that of the list's key, not of the whole read. */
+/**
+ * Reads a list. No revision is recorded, since the record has only that of the key's last change,
+ * not that of the read.
+ */
 async function read(context: WorkloadContext, key: string): Promise<void> {
   await context.invoke(
     'read',

@@ -60,7 +60,7 @@ async function openAccounts(context: WorkloadContext): Promise<void> {
   }
 }
 
-/** The revision of the transfer. */
+/** The result of a transfer: its revision, or undefined if the account lacked the money. */
 type Moved = { readonly revision: number } | undefined;
 
 async function transfer(context: WorkloadContext): Promise<void> {
@@ -83,7 +83,7 @@ interface Move {
   readonly giver: string;
   readonly taker: string;
   readonly amount: number;
-  /** The balances that were read. */
+  /** The balances that were read: `has` of the giver, and `gets` of the taker. */
   readonly has: number;
   readonly gets: number;
 }
@@ -95,7 +95,10 @@ const byIncrement: Change = ({ giver, taker, amount }) => [
   op.increment(taker, amount),
 ];
 
-/** Depends on both comparisons: the new balances are computed from those that were read. */
+/**
+ * Writes absolute balances computed from those that were read, so it is correct only if the
+ * transaction checks both revisions.
+ */
 const byPut: Change = ({ giver, taker, amount, has, gets }) => [
   op.put(giver, String(has - amount)),
   op.put(taker, String(gets + amount)),

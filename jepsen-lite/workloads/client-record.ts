@@ -53,7 +53,7 @@ export class ClientRecord {
   readonly #failureOf: FailureOf;
   readonly #processes: ProcessNumbers;
 
-  /** `node`: the one that the client calls. */
+  /** @param node the node that the client calls */
   constructor(recorder: OperationRecorder, node: string, failureOf: FailureOf = outcomeOfError) {
     this.#recorder = recorder;
     this.#node = node;
@@ -61,7 +61,7 @@ export class ClientRecord {
     this.#processes = new ProcessNumbers(() => recorder.newProcess());
   }
 
-  /** See `WorkloadContext.invoke`. */
+  /** Runs `call` and records it as one operation; see `WorkloadContext.invoke`. */
   async invoke<T>(
     f: string,
     what: Invocation,
@@ -90,7 +90,7 @@ export class ClientRecord {
     }
   }
 
-  /** See `WorkloadContext.note`. */
+  /** Records an event that is not a call; see `WorkloadContext.note`. */
   note(f: string, what: Invocation & Partial<OperationResult>): void {
     const now = this.#recorder.nowNs();
     const { output = null, ...rest } = what;

@@ -51,7 +51,10 @@ async function swap(context: WorkloadContext, key: string, value: string): Promi
   );
 }
 
-/** A wrapper that distinguishes an absent key from a missing result. */
+/**
+ * Wraps a read's result, so that an absent key differs from the undefined that `invoke` returns for
+ * a failed call.
+ */
 interface Found {
   readonly record: RegistryRecord | undefined;
 }
@@ -73,7 +76,7 @@ async function increment(context: WorkloadContext, key: string): Promise<void> {
   );
 }
 
-/** A counter is stored as text, but the sums in the history are numbers. */
+/** Reads a key. A counter's text is converted to a number, to match the sums in the history. */
 async function get(context: WorkloadContext, key: string): Promise<void> {
   await context.invoke(
     'get',

@@ -81,7 +81,7 @@ async function lead(
 }
 
 async function isLeading(context: WorkloadContext, leadership: Leadership): Promise<boolean> {
-  // After a pause, all events that were due come first.
+  // Let overdue timers fire first, including the session's deadline after a process pause.
   await context.pause(0);
   const leads = !leadership.signal.aborted;
   const value = { session: leadership.session };

@@ -17,7 +17,10 @@ const TTL_S = 2;
 const MAX_PAUSE_MS = 40;
 const POLL_MS = 25;
 const POLLS = 40;
-/** Long enough for the leases of all departed clients to expire. */
+/**
+ * How often the final rounds poll for the lock: long enough for the leases of all departed clients
+ * to expire.
+ */
 const LAST_POLLS = 1_000;
 /** The share of holds that last longer than their lease. */
 const STALLS = 0.05;
@@ -50,7 +53,10 @@ interface Round {
   readonly counter: GuardedCounter;
 }
 
-/** Each round has its own lease, so that a late release cannot release a later hold. */
+/**
+ * Acquires, uses and releases the lock once. Each round has its own lease, so that a delayed
+ * release cannot end a later hold.
+ */
 async function lockRound(context: WorkloadContext, { key, polls, counter }: Round): Promise<void> {
   const etcd: EtcdCalls = context.etcd!;
   const granted = await context.invoke(

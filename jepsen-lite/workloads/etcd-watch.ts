@@ -1,6 +1,7 @@
 /**
- * Clients of etcd that put keys with leases of small ids, and resume their watches at any node. One
- * prefix is so quiet that the positions of its watches are compacted.
+ * etcd clients that put keys with leases whose ids they choose, and resume their watches at any
+ * node. One prefix changes so rarely that its watches resume from revisions that have been
+ * compacted.
  */
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
 import { etcdWatch, type SeenChange } from '../checkers/etcd-watch.ts';
@@ -13,10 +14,13 @@ const QUIET_SHARE = 0.02;
 const KEYS = 3;
 const TTL_S = 2;
 const MAX_PAUSE_MS = 20;
-/** Watches of the quiet prefix disconnect for so long that changes they missed are compacted. */
+/**
+ * The longest time that a watch of the quiet prefix stays disconnected: long enough for changes
+ * that it missed to be compacted.
+ */
 const MAX_AWAY_MS = 4_000;
 
-/** Numbers the values and the leases of all clients. */
+/** Returns a new number, unique among all clients, for a value or a lease. */
 type Next = () => number;
 
 export const etcdWatchWorkload: CreateWorkload = () => {
@@ -47,7 +51,9 @@ async function writeAll(context: WorkloadContext, next: Next): Promise<void> {
   }
 }
 
-/** Leases have even ids. Some are revoked, and the others expire. */
+/**
+ * Grants a lease with an even id, writes some keys, and then revokes the lease or lets it expire.
+ */
 async function leaseRound(context: WorkloadContext, next: Next): Promise<void> {
   const etcd = context.etcd!;
   const lease = 2 * next();
@@ -78,7 +84,10 @@ async function askForEnded(context: WorkloadContext, lease: number): Promise<voi
   );
 }
 
-/** A value names the lease that it is put with. The same transaction reads it back. */
+/**
+ * Deletes or puts a key. The value of a put names its lease, and the same transaction reads it
+ * back.
+ */
 async function write(context: WorkloadContext, number: number, lease: number): Promise<void> {
   const etcd = context.etcd!;
   const name = `${context.random() < QUIET_SHARE ? QUIET : BUSY}${below(context, KEYS)}`;
@@ -105,7 +114,10 @@ async function write(context: WorkloadContext, number: number, lease: number): P
   );
 }
 
-/** Only watches of the busy prefix take their position from progress notices. */
+/**
+ * Watches a prefix repeatedly, each time resuming after the last event. Only watches of the busy
+ * prefix also advance by progress notifications.
+ */
 async function follow(
   context: WorkloadContext,
   prefix: string,

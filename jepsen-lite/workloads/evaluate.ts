@@ -9,7 +9,7 @@ import type { Workload } from './workload.ts';
 export interface ViolatedGuarantee {
   readonly checker: string;
   readonly message: string;
-  /** Positions in the history. */
+  /** The operations involved, as positions in the history. */
   readonly operations: readonly number[];
 }
 
@@ -32,7 +32,8 @@ export function evaluate(
   for (const checker of workload.checkers) {
     const { name, promise } = checker;
     const found = checker.check(history, OPTIONS);
-    // In a short run, checkers other than the workload's own may find nothing to check.
+    // In a short run, secondary checkers may find nothing to check. That does not make the run
+    // unknown.
     const isAside = checker !== workload.checkers[0] && name !== workload.mustFail;
     if (isAside && found.type === 'unknown' && found.provesNothing === true) continue;
     const verdict = name === workload.mustFail ? ofControl(found) : found;
@@ -45,7 +46,10 @@ export function evaluate(
   return { results, ...(broken !== undefined && { broken }) };
 }
 
-/** Commands that were not recorded still show whether replicas stay equal, but nothing else. */
+/**
+ * Returns the result for an empty history: unknown, unless the workload made unrecorded writes and
+ * has no checkers. Those writes still test that replicas stay equal.
+ */
 function withoutHistory({
   checkers,
   writes = 0,

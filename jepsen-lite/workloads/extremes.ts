@@ -1,6 +1,6 @@
 /**
- * The calls of `set`, beside a client whose few requests ask for far more than a node has: a
- * transaction far beyond its limit, and a burst of small commands that let a machine grow.
+ * The `set` workload, plus one client whose few requests exceed a node's resources: a transaction
+ * far beyond the size limit, and a burst of small commands that each make a state machine grow.
  */
 import { branches, HoldfastError, op } from '../../src/client/index.ts';
 import { defineStateMachine, StateMap } from '../../src/machine/index.ts';
@@ -10,9 +10,15 @@ import { STARTUP_ATTEMPTS, whenActive } from './machine-activation.ts';
 import { setWorkload } from './set.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
-/** The permissions for this many deletes do not fit on the stack, even of a worker thread. */
+/**
+ * The size of the oversized transaction. The permissions that this many deletes require do not fit
+ * on the stack, even of a worker thread.
+ */
 const DELETES = { groups: 30, each: 10_000 };
-/** Together they take several times the memory that the extra `memory` gives a node. */
+/**
+ * The documents of one burst. Together they take several times the memory that the extra `memory`
+ * gives a node.
+ */
 const DOCUMENTS = { count: 200, bytes: 12_000 };
 const ROUNDS = 3;
 const MAX_PAUSE_MS = 1_500;
@@ -46,7 +52,10 @@ export const extremesWorkload: CreateWorkload = (first) => {
   };
 };
 
-/** Clients without a login have a node's permissions, so this affects only the first client. */
+/**
+ * Enables authentication. This restricts only the first client, which acts as a guest: the other
+ * clients have a node's full permissions.
+ */
 async function closeAccess({ registry: { access } }: WorkloadContext): Promise<void> {
   await access.addRole('guests');
   await access.grant('guests', { kind: 'machines', prefix: '', to: 'write' });
@@ -77,7 +86,10 @@ async function clear(context: WorkloadContext): Promise<void> {
   await context.machine(documents).propose(null).catch(ignoreOurs);
 }
 
-/** These requests may fail in any way. The simulation reports a node that crashes on one. */
+/**
+ * Ignores any `HoldfastError`: the oversized requests may fail in any way. The simulation reports a
+ * node that crashes on one.
+ */
 function ignoreOurs(error: unknown): void {
   if (!(error instanceof HoldfastError)) throw error;
 }

@@ -12,12 +12,12 @@ export class GuardedCounter {
     this.#hasFence = hasFence;
   }
 
-  /** Undefined when the token is too old. */
+  /** Returns the counter's value; undefined if the fencing token is too old. */
   read(token: number): number | undefined {
     return this.#admits(token) ? this.#value : undefined;
   }
 
-  /** False when the token is too old. */
+  /** Sets the counter; returns false if the fencing token is too old. */
   write(token: number, value: number): boolean {
     if (!this.#admits(token)) return false;
     this.#value = value;

@@ -25,7 +25,10 @@ import { setWorkload } from './set.ts';
 import { watchWorkload } from './watch.ts';
 import type { CreateWorkload } from './workload.ts';
 
-/** `all` runs the ones without `mustFail`. */
+/**
+ * The workloads that run both in simulation and on real processes. `--workload all` runs those
+ * without `mustFail`.
+ */
 export const workloads: Readonly<Record<string, CreateWorkload>> = {
   register: registerWorkload,
   lease: leaseWorkload,
@@ -51,7 +54,7 @@ export const workloads: Readonly<Record<string, CreateWorkload>> = {
   rights: rightsWorkload,
 };
 
-/** These workloads and those that only simulated nodes can run. */
+/** All of `workloads`, plus those that only simulated nodes can run. */
 export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   ...workloads,
   commands: commandsWorkload,

@@ -1,6 +1,6 @@
 /**
- * Features that exist from the cluster's second level on: limits that change at run time, and keys
- * that look like the former lock queue entries. Below that level, all of these calls are rejected.
+ * Tests features that exist from cluster level 2 on: limits that change at run time, and keys with
+ * the names that lock queue entries had at level 1. Below level 2, all of these calls are rejected.
  */
 import { queueKey, type RegistryLimits, type SessionId } from '../../src/registry/index.ts';
 import { lock } from '../checkers/lock.ts';
@@ -21,7 +21,7 @@ const LIMITS: readonly (readonly [name: keyof RegistryLimits, usual: number])[] 
 const PLAIN_KEY = 'levels/key';
 const VALUES = 5;
 const MAX_PAUSE_MS = 40;
-/** This many keys are read once more at the end. */
+/** How many of the keys written last are read again at the end of the run. */
 const KEYS_KEPT = 5;
 
 export const levelsWorkload: CreateWorkload = () => {

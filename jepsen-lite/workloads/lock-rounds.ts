@@ -19,7 +19,7 @@ import {
 } from './session-use.ts';
 import type { WorkloadContext } from './workload.ts';
 
-/** The options of the lock. `value` repeats those that the history needs. */
+/** The lock options that a workload chooses. They are also recorded in the history. */
 export type LockTerms = Pick<LockOptions, 'mode' | 'limit' | 'permits' | 'lockDelay'>;
 
 export interface LockPlan {
@@ -35,7 +35,10 @@ const PATIENT_MS = 5_000;
 const IMPATIENT_MS = 60;
 const MAX_PAUSE_MS = 40;
 const ROUNDS_PER_SESSION = 4;
-/** The share of rounds in which a holder without background renewal pauses for too long. */
+/**
+ * The share of rounds in which a holder without background renewal pauses for longer than its
+ * session's TTL.
+ */
 const STALLS = 0.15;
 const LONG_STALL_MS = 1.5 * TTL_MS;
 /**
@@ -45,7 +48,7 @@ const LONG_STALL_MS = 1.5 * TTL_MS;
 const SLEEPS = 0.04;
 /** The share of rounds in which a client releases with an earlier token. */
 const LATE_RELEASES = 0.15;
-/** The number of dead holders that the end of a run checks. */
+/** How many times the end of a run abandons a lock, to check that the next client gets it. */
 const ABANDONED = 2;
 
 /** Repeats rounds until the run is over. */
@@ -61,7 +64,8 @@ export async function lockRounds(context: WorkloadContext, plan: LockPlan): Prom
       await lockRound(context, plan, session, keepAlive);
       await context.pause(context.random() * MAX_PAUSE_MS);
       if (!session.signal.aborted) continue;
-      // The rejected renewal records in the history when the holder gave the session up.
+      // This renewal is rejected, which records in the history when the holder considered the
+      // session lost.
       await renew(context, session);
       break;
     }
@@ -110,7 +114,10 @@ async function releaseLate(context: WorkloadContext, lock: Lock): Promise<void> 
   );
 }
 
-/** Checks the lock, and records the result in the history. */
+/**
+ * Returns whether the client still believes that it holds the lock, and records that in the
+ * history.
+ */
 async function isHeld(context: WorkloadContext, key: string, session: Session): Promise<boolean> {
   const isBelieved = await isPresumedOpen(context, session);
   context.note(isBelieved ? 'holding' : 'lost', { key, value: { session: session.id } });
@@ -133,7 +140,10 @@ async function take(
   );
 }
 
-/** No client breaks locks here, so a waiter can lose its queue entry only with its session. */
+/**
+ * Rethrows an error of `lock`, but makes `not-held` fail the run: no client breaks locks here, so a
+ * waiter can lose its queue entry only with its session.
+ */
 function throwLockError(error: unknown): never {
   if (!(error instanceof HoldfastError) || error.code !== 'not-held') throw error;
   throw new Error('a session lost its place in a queue, though no client broke the lock', {
@@ -151,8 +161,8 @@ async function readQueue(context: WorkloadContext, key: string): Promise<void> {
 }
 
 /**
- * After everything is healed, a dead holder's lock becomes free in time, and no client that gave up
- * is left in a queue.
+ * Checks, after everything is healed, that a dead holder's lock becomes free in time, and that no
+ * client that gave up is left in a queue.
  */
 export async function lockFinish(context: WorkloadContext, plan: LockPlan): Promise<void> {
   context.note('healed', {});
@@ -164,8 +174,8 @@ export async function lockFinish(context: WorkloadContext, plan: LockPlan): Prom
 }
 
 /**
- * Gives up waiting while another client holds the lock. Its session stays open, so that an orphaned
- * queue entry would show.
+ * Lets one session time out waiting for a lock that another holds. Returns both still open, so that
+ * an orphaned queue entry would show.
  */
 async function waitInVain(
   context: WorkloadContext,
@@ -191,9 +201,9 @@ async function waitInVain(
 }
 
 /**
- * A holder pauses in the middle of its work for so long that another client can wait for the end of
- * its session and do the same work. Only a fence prevents the first from finishing what it had
- * begun.
+ * Pauses a lock holder in the middle of its work, until its session has expired and another client
+ * has done the same work under the lock. Only a fencing token then stops the first holder from
+ * finishing.
  */
 async function outliveHolder(context: WorkloadContext, plan: LockPlan, key: string): Promise<void> {
   const dying = await openSession(context, { keepAlive: false });

@@ -8,7 +8,7 @@ import { lockFinish, lockRounds, type LockPlan } from './lock-rounds.ts';
 import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 const KEYS = ['lock/0', 'lock/1'];
-/** The lock-delay of a part of the holds, in ms. */
+/** The lock-delay, in ms, that the share `DELAYED` of acquisitions asks for. */
 const LOCK_DELAY_MS = 1_500;
 const DELAYED = 0.3;
 
@@ -53,7 +53,10 @@ function planWith(hasFence: boolean): LockPlan {
   };
 }
 
-/** It does not check its session after the pause: that is the purpose of the fence. */
+/**
+ * Reads the counter, pauses, and writes it back incremented. It deliberately does not check its
+ * session after the pause: the fencing token must catch a stale holder.
+ */
 export async function increment(
   context: WorkloadContext,
   counter: GuardedCounter,

@@ -1,7 +1,7 @@
 /**
- * Keepers: sessions that stay open as long as possible and read their notices. Notices arrive in
- * order. So at the end, the notice for an entry that is erased at once shows that a keeper has read
- * all earlier notices.
+ * A `SessionKeeper` holds a session open for as long as possible, and reads its notices. Notices
+ * arrive in order. So at the end it monitors and erases a sentinel entry, whose notice shows that
+ * all earlier notices were read.
  */
 import type { Session, Table } from '../../src/client/index.ts';
 import { inBackground, type Background } from './background.ts';
@@ -26,7 +26,7 @@ export class SessionKeeper {
     return session === undefined ? undefined : new SessionKeeper(context, session);
   }
 
-  /** Its session has ended, so it receives no further notices. */
+  /** Whether the session has ended, so that no further notices arrive. */
   get isOver(): boolean {
     return this.session.signal.aborted;
   }
@@ -35,7 +35,10 @@ export class SessionKeeper {
     return this.#reading.stop();
   }
 
-  /** Whether it has read every notice, or had enough time for that; false if that is unknown. */
+  /**
+   * Whether the session has read every notice, or had enough time for that; false if that is
+   * unknown.
+   */
   async hasReadAll(context: WorkloadContext, table: Table): Promise<boolean> {
     if (this.isOver) return false;
     const key = `sentinel/${this.session.id}`;

@@ -5,15 +5,16 @@ import type { WorkloadContext } from './workload.ts';
 
 const ATTEMPTS = 400;
 /**
- * The attempts for a new cluster. One that starts on an older release has no machines for a while.
+ * The few polls during a workload's setup. A cluster that starts on an older release has no
+ * machines for a long time, so setup does not wait for them.
  */
 export const STARTUP_ATTEMPTS = 5;
 const PAUSE_MS = 100;
 const NOTHING = new Uint8Array(0);
 
 /**
- * Waits while the cluster lacks one of the machines, as before the upgrade of its last node. If one
- * never becomes active, the calls that follow fail, and the run shows nothing.
+ * Polls until all of the state machines are active, which may need the upgrade of the last node. If
+ * one never becomes active, the calls that follow fail, and the run tests nothing.
  */
 export async function whenActive(
   context: WorkloadContext,

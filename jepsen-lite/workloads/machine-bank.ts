@@ -27,7 +27,9 @@ const LOCKED = 0.1;
 
 interface Transfer {
   readonly inside: string;
-  /** Absent in a transaction, which changes the key itself. */
+  /**
+   * The account that is stored as a key. Absent in a transaction, which changes that key itself.
+   */
   readonly outside?: string;
   /** The amount credited to the account in the machine; negative for a debit. */
   readonly amount: number;
@@ -112,7 +114,10 @@ function asCommand(context: WorkloadContext, command: Sent, session?: Session): 
   return context.machine(vault).propose(command, session && { session });
 }
 
-/** If the key is locked, the transaction is rejected after its command was applied. */
+/**
+ * Transfers by a transaction that has the machine's command and a put. If the key is locked, the
+ * put is rejected after the command was applied, which must then be rolled back.
+ */
 async function inTransaction(
   context: WorkloadContext,
   { inside, outside, amount }: Sent,
@@ -131,7 +136,10 @@ async function inTransaction(
   }
 }
 
-/** Only a command of the lock holder's session may change the account. */
+/**
+ * Locks an account's key, and transfers under the lock. Meanwhile only the holder's session may
+ * change the account.
+ */
 async function transferUnderLock(context: WorkloadContext): Promise<void> {
   const outside = pick(context, OUTSIDE);
   const session = await openSession(context, { keepAlive: true });

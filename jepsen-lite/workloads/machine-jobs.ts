@@ -19,7 +19,10 @@ const MAX_PAUSE_MS = 100;
 const MAX_SCHEDULES = 2;
 const TIMER_TROUBLES = ['fragile', 'fragile', 'chained', 'chained', 'large'] as const;
 const EFFECT_TROUBLES = ['fragile', 'flaky', 'hangs'] as const;
-/** How long the last events may take. */
+/**
+ * How often, and at what interval, the end of a run polls until the watch has delivered the last
+ * event.
+ */
 const DELIVERY = { rounds: 100, pauseMs: 100 };
 
 export const machineJobsWorkload: CreateWorkload = () => {
@@ -43,7 +46,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
     async run(context, client) {
       const following = client === 0 ? follow(context) : undefined;
       while (!context.stopped()) {
-        // One client sets obstacles, while the others go on.
+        // One client sets obstacles, while the other clients keep adding jobs.
         if (client === 1 && context.random() < 0.4) await clients.obstruct(context);
         else await clients.step(context);
         await context.pause(context.random() * MAX_PAUSE_MS);
@@ -75,7 +78,7 @@ export const machineJobsWorkload: CreateWorkload = () => {
 /** The calls of all clients, and their shared state. */
 class JobClients {
   #count = 0;
-  /** The schedules that may be set, oldest first. */
+  /** The names of the schedules that may exist in the cluster, oldest first. */
   readonly #schedules: string[] = [];
 
   async step(context: WorkloadContext): Promise<void> {
@@ -96,7 +99,8 @@ class JobClients {
   /** Ends all schedules, and sets the last timers. */
   async end(context: WorkloadContext): Promise<{ probe: string; hasDeadLetters: boolean }> {
     for (const name of this.#schedules) await unschedule(context, name);
-    // Dated timers and dead letters need the same cluster level, so this probes for both.
+    // `at` timers and dead letters need the same cluster level, so this call shows whether both are
+    // supported.
     const dated = await add(context, { ...this.#newJob(context, 'at'), delayMs: 0 });
     const probe = { ...this.#newJob(context, 'after'), delayMs: 0 };
     await add(context, probe);

@@ -7,7 +7,7 @@ import type { CreateWorkload, WorkloadContext } from './workload.ts';
 
 interface Alarm {
   readonly timer: string;
-  /** In cluster time. */
+  /** When the timer is due, in cluster time. */
   readonly dueMs: number;
   /** How often it has fired. */
   readonly times: number;
@@ -42,7 +42,10 @@ const alarms = defineStateMachine({
 
 const MAX_AFTER_MS = 400;
 const MAX_PAUSE_MS = 100;
-/** Enough for the slowest clock of a node, and for one more election. */
+/**
+ * The wait before the final reads: long enough for all timers to fire, even by the slowest node's
+ * clock and with one more election.
+ */
 const LAST_PAUSE_MS = 5_000;
 /** This many timers are read once more at the end. */
 const READ_AGAIN = 60;

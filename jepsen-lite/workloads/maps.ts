@@ -64,7 +64,10 @@ async function use(
   await subscribing.stop();
 }
 
-/** The key in the history, which differs from the keys of other workloads. */
+/**
+ * Returns the name of a map key in the history, prefixed to differ from the keys of other
+ * workloads.
+ */
 function nameOf(key: string): string {
   return `map/${key}`;
 }
@@ -115,7 +118,8 @@ function view(context: WorkloadContext, opened: Opened, replica: string): void {
 }
 
 /**
- * Records events like those of a watch; a subscription does not mark the last event of a revision.
+ * Records a subscription's events in the history like those of a watch, except that none is marked
+ * as the last of its revision.
  */
 async function subscribe(
   context: WorkloadContext,

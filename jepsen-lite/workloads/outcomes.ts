@@ -1,7 +1,7 @@
 /**
- * Writes that end in every way: by the signals of sessions and locks, by their own signal or
- * timeout, or because their owner has ended. Each adds an element to a set, so reads show whether
- * an outcome was true.
+ * Writes that are interrupted in every possible way: by the abort signal of a session or lock, by
+ * their own signal or timeout, or because their owning session has ended. Each adds an element to a
+ * set, so reads show whether the reported outcome was true.
  */
 import { op, type Session, type WriteOptions } from '../../src/client/index.ts';
 import { sessionLoss } from '../checkers/session-loss.ts';
@@ -69,7 +69,7 @@ async function useSession(context: WorkloadContext, name: string, next: NextElem
   await closeSession(context, session);
 }
 
-/** Writes of one tick, which the client sends in one request. */
+/** Starts several writes in one tick, so that the client batches them into one request. */
 async function addTogether(
   context: WorkloadContext,
   session: Session,
@@ -99,7 +99,10 @@ async function add(context: WorkloadContext, element: number, options: WriteOpti
   );
 }
 
-/** The registry rejects this write with `session-expired`, which is not about `session`. */
+/**
+ * Writes a key whose owner is a closed session. The registry rejects this with `session-expired`,
+ * and the client must not conclude that `session` has expired.
+ */
 async function addForEndedOwner(context: WorkloadContext, session: Session, element: number) {
   const owner = await openSession(context, { keepAlive: false });
   if (owner === undefined) return;

@@ -15,12 +15,12 @@ export type Change =
   | {
       readonly type: 'put';
       readonly value: string;
-      /** Undefined if it does not expire. */
+      /** The key's TTL; undefined if it does not expire. */
       readonly ttlMs?: number | undefined;
       /** Whether it ends with the session of its writer. */
       readonly ephemeral?: boolean;
     }
-  /** Keeps TTL and session. */
+  /** Adds to the value, and keeps the key's TTL and session. */
   | { readonly type: 'increment'; readonly by: number }
   /** Removes the TTL, and changes nothing else. */
   | { readonly type: 'persist' };
@@ -50,7 +50,7 @@ function contentAfter(
       const { ttlMs } = change;
       return {
         value: change.value,
-        // The writer does not know the id of its session.
+        // The writer does not know its session's id, so take it from the returned record.
         session: change.ephemeral === true ? (session ?? 0) : undefined,
         expiresAt: ttlMs === undefined ? undefined : time + ttlMs,
       };
@@ -83,7 +83,7 @@ export class OwnKey {
     return this.#now?.expiresAt !== undefined;
   }
 
-  /** A write returned this record. */
+  /** Checks the record that a write returned against the expected content, and remembers it. */
   wrote(record: RegistryRecord, change: Change): void {
     const { time, modRevision, version } = record;
     // An ephemeral key may have ended with its session at any time.
@@ -103,19 +103,22 @@ export class OwnKey {
     this.#now = shownOf(record);
   }
 
-  /** The key was read, after a write with this cluster time had returned. */
+  /**
+   * Checks the result of a read. `time` is the cluster time of a write that returned before the
+   * read began.
+   */
   read(record: RegistryRecord | undefined, time: number): void {
     if (record === undefined) this.#isGone();
     else if (this.#isDueAt(time)) this.#complain(`it is there at ${time}, and was due before`);
     else this.#compare('in a read', shownOf(record), this.#now);
   }
 
-  /** The key was read as of the revision of `before`. */
+  /** Checks the result of a historical read at the revision of `before`. */
   readBefore(record: RegistryRecord | undefined): void {
     this.#compare('in the past', record && shownOf(record), this.#before);
   }
 
-  /** The key was deleted, and had this content. */
+  /** Checks the record that a delete returned, and marks the key as absent. */
   removed(record: RegistryRecord | undefined): void {
     if (record === undefined) this.#isGone();
     else this.#compare('when it was deleted', shownOf(record), this.#now);
@@ -127,7 +130,10 @@ export class OwnKey {
     return this.#now?.expiresAt !== undefined && this.#now.expiresAt <= time;
   }
 
-  /** The former content is kept: the next write shows whether the key was due to expire. */
+  /**
+   * Checks that the key may be absent, because it has a TTL or a session. Its content is kept: the
+   * next write shows whether it was really due to expire.
+   */
   #isGone(): void {
     const mayGo = this.expires || this.#now?.session !== undefined;
     if (this.#now !== undefined && !mayGo)

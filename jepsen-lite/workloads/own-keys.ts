@@ -9,7 +9,7 @@ import type { OperationResult, CreateWorkload, Invocation, WorkloadContext } fro
 const PREFIX = 'own/';
 const KEYS_PER_CLIENT = 3;
 const MAX_PAUSE_MS = 25;
-/** Some expire soon, and some not within a run. */
+/** The TTLs that puts choose from: none, one that expires soon, and one that outlasts the run. */
 const TTLS_MS = [undefined, undefined, 300, 600_000];
 /** The share of puts that tie their key to the session. */
 const EPHEMERAL = 0.15;
@@ -125,7 +125,10 @@ class Owner {
     if (typeof done === 'object') key.readBefore(done.result);
   }
 
-  /** `persist` changes only keys with a TTL. */
+  /**
+   * Removes the key's TTL. For a key without one, `persist` changes nothing and is checked as a
+   * read.
+   */
   async #persist(at: number): Promise<void> {
     const key = this.#keys[at]!;
     const { expires } = key;
@@ -145,7 +148,7 @@ class Owner {
     if (this.#isKnown(done, at)) key.removed(done.result);
   }
 
-  /** Values are numbers, so that they can be incremented. */
+  /** Draws a put. Its value is a number, so that it can be incremented. */
   #newPut(): Put {
     const ephemeral = this.#context.random() < EPHEMERAL;
     const ttlMs = pick(this.#context, TTLS_MS);

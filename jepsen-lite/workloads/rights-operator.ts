@@ -1,6 +1,6 @@
 /**
- * An operator who grants and revokes permissions. It sends the registry's own commands, because
- * their results have the revision of the change.
+ * An operator who grants and revokes permissions. It sends raw registry commands, because their
+ * results include the revision of the change.
  */
 import { HoldfastError } from '../../src/base/index.ts';
 import type {
@@ -61,8 +61,8 @@ export class RightsOperator {
     if (records !== undefined && missing !== undefined) {
       const code = await failureOf(this.#send({ ...missing, at: records.at }));
       if (code === undefined) return undefined;
-      // Real processes stay at their level until it is raised here. A simulation raises it as a
-      // fault.
+      // The cluster level is too low for this command. On real processes it is raised here; a
+      // simulation raises it as a fault.
       if (code === 'invalid-command' && !hasPrograms) {
         const raise = { type: 'member', change: { type: 'raiseLevel' } } as const;
         await this.#context.invoke('raise-level', {}, () => this.#node().call(raise));
@@ -72,7 +72,7 @@ export class RightsOperator {
     return undefined;
   }
 
-  /** Creates a token for the first user that expires after this time. */
+  /** Creates a token for the first user, which expires after `lifetimeMs`. */
   async createToken(lifetimeMs: number): Promise<TokenLogin | undefined> {
     const [name] = USERS;
     return await this.#context.invoke(

@@ -9,7 +9,10 @@ import type { OperationResult, LoginContext, TokenLogin } from './workload.ts';
 
 const OWN_RIGHTS = { type: 'rights', all: false } as const;
 const VALUE = Uint8Array.of(1);
-/** A fully privileged caller requires no permission that could be missing. */
+/**
+ * The history's description of a fully privileged caller, whose calls require no particular
+ * permission.
+ */
 const PRIVILEGED = { user: 'a node', needs: [] } as const;
 
 export class RightsProbe {
@@ -45,7 +48,10 @@ export class RightsProbe {
     return result !== undefined;
   }
 
-  /** Without such writes, a watch that should have ended would receive nothing. */
+  /**
+   * Puts a random key under the prefix. These writes expose a watch that wrongly outlives its
+   * permission.
+   */
   put(caller: Caller, prefix: string = pick(this.#context, AREAS)): Promise<boolean> {
     return this.#put(caller, anyKey(this.#context, prefix));
   }
@@ -88,7 +94,10 @@ export class RightsProbe {
     return result !== undefined;
   }
 
-  /** Records the node's rollbacks before and after the call, since one may happen meanwhile. */
+  /**
+   * Records a call with the node's number of disk rollbacks before and after it, since one may
+   * happen meanwhile.
+   */
   async #observe<T>(f: string, call: () => Promise<T>, seen: (result: T) => object): Promise<void> {
     const rollbacks = (): number => this.#context.connections.rollbacksOf(this.#node);
     const what = { key: this.#node, value: { rollbacks: rollbacks() } };

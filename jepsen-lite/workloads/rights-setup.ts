@@ -13,14 +13,17 @@ import {
 import { keysOf, loginTokenText, verifierOf } from '../../src/wire/index.ts';
 import type { TokenLogin } from './workload.ts';
 
-/** Users have roles of their own names. */
+/** The ordinary users. Each has a role of the same name. */
 export const USERS = ['ada', 'ben'] as const;
 export const ADMIN = 'admin';
 const PREFIX = 'rights/';
 export const AREAS = ['rights/a/', 'rights/b/'] as const;
 export const QUOTA = { prefix: 'rights/quota/', maxKeys: 3, maxBytes: 0 } as const;
 
-/** The role for a harness that is itself an anonymous user. */
+/**
+ * The guest role for a harness that connects anonymously. It allows everything except the
+ * workload's keys.
+ */
 const HARNESS: Role = {
   ...ROOT,
   id: 0,
@@ -35,10 +38,10 @@ const HARNESS: Role = {
 export type RightsChange = WithoutAt<RightsCommand>;
 type WithoutAt<One> = One extends unknown ? Omit<One, 'at'> : never;
 
-/** By user: for example `write rights/a/`. */
+/** Each user's permissions, as texts such as `write rights/a/`. */
 export type RightsByUser = Readonly<Record<string, readonly string[]>>;
 
-/** Secrets are derived from names, so that a seed determines the whole log. */
+/** Derives a user's secret from the name, so that a seed determines the whole log. */
 function secretOf(name: string): Uint8Array {
   return createHash('sha256').update(name).digest();
 }
@@ -51,7 +54,10 @@ export function tokenOf(name: string, id: number): TokenLogin {
   return { id, token: loginTokenText(id, secretOf(name)) };
 }
 
-/** The next change until access is closed; undefined once it is. */
+/**
+ * Returns the next setup command: a missing role, user, login or quota, and finally closing access.
+ * Undefined once access is closed.
+ */
 export function firstMissing(
   records: RightsRecords,
   isHarnessGuest: boolean,
@@ -108,7 +114,7 @@ export function grantOn(start: string, verbs: Grant['verbs']): Grant {
   return { kind: 'keys', verbs, start, end: `${start.slice(0, -1)}0` };
 }
 
-/** Users may do everything until access is closed. */
+/** Returns each user's permissions. Until access is closed, users may do everything. */
 export function rightsIn(records: RightsRecords): RightsByUser {
   const isOpen = records.guest.includes(ROOT.id);
   const all = AREAS.flatMap((start) => textsOf(grantOn(start, ['read', 'write'])));
@@ -122,7 +128,9 @@ export function rightsIn(records: RightsRecords): RightsByUser {
   );
 }
 
-/** The permission to write includes the permission to lock. */
+/**
+ * Describes a grant as one text per verb. The permission to write includes the permission to lock.
+ */
 function textsOf({ verbs, start }: Grant): readonly string[] {
   const all = verbs.includes('write') ? new Set([...verbs, 'lock']) : verbs;
   return Array.from(all, (verb) => `${verb} ${start}`);

@@ -68,7 +68,10 @@ export class RightsUser {
     await this.#context.invoke('get', what, () => registry.get(key), readResult);
   }
 
-  /** A partitioned node enforces the permissions in its own state, and shows nothing newer. */
+  /**
+   * Lists a prefix, in half of the cases by a local read. A partitioned node must then enforce the
+   * permissions in its own state, and show nothing newer.
+   */
   async #list(area: string): Promise<void> {
     const { registry } = this.#context;
     const isLocal = this.#context.random() < 0.5;
@@ -90,7 +93,10 @@ export class RightsUser {
     });
   }
 
-  /** Puts a key in one area, and in a nested branch one in the other area. */
+  /**
+   * Runs a transaction that puts a key under one prefix, and in a nested branch a key under the
+   * other prefix.
+   */
   async #changeNested(area: string): Promise<void> {
     const { registry } = this.#context;
     const other = AREAS.find((one) => one !== area)!;
@@ -104,7 +110,10 @@ export class RightsUser {
     );
   }
 
-  /** A lock can be released after the permission to acquire it was revoked. */
+  /**
+   * Acquires and releases a lock. Releasing requires no permission, so it must work even after a
+   * revocation.
+   */
   async #lock(area: string): Promise<void> {
     const { registry } = this.#context;
     const key = `${area}lock`;

@@ -16,12 +16,16 @@ import type { CreateWorkload, LoginContext, TokenLogin } from './workload.ts';
 
 /** The share of the operator's steps that change permissions. */
 const CHANGES = 0.4;
-/** Until access is closed, the share of the work that goes into closing it. */
+/**
+ * While access is still open, the probability that the operator takes the next setup step without
+ * writing or pausing first.
+ */
 const PREPARING = 0.8;
 /** The share of a probe's writes after which it fills the quota. */
 const QUOTA_FILLS = 0.4;
 /**
- * Faults may keep real processes from closing access. This many steps suffice once all is healed.
+ * The most setup steps at the end of a run, in case faults kept real processes from closing access
+ * earlier.
  */
 const LAST_PREPARING_STEPS = 30;
 const MAX_PAUSE_MS = 40;
@@ -29,7 +33,7 @@ const MAX_PROBE_PAUSE_MS = 160;
 const RETRY_PAUSE_MS = 20;
 const RECHECK_MS = 25;
 const TOKEN_LIFETIME_MS = 300;
-/** Anonymous users may write these keys even with access closed, if the harness is anonymous. */
+/** A key prefix that an anonymous harness may still write after access is closed. */
 const OUTSIDE = 'rights-';
 
 export const rightsWorkload: CreateWorkload = () => {
@@ -48,7 +52,7 @@ export const rightsWorkload: CreateWorkload = () => {
 
 /** What the clients of one run share. */
 class RightsRun {
-  /** By user; undefined until access is closed. */
+  /** Each user's login; undefined until access is closed. */
   #logins: ReadonlyMap<string, TokenLogin> | undefined = undefined;
   /** The newest token that expires. */
   #token: TokenLogin | undefined = undefined;
@@ -83,7 +87,10 @@ class RightsRun {
     }
   }
 
-  /** Whenever a node is partitioned, it should know a token that has not expired yet. */
+  /**
+   * Keeps creating short-lived tokens, so that a node knows an unexpired one whenever it is
+   * partitioned.
+   */
   async #renewToken(context: LoginContext): Promise<void> {
     const operator = new RightsOperator(context);
     while (!context.stopped()) {
@@ -97,7 +104,10 @@ class RightsRun {
     this.#token = (await operator.createToken(TOKEN_LIFETIME_MS)) ?? this.#token;
   }
 
-  /** These reads need no leader, so they continue while writes wait for one. */
+  /**
+   * Probes one node with local reads. They need no leader, so they continue while writes wait for
+   * one.
+   */
   async #read(context: LoginContext, node: string): Promise<void> {
     const probe = new RightsProbe(context, node);
     let token: TokenLogin | undefined;
@@ -113,7 +123,10 @@ class RightsRun {
     }
   }
 
-  /** A node that starts is empty for a moment only, so a write that fails is soon retried. */
+  /**
+   * Keeps writing at one node. A failed write is retried soon, to hit the brief moment in which a
+   * starting node's state is empty.
+   */
   async #write(context: LoginContext, node: string): Promise<void> {
     const probe = new RightsProbe(context, node);
     while (!context.stopped()) {

@@ -2,7 +2,7 @@
 import type { Session } from '../../src/client/index.ts';
 import type { WorkloadContext } from './workload.ts';
 
-/** Two seconds, since the registry allows no less than one by default. */
+/** The TTL of the workloads' sessions: twice the registry's default minimum. */
 export const TTL_MS = 2_000;
 /**
  * How long a cluster may take to settle after everything is healed; checkers use the same margin.
@@ -42,8 +42,8 @@ export async function closeSession(context: WorkloadContext, session: Session): 
 }
 
 /**
- * Whether its holder may still believe that the session is open. After a pause, all due events come
- * first, including the session's own deadline.
+ * Whether the client may still believe that the session is open. It first lets overdue timers fire,
+ * including the session's deadline after a process pause.
  */
 export async function isPresumedOpen(context: WorkloadContext, session: Session): Promise<boolean> {
   await context.pause(0);

@@ -1,6 +1,7 @@
 /**
- * Sessions that are renewed, closed, or left to expire, with ephemeral keys and table entries that
- * are tied to them by edges of every type; and keepers, which receive notices when these end.
+ * Sessions that are renewed, closed, or left to expire, with ephemeral keys, and with table entries
+ * that are tied to them by edges of every type. Long-lived sessions (`SessionKeeper`) receive
+ * notices when the entries end.
  */
 import {
   op,
@@ -52,7 +53,10 @@ export const sessionsWorkload: CreateWorkload = () => {
   };
 };
 
-/** If the cluster has no leader for long, all keepers expire, and new ones are opened. */
+/**
+ * Replaces a long-lived session that has expired, as all do when the cluster has no leader for
+ * long.
+ */
 async function nextKeeper(
   context: WorkloadContext,
   shared: Shared,
@@ -73,7 +77,10 @@ async function openTable(context: WorkloadContext): Promise<Table | undefined> {
   return undefined;
 }
 
-/** One session, from its opening to its end, which may come in several ways. */
+/**
+ * Opens a session, uses it for a while, and then closes or abandons it, unless a renewal fails
+ * first.
+ */
 async function liveOnce(
   context: WorkloadContext,
   table: Table,
@@ -106,7 +113,8 @@ async function putEphemeral(
 ): Promise<void> {
   const key = `ephemeral/${session.id}`;
   const { registry } = context;
-  // The third cluster level lets another session put the key. Below it these puts are rejected.
+  // Half of the keys are put on behalf of the session, with `owner`. That needs cluster level 3,
+  // and is rejected below it.
   const isOwn = session.id % 2 === 0;
   const put = await context.invoke(
     'put',
@@ -187,7 +195,10 @@ async function connect(
   await context.invoke('disconnect', { key, value }, () => table.disconnect(connection));
 }
 
-/** An ephemeral key that no client deletes is gone only after its session has ended. */
+/**
+ * Reads a random ephemeral key. No client deletes these keys, so a missing one shows that its
+ * session has ended.
+ */
 async function lookAtEphemeral(context: WorkloadContext, shared: Shared): Promise<void> {
   const known = [...shared.ephemerals];
   if (known.length === 0) return;
@@ -222,7 +233,8 @@ async function listSessions(context: WorkloadContext): Promise<void> {
 }
 
 /**
- * At the end, entries and sessions that are over must be gone, and keepers must have their notices.
+ * Records the final state: ended entries and sessions must be gone, and long-lived sessions must
+ * have received their notices.
  */
 async function lookAtTheEnd(context: WorkloadContext, shared: Shared): Promise<void> {
   context.note('healed', {});

@@ -18,7 +18,7 @@ import {
   type RegistryResult,
 } from '../../src/registry/index.ts';
 
-/** What a harness provides for such calls. */
+/** What a harness provides for calls to one chosen node. */
 export interface NodeConnections {
   /** The initial members: other nodes may still belong to another cluster. */
   readonly ids: readonly string[];
@@ -28,11 +28,12 @@ export interface NodeConnections {
    * user, and needs permissions for everything but the workload's keys.
    */
   readonly hasPrograms: boolean;
-  /** False if the run skews a node's wall clock. */
+  /** Whether all nodes' wall clocks are correct; false if the run skews one. */
   readonly hasTrueDates: boolean;
   open(id: string, events: EndpointEvents, asProgram: boolean): Channel;
   /**
-   * How often an older copy has replaced the node's disk. A node cannot know what that has lost.
+   * How often the node's disk was rolled back to an older copy. The node itself cannot know what it
+   * has lost.
    */
   rollbacksOf(id: string): number;
   /**
@@ -46,7 +47,10 @@ export type Caller = 'guest' | 'program' | { readonly token: string };
 
 const TIMEOUT_MS = 2_000;
 
-/** All calls reject with a `HoldfastError`, also for a rejection by the registry. */
+/**
+ * A client of one node. Its calls reject with a `HoldfastError`, also when the registry returns an
+ * error result.
+ */
 export class SingleNode {
   readonly #connections: NodeConnections;
   readonly #id: string;

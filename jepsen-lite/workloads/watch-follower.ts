@@ -14,7 +14,7 @@ export class WatchFollower {
   readonly #context: WorkloadContext;
   readonly #name: string;
   readonly #subject: WatchSubject;
-  /** The first revision to receive; undefined for the next one. */
+  /** The first revision to receive; undefined to start with the next change. */
   #from: number | undefined;
 
   constructor(context: WorkloadContext, name: string, subject: WatchSubject, from?: number) {
@@ -30,8 +30,8 @@ export class WatchFollower {
   }
 
   /**
-   * Follows until `isEnough`, an abort, or the watch's own end. When it is called again, it resumes
-   * there.
+   * Records events until `isEnough` returns true, `signal` aborts, or the watch ends. The next call
+   * resumes where this one stopped.
    */
   async follow(
     signal: AbortSignal,

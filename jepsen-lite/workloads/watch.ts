@@ -38,7 +38,7 @@ export const watchWorkload: CreateWorkload = () => {
       let begun = 0;
       let follower: WatchFollower | undefined;
       const watching = inBackground(context, async (signal) => {
-        // One in four starts anew; the others resume where they ended.
+        // One watch in four is a new one; the rest resume where the last one ended.
         if (follower === undefined || context.random() < 0.25) {
           follower = begin(context, `${client}.${begun++}`);
         }
@@ -60,7 +60,10 @@ export const watchWorkload: CreateWorkload = () => {
   };
 };
 
-/** Some watches start in the past, whether or not the history still reaches that far. */
+/**
+ * Creates a watch on a random subject. One in five starts at revision 1, which may have been
+ * compacted.
+ */
 function begin(context: WorkloadContext, name: string): WatchFollower {
   const subject = pick(context, SUBJECTS);
   return new WatchFollower(context, name, subject, context.random() < 0.2 ? 1 : undefined);
@@ -113,7 +116,8 @@ async function caughtUp(
   follower: () => WatchFollower | undefined,
 ): Promise<void> {
   const key = KEYS[0]!;
-  // Writes one key of each kind, so that every watch receives an event.
+  // Put and then delete a key, so that every watch receives an event, whichever type it filters
+  // for.
   const last = await context.invoke(
     'put',
     { key, value: 'stopping' },
@@ -142,12 +146,12 @@ async function isClosed({ registry }: WorkloadContext): Promise<boolean> {
   }
 }
 
-/** Reads the whole remaining history up to the end. */
+/** Watches the prefix from the oldest remaining revision up to a final write. */
 async function lastLook(context: WorkloadContext): Promise<void> {
   const latest = await context.invoke('revision', {}, () => context.registry.revision());
   if (latest === undefined) return;
-  // The last revision may be that of another key. This write is received for certain, and ends the
-  // watch.
+  // The latest revision may belong to a key outside the prefix. So make a write that the watch must
+  // receive, and stop there.
   const key = KEYS[0]!;
   const last = await context.invoke(
     'put',

@@ -67,7 +67,7 @@ export interface WorkloadContext {
 /** A client of a workload with logins. */
 export interface LoginContext extends WorkloadContext {
   readonly connections: NodeConnections;
-  /** `registry` has this login from now on. To be called before its first call. */
+  /** Makes `registry` use this login. Call it before the registry's first call. */
   actAs(login: TokenLogin): void;
 }
 
@@ -95,11 +95,11 @@ export interface Workload {
    * it relies on leases.
    */
   readonly trustsClocks?: boolean;
-  /** Its clients call etcd's API. */
+  /** Set if the workload's clients call etcd's API. */
   readonly speaksEtcd?: true;
   /**
-   * Its clients are `LoginContext`s. On real processes the cluster then starts at the first level,
-   * and nodes are reinstalled.
+   * Set if the workload's clients need a `LoginContext`. On real processes the cluster then starts
+   * at cluster level 1, and nodes are reinstalled during the run.
    */
   readonly hasLogins?: true;
   /** The checkers for its histories. */
@@ -118,7 +118,9 @@ export interface Workload {
   readonly program?: NodeProgram;
   /** At the end of a simulated run one node is restarted with this code. */
   readonly editedCode?: EditedCode;
-  /** The number of successful writes, if it can count them better than the history shows. */
+  /**
+   * The number of successful writes, if the workload can count them better than the history shows.
+   */
   readonly writes?: number | undefined;
   /** Called once, before the clients start and before any fault. */
   setup?(context: WorkloadContext): Promise<void>;
@@ -133,7 +135,7 @@ export interface Workload {
 }
 
 /**
- * `first` is the first number for the values that it writes. Processes that share a cluster use
- * numbers far apart, so that no value is written twice.
+ * Creates a workload for one run. `first` is the first number for the values that it writes.
+ * Processes that share a cluster use numbers far apart, so that no value is written twice.
  */
 export type CreateWorkload = (first?: number) => Workload;

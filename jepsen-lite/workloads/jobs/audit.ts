@@ -8,13 +8,17 @@ import type { ExternalSystem } from './external-system.ts';
 
 const ROUNDS = 40;
 const PAUSE_MS = 500;
-/** Longer than any delay or postponement of a job. */
+/**
+ * A timer due within this time counts as about to run. It exceeds any delay or postponement of a
+ * job.
+ */
 const SOON_MS = 2_000;
 const ALL_EFFECTS = 10_000;
 
 /**
- * Waits until no job is about to run, or gives up. `probe` names a timer of `after` that was just
- * set: the date at which it is due shows the leader's clock, which `date` may be ahead of.
+ * Waits until no job is about to run, or gives up, and returns the state of all jobs. `probe` names
+ * an `after` timer that was just set. Its due date shows the leader's wall clock, which the
+ * machine's `date` may be ahead of.
  */
 export async function audit(
   context: WorkloadContext,
@@ -58,7 +62,10 @@ function jobIn(command: Command): Job {
   return command.job;
 }
 
-/** The name of the job, or of the run of a schedule, whose id begins with its date. */
+/**
+ * Returns the name of a timer's or dead letter's job. For a run of a schedule, the name includes
+ * the due date, with which its id begins.
+ */
 export function nameOf(work: MachineTimer<Command> | DeadLetter<Command, Job>): string {
   if ('effect' in work) return work.effect.name;
   const { type, name } = jobIn(work.command);

@@ -1,4 +1,4 @@
-/** Records the events of the machine `jobs`, as one watch after the other delivers them. */
+/** Records the events of the state machine `jobs` in the history, across successive watches. */
 import { HoldfastError } from '../../../src/client/index.ts';
 import type { Delivered } from '../../checkers/jobs/records.ts';
 import type { WorkloadContext } from '../workload.ts';

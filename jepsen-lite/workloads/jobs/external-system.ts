@@ -6,7 +6,10 @@ import { jobs } from './machine.ts';
 const ATTEMPTS = 3;
 const WORK_MS = 10;
 const OPTIONS = { attempts: ATTEMPTS, timeout: 200, retryDelay: 30, concurrency: 4 };
-/** How many calls fail. A fragile effect becomes a dead letter, and succeeds after a retry. */
+/**
+ * For each kind of faulty job, how many calls of its effect fail before one succeeds. A `fragile`
+ * effect uses up its attempts, becomes a dead letter, and succeeds only once that is retried.
+ */
 const FAILURES: Partial<Record<NonNullable<Job['trouble']>, number>> = {
   flaky: 1,
   fragile: ATTEMPTS + 1,

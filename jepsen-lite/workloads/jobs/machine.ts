@@ -5,7 +5,10 @@ import { runName, topicOf, type Job, type Run, type Stamp } from '../../checkers
 
 export const PREFIX = 'jobs/';
 const LARGE_VALUE = 'x'.repeat(30_000);
-/** Every third run of a fragile schedule throws. */
+/**
+ * A `fragile` schedule runs every second. While the machine is broken, its runs throw at this
+ * interval.
+ */
 const FRAGILE_EVERY_MS = 3_000;
 
 export type Command =
@@ -14,7 +17,7 @@ export type Command =
   | { readonly type: 'run'; readonly job: Job; readonly dueTime?: number }
   | { readonly type: 'cancel'; readonly id: string }
   | { readonly type: 'unschedule'; readonly name: string }
-  /** Fragile jobs throw while the machine is broken. */
+  /** Sets whether the machine is broken. While it is, jobs marked `fragile` throw. */
   | { readonly type: 'break'; readonly isBroken: boolean };
 
 export interface Result extends Stamp {
@@ -29,7 +32,10 @@ export interface Ledger {
 }
 
 interface State {
-  /** By the numbers of their first events, so that a second run of a job replaces nothing. */
+  /**
+   * The job runs, keyed by the number of their first event, so that a duplicate run does not
+   * overwrite the first.
+   */
   readonly runs: StateMap<number, Run>;
   events: number;
   isBroken: boolean;
@@ -38,7 +44,10 @@ interface State {
 type Context = CommandContext<Job, Command, number>;
 export type JobsMachine = StateMachineDefinition<Command, Result, undefined, Ledger, Job, number>;
 
-/** `eventsPerCommand` is the part of the code that a test edits. */
+/**
+ * Defines the `jobs` machine. Another `eventsPerCommand` simulates code that was edited without a
+ * new version.
+ */
 export function defineJobs(eventsPerCommand: number): JobsMachine {
   return defineStateMachine({
     name: 'jobs',
@@ -75,7 +84,7 @@ function add(job: Job, { after, at, schedule, effect, keys, time, date }: Contex
   if (type === 'at') return at(date + delayMs, command);
   if (type === 'effect') effect(job);
   else schedule(name, { cron: '* * * * * *', missed: job.missed ?? 'once' }, command);
-  // A quota rejects this command only after `apply`, and the job has to be rolled back with it.
+  // A quota may reject this put after `apply` has returned. The job must then be rolled back too.
   if (key !== undefined) keys.put(key, name);
   return null;
 }

@@ -43,7 +43,10 @@ const brokenMachine: Obstacle = async (context, last) => {
   await setBroken(context, false);
 };
 
-/** Several timers throw, while the machine has space for one dead letter. */
+/**
+ * Returns an obstacle in which several timers throw while the machine has capacity for only one
+ * dead letter.
+ */
 function fullDeadLetters(addFragile: (delayMs: number) => Promise<unknown>): Obstacle {
   return async (context) => {
     await setBroken(context, true);
@@ -54,7 +57,10 @@ function fullDeadLetters(addFragile: (delayMs: number) => Promise<unknown>): Obs
   };
 }
 
-/** `addFragile` sets a timer that throws while the machine is broken. */
+/**
+ * Sets one random obstacle for a while. `addFragile` sets a timer that throws while the machine is
+ * broken.
+ */
 export function obstruct(
   context: WorkloadContext,
   addFragile: (delayMs: number) => Promise<unknown>,
@@ -64,7 +70,10 @@ export function obstruct(
   return obstacle(context, () => context.pause(context.random() * MAX_LASTING_MS));
 }
 
-/** Removes what a call with an unknown outcome may have left. Locks end with their sessions. */
+/**
+ * Restores the limits and repairs the machine, in case a call with an unknown outcome left an
+ * obstacle. Locks end with their sessions.
+ */
 export async function removeObstacles(context: WorkloadContext): Promise<void> {
   await raiseLimits(context);
   await setBroken(context, false);
