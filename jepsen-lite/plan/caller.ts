@@ -16,12 +16,15 @@ export interface CallerParts {
   readonly plan: Plan;
   readonly location: ClientLocation;
   readonly proxies: ClientProxies;
-  /** The node that it calls. */
+  /** The id of the node that this client calls. */
   readonly node: string;
   readonly recorder: Recorder;
-  /** Whether the node listens. A call to one that does not would only add an unknown outcome. */
+  /**
+   * Whether the node is listening. Calling one that is not would only add an unknown outcome to the
+   * history.
+   */
   readonly isListening: () => Promise<boolean>;
-  /** The result in the form that the checker expects. */
+  /** Converts a call's result into the form that the checker expects. */
   readonly outputOf: (call: Call, result: unknown) => unknown;
 }
 
@@ -45,7 +48,10 @@ export class Caller {
     return this.#parts.proxies;
   }
 
-  /** Resolves to the recorded output; undefined, with `failure` set, if there is none. */
+  /**
+   * Makes a call, and resolves to its recorded output. On failure, sets `failure` and resolves to
+   * undefined.
+   */
   async call(call: Call): Promise<unknown> {
     const connection = await this.connect();
     if (connection === undefined) return undefined;
@@ -73,11 +79,13 @@ export class Caller {
     try {
       await within(CALL_MS, 'close', async () => await connection?.close());
     } catch {
-      // It was broken already.
+      // Ignored: the connection was broken already.
     }
   }
 
-  /** Undefined, with `failure` set, if that did not succeed. */
+  /**
+   * Returns the connection, opening it if needed. On failure, sets `failure` and returns undefined.
+   */
   async connect(): Promise<Connection | undefined> {
     if (this.#connection !== undefined) return this.#connection;
     const { plan, location, isListening } = this.#parts;
@@ -100,7 +108,10 @@ export class Caller {
   };
 }
 
-/** Includes the error's `cause`, the only place where `fetch` reports what happened. */
+/**
+ * Formats an error as one line, including its `cause`, since `fetch` gives the real reason only
+ * there.
+ */
 export function reasonOf(error: unknown): string {
   const message = messageOf(error);
   const cause = error instanceof Error && error.cause !== undefined ? messageOf(error.cause) : '';

@@ -3,7 +3,10 @@ import type { RandomSource } from '../simulation/random.ts';
 import type { Call } from './clients/connection.ts';
 import type { Plan, PlanStep } from './plan.ts';
 
-/** The calls for one model; all clients of a run share them, so that no value is written twice. */
+/**
+ * Generates the calls for one model. All clients of a run share one generator, so that no value is
+ * written twice.
+ */
 export interface Calls {
   /** A random call. */
   next(dice: RandomSource): Call;
@@ -11,7 +14,10 @@ export interface Calls {
   probe(): readonly [read: Call, write: Call];
   /** Reads of everything that was written. */
   all(): readonly Call[];
-  /** A swap of the value that the call has just written; undefined if clients make none. */
+  /**
+   * Returns a compare-and-swap of the value that `write` has just written; undefined if clients
+   * have no `cas`.
+   */
   swap?(write: Call): Call | undefined;
 }
 
@@ -56,7 +62,7 @@ type CreateCalls = (further: readonly string[]) => Calls;
 const register: CreateCalls = (further) => {
   const keys = new Keys();
   const values = new Values();
-  /** The value written last, which a swap expects. */
+  /** For each key, the value written last, which the next compare-and-swap expects. */
   const latest = new Map<string, string>();
   const write = (key: string): Call => {
     const value = values.next();
@@ -162,7 +168,7 @@ export const MODEL_CALLS: Readonly<Record<string, ModelCalls>> = {
 
 export const DEFAULT_MODEL = 'register';
 
-/** Undefined if the plan has a workload of its own. */
+/** Creates the call generator of the plan's model; undefined if the plan has its own workload. */
 export function callsOf({ workload, model = DEFAULT_MODEL, calls = [] }: Plan): Calls | undefined {
   if (workload !== undefined) return undefined;
   const { create, takes } = MODEL_CALLS[model]!;

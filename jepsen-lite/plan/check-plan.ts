@@ -30,7 +30,10 @@ const planSchema = optionsSchema({
   check: z.custom(isCheck, 'a function that takes a history, or a checker').optional(),
 });
 
-/** @throws HoldfastError `invalid-argument` if it does not load, or breaks a rule */
+/**
+ * Imports and validates a plan.
+ * @throws HoldfastError `invalid-argument` if it does not load, or breaks a rule
+ */
 export async function loadPlan(file: string): Promise<Plan> {
   const plan = await importDefault<Plan>(file, '{ start, client }');
   checkOptions(`'${file}'`, planSchema, plan);
@@ -39,7 +42,10 @@ export async function loadPlan(file: string): Promise<Plan> {
   throw new HoldfastError('invalid-argument', `'${file}': ${fault}`);
 }
 
-/** A model without a built-in workload needs the user's. */
+/**
+ * Returns why the plan's calls do not fit its model, if they do not. A model without a built-in
+ * workload requires the user's own.
+ */
 function callsFault({
   model = DEFAULT_MODEL,
   workload,

@@ -17,11 +17,11 @@ const PACE_MS = 20;
 export interface ClientsParts {
   readonly plan: Plan;
   readonly nodes: readonly PlanNode[];
-  /** The folder of the plan. */
+  /** The directory of the plan file, in which commands run. */
   readonly cwd: string;
   readonly guard: Guard;
   readonly seed: number;
-  /** Undefined if the plan has a workload of its own. */
+  /** The built-in call generator; undefined if the plan has its own workload. */
   readonly calls: Calls | undefined;
   readonly programs: Programs;
   readonly recorder: Recorder;
@@ -45,7 +45,7 @@ export class Clients {
     for (let i = 0; i < count; i++) this.callers.push(await this.#add(i));
   }
 
-  /** Further clients, whose connections have seen no fault. */
+  /** Creates a new client for each node, whose connection no fault has touched. */
   async oneForEachNode(): Promise<readonly Caller[]> {
     for (const [i] of this.#parts.nodes.entries()) this.#others.push(await this.#add(i));
     return this.#others;
@@ -60,7 +60,7 @@ export class Clients {
     await Promise.all(this.#working);
   }
 
-  /** Makes the last calls. */
+  /** Makes the final calls: the plan's `finish`, or else reads of everything that was written. */
   async finish(): Promise<void> {
     const { plan, calls } = this.#parts;
     const [caller] = this.#others;

@@ -1,4 +1,4 @@
-/** Draws the faults of a run on a plan's program before it begins, from its seed. */
+/** Generates the fault schedule for a plan's run from its seed, before the run begins. */
 import { unreachable } from '../../src/base/index.ts';
 import { drawFault } from '../faults/draw-faults.ts';
 import { LEADER, type Fault } from '../faults/fault.ts';
@@ -49,12 +49,15 @@ export interface PlanFaults {
   readonly nodes: readonly string[];
   readonly clients: number;
   readonly faultsMs: number;
-  /** A fault begins about this often. */
+  /** The average interval between the starts of two faults, in ms. */
   readonly everyMs: number;
   readonly groups: readonly PlanGroup[];
 }
 
-/** Every chosen group comes equally often, also in short runs. */
+/**
+ * Draws all faults of a run. The groups are used in rotation, so that even a short run has each of
+ * them.
+ */
 export function drawPlanFaults(dice: RandomSource, options: PlanFaults): Fault[] {
   const { nodes, clients, faultsMs, everyMs, groups } = options;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs: everyMs / 2, clocksMayPart: true };
@@ -65,7 +68,7 @@ export function drawPlanFaults(dice: RandomSource, options: PlanFaults): Fault[]
   const faults: Fault[] = [];
   for (let roundMs = 0; roundMs < faultsMs; roundMs += everyMs) {
     const atMs = Math.round(roundMs + everyMs * dice.between(0.1, 0.5));
-    // Most are short, so that the program has time to recover before the next one.
+    // Most faults are short, so that the program can recover before the next one.
     const forMs = Math.round(everyMs * dice.magnitude(0.05, 0.8));
     const kind = kinds.get(rotation())!();
     const drawn = drawFault(kind, { dice, targets, atMs, forMs });
@@ -83,14 +86,14 @@ function roundRobin<T>(dice: RandomSource, all: () => readonly T[]): () => T {
   };
 }
 
-/** The kinds of faults that such a program can have. */
+/** Returns the fault kinds of these groups that apply to a program with this many nodes. */
 export function kindsOf(nodes: readonly string[], groups: readonly PlanGroup[]): Kinds {
   return groups.flatMap((group) => (nodes.length === 1 ? ONE_NODE : SEVERAL_NODES)[group]);
 }
 
 /**
- * The leader is unknown, so any node is hit instead. Bytes are not corrupted: TCP guarantees that,
- * and few programs check it again.
+ * Adapts a fault to an unknown program. A fault aimed at the leader hits a random node instead.
+ * Bytes are never corrupted, since few programs check what TCP already guarantees.
  */
 function forAnyProgram(dice: RandomSource, nodes: readonly string[], fault: PlanFault): PlanFault {
   const one = dice.pick(nodes);

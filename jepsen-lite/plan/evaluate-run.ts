@@ -23,7 +23,7 @@ export interface PlanFacts extends Pick<
   readonly sometimes: Sometimes;
   /** What programs printed before they ended by themselves, or failed to serve. */
   readonly outputs: readonly Explanation[];
-  /** Why disks could not misbehave, if that is so. */
+  /** Why disk faults could not be injected; undefined if they could. */
   readonly noDisks: string | undefined;
 }
 

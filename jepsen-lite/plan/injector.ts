@@ -62,7 +62,7 @@ export class PlanInjector implements Injector {
     }
   }
 
-  /** Undoes all faults on the programs. */
+  /** Undoes all active faults, and restarts the programs that are down. */
   heal(): void {
     const { programs, network, troubles, clients } = this.#parts;
     network.healAll();

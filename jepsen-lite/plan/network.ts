@@ -1,7 +1,7 @@
 /**
- * The network between the nodes of a plan. Each node has one address for all others, since programs
- * such as etcd require that all nodes know the same addresses. So the proxy at that address
- * determines which node has connected.
+ * The network between a plan's nodes. Each node has one proxy address for all its peers, since
+ * programs such as etcd require all nodes to know the same addresses. To cut single links, the
+ * proxy looks up which node opened each connection.
  */
 import { LinkConditions } from '../real/link-conditions.ts';
 import { Links } from '../real/links.ts';
@@ -24,7 +24,7 @@ export class PlanNetwork extends Links {
   readonly #ports: ProxyPort[] = [];
   readonly #addresses = new Map<string, NodeAddresses>();
 
-  /** @param pidOf the process that leads the group of a node */
+  /** @param pidOf returns the pid of a node's process group leader */
   static async open(
     nodes: readonly NodePorts[],
     random: () => number,

@@ -22,7 +22,7 @@ export async function findLocations(
   );
 }
 
-/** The nodes as `start` gets them. */
+/** Builds the node descriptions that the plan's `start` receives. */
 export function nodesOf(
   locations: readonly NodeLocation[],
   network: PlanNetwork,
@@ -31,7 +31,7 @@ export function nodesOf(
   return nodes.map((node) => ({ ...node, nodes }));
 }
 
-/** The file with all that the node printed. It lies beside the node's data. */
+/** The path of the file with the node's output, next to its data directory. */
 export function logOf({ data }: NodeLocation): string {
   return `${data}.log`;
 }

@@ -5,7 +5,8 @@ import type { Call } from './clients/connection.ts';
 import type { PlanStep } from './plan.ts';
 
 /**
- * Outputs are compared with the values that were written, which are text.
+ * Normalizes a client's result. Values become strings, since they are compared with the strings
+ * that were written.
  * @throws HoldfastError `invalid-argument` for a result that is invalid for such a call
  */
 export function outputOf({ f, value }: Call, result: unknown): unknown {
@@ -23,7 +24,7 @@ export function outputOf({ f, value }: Call, result: unknown): unknown {
   }
 }
 
-/** Null if there is no value. Empty text counts as a value. */
+/** Normalizes a value that was read; null if there is none. An empty string counts as a value. */
 function valueOf(result: unknown): unknown {
   if (result === undefined || result === null) return null;
   if (typeof result === 'number' || typeof result === 'bigint') return String(result);
@@ -43,7 +44,10 @@ function stepsOf(steps: readonly PlanStep[], result: unknown): unknown {
   });
 }
 
-/** A command prints one element per line. Without a result there are no elements. */
+/**
+ * Normalizes a result to a list. A string has one element per line, as a command prints them; no
+ * result is an empty list.
+ */
 function listOf(f: string, result: unknown): readonly unknown[] {
   if (result === undefined || result === null) return [];
   if (result instanceof Set) return [...(result as Set<unknown>)];
@@ -52,7 +56,9 @@ function listOf(f: string, result: unknown): readonly unknown[] {
   throw wrong(f, result, 'a list');
 }
 
-/** Also accepts what programs such as `redis-cli` print for yes and no. */
+/**
+ * Interprets a result as a boolean, including text such as the `0` and `1` that `redis-cli` prints.
+ */
 function isTrue(result: unknown): boolean {
   if (typeof result !== 'string') return Boolean(result);
   return !['', '0', 'false', 'no'].includes(result.trim().toLowerCase());

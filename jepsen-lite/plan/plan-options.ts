@@ -2,22 +2,27 @@
 import type { PlanGroup } from './draw-faults.ts';
 
 export interface PlanOptions {
-  /** The file of the plan: its commands run in the same folder. */
+  /** The path of the plan file. The plan's commands run in its directory. */
   readonly file: string;
   readonly seed: number;
   readonly clients: number;
   /** How long faults occur, in ms. */
   readonly faultsMs: number;
-  /** A fault begins about this often. */
+  /** The average interval between the starts of two faults, in ms. */
   readonly everyMs: number;
   readonly faults: readonly PlanGroup[];
-  /** How long the program may take until it serves, at first and after everything was healed. */
+  /**
+   * How long the program may take to serve clients, after its first start and after all faults are
+   * healed.
+   */
   readonly readyMs: number;
-  /** Where logs and data are kept after a violation; by default with temporary files. */
+  /**
+   * Where logs and data are kept after a violation; by default the system's temporary directory.
+   */
   readonly save?: string | undefined;
   /** The command that repeats the run. */
   readonly replay: string;
   readonly onProgress: (line: string) => void;
-  /** Ends the run early; the part up to then is checked. */
+  /** Ends the run early. The history so far is still checked. */
   readonly signal: AbortSignal;
 }

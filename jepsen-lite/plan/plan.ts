@@ -4,13 +4,13 @@ import type { CheckHistory } from '../user/machine-workload.ts';
 
 /** One process of the program, to be started. */
 export interface PlanNode {
-  /** `n1`, `n2`, ... */
+  /** The node's name: `n1`, `n2`, ... */
   readonly id: string;
-  /** The port on 127.0.0.1 where it has to listen for clients. */
+  /** The port on 127.0.0.1 on which the node must listen for clients. */
   readonly port: number;
   /** A port to listen on for other nodes, if they do not use `port`. */
   readonly peerPort: number;
-  /** A folder for its files, empty at first. They survive a kill. */
+  /** A directory for the node's files. It is empty at first, and survives a kill. */
   readonly data: string;
   /** `host:port` at which other nodes reach `port`, unless the link is cut. */
   readonly address: string;
@@ -22,7 +22,9 @@ export interface PlanNode {
 
 /** Where a client finds the program. */
 export interface PlanTarget {
-  /** The port on 127.0.0.1 to connect to. It leads to one node; clients are spread over all. */
+  /**
+   * The port on 127.0.0.1 to connect to. It leads to one node; clients are spread over all nodes.
+   */
   readonly port: number;
   /** The ports that lead to `n1`, `n2`, ... */
   readonly ports: readonly number[];
@@ -31,7 +33,7 @@ export interface PlanTarget {
 /** The arguments of a call; each call of a model uses some of them. */
 export interface PlanCall {
   readonly key: string;
-  /** Text that no other call writes. */
+  /** The value to write: a string that no other call writes. */
   readonly value: string;
   /** For `cas`: the expected value, and the new one. */
   readonly from: string;
@@ -45,8 +47,8 @@ export type PlanStep = readonly [f: 'append' | 'r', key: string, value: string |
 
 /**
  * The calls that clients can make, by their names in the model. A call resolves to what was read,
- * or to null or undefined if nothing is there. It throws if it failed. It may have had an effect
- * all the same, unless the error has the property `outcome: 'not-applied'`.
+ * or to null or undefined if nothing is there. It throws if it failed. Its outcome then counts as
+ * unknown, unless the error has the property `outcome: 'not-applied'`.
  */
 export interface PlanCalls {
   readonly [call: string]: (call: PlanCall) => unknown;

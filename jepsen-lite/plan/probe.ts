@@ -1,4 +1,4 @@
-/** Whether a program serves clients: a write, and a read that shows it. */
+/** Probes whether a program serves clients, with a write and a read that must show it. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import { short } from '../history/describe.ts';
 import { isMistake, reasonOf, type Caller } from './caller.ts';
@@ -55,8 +55,8 @@ async function attempt(caller: Caller, calls: Calls | undefined): Promise<Probed
 }
 
 /**
- * Makes the first calls. Without any fault they have to show what was written, and nothing else:
- * otherwise the plan is wrong. Resolves to the reason, if there is one.
+ * Validates the plan before any fault: reads must show what was written, and nothing else. Resolves
+ * to a description of the mistake, if there is one.
  */
 export async function firstFault(
   caller: Caller,
@@ -90,7 +90,10 @@ export async function firstFault(
 const NO_DATA = 'the program has to begin without data, and to keep its files in $DATA';
 const NO_VALUE = 'return null for a key that is not there, since empty text is a value';
 
-/** A swap has to return whether it happened. The second time, the expected value is gone. */
+/**
+ * Checks that `cas` reports whether it swapped: the same call must succeed once, and then fail.
+ * Returns the mistake, if any.
+ */
 async function swapFault(caller: Caller, swap: Call | undefined): Promise<string | undefined> {
   if (swap === undefined) return undefined;
   for (const happens of [true, false]) {
@@ -105,7 +108,10 @@ async function swapFault(caller: Caller, swap: Call | undefined): Promise<string
   return undefined;
 }
 
-/** A probe's transaction has one step, whose third element is the value. */
+/**
+ * Extracts the value from a probe's call. A probe's transaction has one step, whose third element
+ * is the value.
+ */
 function foundBy({ f }: Call, output: unknown): unknown {
   if (f !== 'txn') return output;
   const [step] = output as readonly (readonly unknown[])[];

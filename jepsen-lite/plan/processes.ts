@@ -11,14 +11,14 @@ export function allProcesses(): readonly string[] {
   return HAS_PROC ? readdirSync('/proc').filter((name) => /^\d+$/.test(name)) : [];
 }
 
-/** Undefined for a process that has ended. */
+/** Reads a field of `/proc/PID/stat`; undefined if the process has ended. */
 export function statOf(pid: string, field: keyof typeof FIELDS): number | undefined {
   const line = textOf(`/proc/${pid}/stat`);
   const value = line.slice(line.lastIndexOf(')') + 2).split(' ')[FIELDS[field]];
   return value === undefined ? undefined : Number(value);
 }
 
-/** All descendants of this process. */
+/** Returns the pids of all descendants of `pid`. */
 export function descendantsOf(pid: number): readonly number[] {
   const children = new Map<number | undefined, number[]>();
   for (const one of allProcesses()) {

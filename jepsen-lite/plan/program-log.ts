@@ -1,14 +1,20 @@
-/** What one node of a plan printed: all of it in a file, and the part that shows why it ended. */
+/**
+ * The output of one node of a plan. It is written to a file, and the end is kept in memory to
+ * explain an exit.
+ */
 import { appendFileSync, closeSync, openSync } from 'node:fs';
 import { secondsText } from '../report/numbers.ts';
 
-/** The stack traces of a dying program can be long, and follow the reason. */
+/**
+ * The number of lines kept in memory. It is large because long stack traces may follow the line
+ * with the error.
+ */
 const KEPT_LINES = 5_000;
 const MAX_CHARS = 300;
 const LAST_LINES = 3;
-/** An excerpt has this many lines before the reason, and after it. */
+/** The number of lines that an excerpt shows before and after the line with the error. */
 const AROUND = { before: 8, after: 12 };
-/** The line with which the runtimes of common languages, and servers, name a fatal error. */
+/** Matches the line in which common runtimes and servers report a fatal error. */
 const REASON = new RegExp(
   [
     String.raw`^(Caused by: |Uncaught )?[\w.$]*(Error|Exception)( \[\w+\])?(:|$)`,
@@ -20,7 +26,7 @@ const REASON = new RegExp(
 export class ProgramLog {
   readonly #now: () => number;
   #file: number | undefined;
-  /** The lines of the last process that printed any. */
+  /** The output lines of the node's most recent process that printed anything. */
   #lines: string[] = [];
   #isNewProcess = false;
 
@@ -43,7 +49,7 @@ export class ProgramLog {
     if (this.#lines.length >= 2 * KEPT_LINES) this.#lines = this.#lines.slice(-KEPT_LINES);
   }
 
-  /** Writes an event of the run between the lines of the program. */
+  /** Logs an event of the run, such as a kill, among the program's own lines. */
   note(event: string): void {
     this.#write(`--- jepsen-lite: ${event}`);
   }
@@ -75,7 +81,7 @@ export class ProgramLog {
     try {
       appendFileSync(this.#file, `${secondsText(this.#now()).padStart(10)}  ${line}\n`);
     } catch {
-      // A full disk ends the file, but not the run.
+      // Stop logging if the disk is full, but let the run continue.
       this.close();
     }
   }

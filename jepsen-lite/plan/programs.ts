@@ -20,13 +20,16 @@ const POLL_MS = 20;
 export interface ProgramsParts {
   readonly plan: Plan;
   readonly nodes: readonly PlanNode[];
-  /** The folder of the plan. */
+  /** The directory of the plan file, in which commands run. */
   readonly cwd: string;
   readonly guard: Pick<Guard, 'begun' | 'ended'>;
   /** Further environment variables, evaluated at each start. */
   readonly environmentOf: (id: string) => Readonly<Record<string, string>>;
   readonly now: () => number;
-  /** Nothing starts once it is true, since a start would change the data that are kept. */
+  /**
+   * Whether the run is over. No program starts after that, since it would change the data kept as
+   * evidence.
+   */
   readonly isOver?: () => boolean;
   /** Called when a program has ended by itself; `how` is `exit code 1` or `signal SIGSEGV`. */
   readonly onDeath: (id: string, how: string) => void;
@@ -38,7 +41,7 @@ interface Program {
   readonly log: ProgramLog;
   process: ManagedProcess | undefined;
   isPaused: boolean;
-  /** It exited with code 0, so it may have daemonized. */
+  /** Whether the program exited with code 0, and so may have daemonized. */
   mayHide: boolean;
 }
 
@@ -174,7 +177,7 @@ export class Programs {
   async #endHidden({ node: { id, port, data }, mayHide }: Program): Promise<void> {
     const hidden = processesWith('DATA', data);
     for (const pid of hidden) sendSignal(pid);
-    // Programs such as Redis overwrite their variables, but can be found by their port.
+    // Programs such as Redis overwrite their environment, so look for them by port instead.
     const deadline = performance.now() + (mayHide && hidden.length === 0 ? HIDDEN_MS : 0);
     while (performance.now() < deadline) {
       const pid = (await this.isListening(id)) ? youngerListener(port) : undefined;
@@ -190,7 +193,10 @@ export class Programs {
   }
 }
 
-/** Some programs, such as PostgreSQL, give each of their processes a group of its own. */
+/**
+ * Signals a process and all its descendants. Signalling its group is not enough: PostgreSQL, for
+ * example, gives each process its own.
+ */
 function signalAll(running: ManagedProcess | undefined, signal: NodeJS.Signals): void {
   if (running?.pid === undefined) return;
   const all = descendantsOf(running.pid);
@@ -202,7 +208,7 @@ function sendSignal(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
   try {
     process.kill(pid, signal);
   } catch {
-    // It has ended by itself.
+    // The process has already exited.
   }
 }
 

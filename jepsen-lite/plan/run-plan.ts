@@ -61,7 +61,7 @@ export async function runPlan(plan: Plan, options: PlanOptions): Promise<PlanRes
 }
 
 interface Parts {
-  /** It holds the folders of the nodes. */
+  /** The temporary directory that holds the nodes' directories. */
   readonly directory: string;
   readonly guard: Guard;
   readonly network: PlanNetwork;
@@ -74,7 +74,7 @@ class PlanRun {
   readonly #network: PlanNetwork;
   readonly #recorder = new Recorder();
   readonly #violations = new Violations(() => this.#recorder.now());
-  /** Undefined if the plan has a workload of its own. */
+  /** The built-in call generator; undefined if the plan has its own workload. */
   readonly #calls: Calls | undefined;
   readonly #troubles: DiskFaults;
   readonly #programs: Programs;
@@ -82,7 +82,10 @@ class PlanRun {
   readonly #injector: PlanInjector;
   readonly #schedule: FaultSchedule;
   readonly #phases: Phase[] = [];
-  /** By node, its output when it first ended by itself, or failed to serve. */
+  /**
+   * For each node, an excerpt of its output from when it first exited unexpectedly, or failed to
+   * serve.
+   */
   readonly #outputs = new Map<string, Explanation>();
   /** Why a program ended before any fault. */
   #broken: string | undefined = undefined;
@@ -246,7 +249,7 @@ class PlanRun {
     await this.#schedule.end();
   }
 
-  /** Every node has to serve again. */
+  /** Heals all faults, and reports a violation unless every node serves clients again. */
   async #heal(): Promise<void> {
     this.#options.onProgress('everything is healed');
     this.#schedule.healed();

@@ -9,8 +9,8 @@ const REMOTE = 2;
 const INODE = 9;
 
 /**
- * The node whose process group has the other end of this connection; undefined if none has.
- * @param groups the process that leads the group of each node
+ * Returns the node whose process group opened this connection; undefined if none did.
+ * @param groups for each node, the pid of its process group leader
  */
 export function openerOf(
   { remotePort, localPort }: Pick<Socket, 'remotePort' | 'localPort'>,
@@ -24,7 +24,7 @@ export function openerOf(
   return [...groups].find(([, leader]) => leader === group)?.[0];
 }
 
-/** The process that listens at this port, if it was started after this one. */
+/** Returns the pid that listens on this port, if that process started after the current one. */
 export function youngerListener(port: number): number | undefined {
   if (!HAS_PROC) return undefined;
   const begun = statOf(String(process.pid), 'start') ?? Infinity;
@@ -32,15 +32,15 @@ export function youngerListener(port: number): number | undefined {
   return pid === undefined ? undefined : Number(pid);
 }
 
-/** The process with this socket, among those that may have it. */
+/** Returns the pid that has the socket `inode` open, among those that `mayBe` accepts. */
 function holderOf(inode: string | undefined, mayBe: (pid: string) => boolean): string | undefined {
   if (inode === undefined) return undefined;
   return allProcesses().find((pid) => mayBe(pid) && holds(pid, `socket:[${inode}]`));
 }
 
 /**
- * The identity of the socket that is connected from one local port to another; one that listens is
- * connected to port 0.
+ * Returns the inode of the socket from local port `from` to port `to`. For a listening socket, `to`
+ * is 0.
  */
 function inodeOf(from: number, to: number): string | undefined {
   const [local, remote] = [from, to].map((port) => {

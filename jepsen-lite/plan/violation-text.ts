@@ -13,7 +13,10 @@ interface Moment {
   readonly text: string;
 }
 
-/** Empty if the violation is not about calls. */
+/**
+ * Lists the violation's calls and the faults that overlap them, in time order. Empty if it cites no
+ * calls.
+ */
 export function describeViolation({ violation, history, faults }: RunRecord): readonly string[] {
   const calls = (violation?.operations ?? []).flatMap((position) => history[position] ?? []);
   if (calls.length === 0) return [];
@@ -29,7 +32,7 @@ export function describeViolation({ violation, history, faults }: RunRecord): re
     .map(({ atMs, text }) => `${secondsOf(atMs).padStart(11)}  ${text}`);
 }
 
-/** The share of the time with faults, in whole seconds, in which any call succeeded. */
+/** Returns the fraction of the fault phase's whole seconds in which at least one call succeeded. */
 export function servedShare({ phases, history }: Pick<RunRecord, 'phases' | 'history'>): number {
   const faults = phases.find(({ name }) => name === 'safety');
   if (faults === undefined) return 1;

@@ -1,6 +1,6 @@
 /**
- * The plainest contradiction in a history of registers: a read that misses a write which was
- * acknowledged before, or that returns a value which nothing wrote.
+ * Finds the simplest contradiction in a history of registers: a read that misses an earlier
+ * acknowledged write, or that returns a value which was never written.
  */
 import { byCall, byKey, endOf } from '../checkers/values.ts';
 import { describeCall, short } from '../history/describe.ts';
@@ -8,7 +8,7 @@ import type { Operation } from '../history/operation.ts';
 import type { Explanation } from '../simulation/run-record.ts';
 
 const NS_PER_S = 1e9;
-/** Shorter durations are not shown. */
+/** A shorter gap between a write and a read is described as "right after it". */
 const LEAST_NS = 1e6;
 const WRITES: ReadonlySet<string> = new Set(['put', 'cas', 'delete']);
 
@@ -21,19 +21,22 @@ export interface WrongRead {
 
 interface Found {
   readonly read: Operation;
-  /** The last write that ended before the read, and began after whatever wrote its value. */
+  /**
+   * The write that the read misses: the last one that ended before the read, and began after the
+   * returned value was written.
+   */
   readonly missed: Operation | undefined;
-  /** Nothing wrote the value that it returned. */
+  /** Whether the read returned a value that was never written. */
   readonly isInvented: boolean;
   /** All calls of the key. */
   readonly part: readonly Operation[];
 }
 
 /**
- * Describes the read that came soonest after a write that it misses, since least happened in
- * between. If there is none, describes the first one with a value that nothing wrote. Reads
- * concurrent with a write that they may have seen half done come last.
- * @param isAlone there is a single node, so data that it does not show is lost
+ * Describes the stale read that followed its missed write most closely, since the least happened in
+ * between. If there is none, describes the first read of a value that was never written. Reads that
+ * may have seen a half-done write are chosen last.
+ * @param isAlone whether there is a single node, so that data it does not show is lost
  */
 export function wrongReadOf(
   history: readonly Operation[],
@@ -41,7 +44,8 @@ export function wrongReadOf(
 ): WrongRead | undefined {
   const parts = byKey(history.filter(({ type }) => type !== 'fail'));
   const all = [...parts.values()].flatMap(wrongReadsIn).toSorted(byPlainness);
-  // During a concurrent write, a lost value looks like one that is half written.
+  // Prefer a read without a concurrent write, during which a lost value looks like a half-written
+  // one.
   const found = all.find((one) => halfDoneIn(one).length === 0) ?? all[0];
   if (found === undefined) return undefined;
   const { read, missed, isInvented } = found;
@@ -88,7 +92,10 @@ function byPlainness(a: Found, b: Found): number {
   return difference || (a.isInvented ? a.read.call - b.read.call : gapOf(a) - gapOf(b));
 }
 
-/** Other writes that had not ended when the missed one had, or whose outcome is unknown. */
+/**
+ * Returns the other writes that overlap the read, and those of unknown outcome called after the
+ * missed write.
+ */
 function unfinishedIn({ read, missed, part }: Found): readonly Operation[] {
   const sinceNs = missed?.call ?? 0;
   return part.filter((one) => {

@@ -8,14 +8,14 @@ export const ROUTES_VARIABLE = 'JEPSEN_LITE_ROUTES';
 
 /** Commands to a node's process; `child-preload.ts` executes them there. */
 export type ChildCommand =
-  /** Its clock and its timers run faster than the platform's by this factor. */
+  /** Makes the process's clock and timers run at `rate` times real speed. */
   | { readonly type: 'clockRate'; readonly rate: number }
-  /** Its clock jumps ahead by this much. */
+  /** Makes the process's clock jump ahead by `byMs`. */
   | { readonly type: 'clockJump'; readonly byMs: number }
-  /** Its machine sleeps for the duration of the process's next pause. */
+  /** Simulates a host suspend: the monotonic clock stands still during the process's next pause. */
   | { readonly type: 'fallAsleep' }
   | { readonly type: 'routes'; readonly routes: Routes }
-  /** Its event loop is blocked. */
+  /** Blocks the process's event loop for `forMs`. */
   | { readonly type: 'stall'; readonly forMs: number }
-  /** For the node itself: see `own-machine/node-main.ts`. */
+  /** A call that the node itself handles, in `own-machine/node-main.ts`. */
   | RpcCall;

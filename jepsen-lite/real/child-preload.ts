@@ -1,7 +1,7 @@
 /**
- * Loaded into a node's process before anything else (`--import`). Replaces the platform's clock and
- * timers, so that another process can skew them. Connections to other nodes are routed to proxies,
- * if the node has the right address.
+ * Loaded into a node's process before anything else (`--import`). It replaces the platform's clock
+ * and timers, so that the harness can skew them. It also redirects connections to proxies, but only
+ * those made to a peer's current address.
  */
 import { syncBuiltinESMExports } from 'node:module';
 import { Socket } from 'node:net';
@@ -17,7 +17,7 @@ let rate = 1;
 /** The time that the clock showed at platform time `sinceMs`; the rate has not changed since. */
 let shownMs = platformNow();
 let sinceMs = shownMs;
-/** The machine is about to sleep: its monotonic clock skips the next long gap. */
+/** Whether a host suspend is simulated next: the monotonic clock then skips the next long gap. */
 let isFallingAsleep = false;
 let asleepMs = 0;
 let readAtMs = shownMs;

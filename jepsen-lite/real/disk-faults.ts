@@ -1,7 +1,6 @@
 /**
- * Makes disks slow, stuck, full or failing while their nodes run. A library between the process and
- * the C library intercepts the calls of SQLite and LevelDB themselves. Data in the system's cache
- * stays.
+ * Makes disks slow, stuck, full or failing while their nodes run. A preloaded library intercepts
+ * the C library calls, including those of SQLite and LevelDB. Data in the page cache is never lost.
  */
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -13,7 +12,7 @@ import { setShimFault, shimFaultHits } from './disk-shim/shim.ts';
 import type { Observer } from './observer.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
-/** How long a crash waits for an unfinished call. */
+/** How long a crash fault waits for the node to begin a write that it can interrupt. */
 const PENDING_MS = 300;
 const POLL_MS = 2;
 /** Messages with which a node may end because of its disk, also at its start. */
@@ -46,7 +45,7 @@ export class DiskFaults {
     this.#shim = shim;
   }
 
-  /** The reason why disks cannot be made to misbehave. */
+  /** Why disk faults cannot be injected; undefined if they can. */
   get whyNot(): string | undefined {
     return typeof this.#shim === 'string' ? this.#shim : undefined;
   }
@@ -90,7 +89,7 @@ export class DiskFaults {
     return { targets: [id], undo, evidence };
   }
 
-  /** Returns whether the disk was misbehaving. */
+  /** Ends the node's disk fault. Returns whether one was active. */
   heal(id: string): boolean {
     if (this.#disk(id).trouble === undefined) return false;
     this.#set(id, undefined);
@@ -110,8 +109,8 @@ export class DiskFaults {
   }
 
   /**
-   * Blocks the node in the middle of its next write, or (`synced`) of the following sync, while
-   * `use` runs. Returns whether there was such a call.
+   * Blocks the node in its next write, or with `synced` in its next sync, and runs `use` meanwhile.
+   * Returns whether such a call was blocked in time.
    */
   async whilePending(
     id: string,

@@ -6,10 +6,9 @@ import { errorOf, EtcdClient, METHODS, type EtcdMethod } from '../etcd/calls.ts'
 import type { ProcessCluster } from './process-cluster.ts';
 
 /**
- * It connects to the nodes themselves: the proxies of other clients flip bits, which nothing in
- * HTTP would notice.
- *
- * @param pause the time between two nodes
+ * Creates an etcd client that bypasses the client proxies: they flip bits, which HTTP would not
+ * detect.
+ * @param pause waits before a retry on the next node
  */
 export function realEtcd(
   cluster: ProcessCluster,

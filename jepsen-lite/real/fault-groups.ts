@@ -31,7 +31,7 @@ export function kindsOf(groups: readonly FaultGroup[]): ReadonlySet<Fault['type'
   return new Set(groups.flatMap((group) => KINDS[group]));
 }
 
-/** Faults of clients, and of a limit, that only nodes with the registry have. */
+/** Faults that need the registry: those of its network clients, and of its memory limit. */
 const REGISTRY_ONLY: readonly Fault['type'][] = ['clientPause', 'clientCut', 'fullMemory'];
 
 /** The kinds of faults for nodes with a user's state machine. */
@@ -39,7 +39,7 @@ export function kindsForMachines(groups: readonly FaultGroup[]): ReadonlySet<Fau
   return new Set([...kindsOf(groups)].filter((kind) => !REGISTRY_ONLY.includes(kind)));
 }
 
-/** The groups for such nodes. */
+/** The fault groups for nodes with a user's state machine instead of the registry. */
 export const MACHINE_GROUPS: readonly FaultGroup[] = GROUPS.filter((group) => {
   return kindsForMachines([group]).size > 0;
 });

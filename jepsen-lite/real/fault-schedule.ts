@@ -31,7 +31,7 @@ export class FaultSchedule {
   readonly #entries: Entry[] = [];
   readonly #timers = new Set<NodeJS.Timeout>();
   readonly #doing = new Set<Promise<void>>();
-  /** True between rounds. */
+  /** Whether no round of faults is running. */
   #isOver = true;
 
   constructor(parts: FaultScheduleParts) {
@@ -52,7 +52,7 @@ export class FaultSchedule {
     await Promise.all(this.#doing);
   }
 
-  /** Undoes all faults that are still in effect. */
+  /** Records that all active faults end now. The caller undoes them. */
   healed(): void {
     for (const entry of this.#entries) {
       entry.toMs = Math.min(entry.toMs, this.#parts.now());
@@ -60,7 +60,9 @@ export class FaultSchedule {
     }
   }
 
-  /** A fault that is still in effect lasts until `endMs`. */
+  /**
+   * Returns the faults injected so far. One that is still active is recorded as ending at `endMs`.
+   */
   records(endMs: number = this.#parts.now()): InjectedFault[] {
     return this.#entries.map(({ fault: drawn, effect, fromMs, toMs }) => {
       const { fault = drawn } = effect;
@@ -69,7 +71,8 @@ export class FaultSchedule {
   }
 
   readonly #later: Later = (delayMs, what) => {
-    // A fault that took long to inject may be undone only after the round.
+    // A slow injection may finish after the round is over. Schedule nothing then: healing undoes
+    // it.
     if (this.#isOver) return;
     const timer = setTimeout(() => {
       this.#timers.delete(timer);

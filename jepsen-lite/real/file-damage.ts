@@ -23,7 +23,10 @@ const NO_DATA = /-shm$|^LOG(\.old)?$|^LOCK$|\.lock$/;
  */
 const JOURNAL = /-wal$|\.log$/;
 const BLOCK_BYTES = 4_096;
-/** A torn write is shorter than the smallest unit that a store writes. */
+/**
+ * The maximum length of a simulated torn write. It does not exceed the smallest unit that a store
+ * writes.
+ */
 const LONGEST_TAIL_BYTES = 4_096;
 
 interface DataFile {
@@ -31,7 +34,10 @@ interface DataFile {
   readonly bytes: number;
 }
 
-/** Empty for a node that was killed before it created its directory. */
+/**
+ * Yields the paths of a store's data files; none if the node was killed before it created its
+ * directory.
+ */
 function* filesBelow(directory: string): Iterable<string> {
   if (!existsSync(directory)) return;
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
@@ -41,7 +47,7 @@ function* filesBelow(directory: string): Iterable<string> {
   }
 }
 
-/** Sorted, so that the order does not depend on the file system. */
+/** Lists the non-empty data files, sorted so that the order does not depend on the file system. */
 function dataFiles(directory: string): DataFile[] {
   return [...filesBelow(directory)]
     .toSorted()
@@ -81,7 +87,10 @@ function flipBit({ path }: DataFile, at: number): string {
   return `bit ${at % 8} of byte ${at} of ${nameOf(path)}`;
 }
 
-/** Writes a block of a file over the next one, or over the one before the last. */
+/**
+ * Simulates a misdirected write: copies a block over the next one, or the last block over its
+ * predecessor.
+ */
 function misdirect(data: DataFile, at: number): string | undefined {
   const blocks = Math.floor(data.bytes / BLOCK_BYTES);
   if (blocks < 2) return flipBit(data, at);

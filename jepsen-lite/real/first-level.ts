@@ -1,4 +1,4 @@
-/** Bootstraps a cluster of real processes at the first level, as an earlier release would have. */
+/** Bootstraps a cluster of real processes at cluster level 1, as an earlier release would have. */
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
@@ -7,8 +7,9 @@ const POLL_MS = 50;
 const MAX_WAIT_MS = 60_000;
 
 /**
- * The first leader of a new cluster raises the level at once, unless it was restarted since the
- * bootstrap. So the nodes first run with an election timeout that none of them reaches.
+ * Keeps a new cluster at level 1. Its first leader would raise the level at once, unless it was
+ * restarted since the bootstrap. So the nodes bootstrap with an election timeout too long for any
+ * election, and are then restarted.
  */
 export class FirstLevel {
   #isBootstrapping = false;
@@ -22,7 +23,8 @@ export class FirstLevel {
   }
 
   /**
-   * Leaves the initial members stopped. A single node elects itself at once, and raises its level.
+   * Starts the initial members, waits until they have bootstrapped, and kills them. This fails to
+   * hold the level of a single node, which elects itself at once.
    */
   async bootstrap(lives: ProcessSupervisor, observer: Observer): Promise<void> {
     this.#isBootstrapping = true;

@@ -7,14 +7,17 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 import type { Settings } from './options.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 
-/** Several times what the workloads need. */
+/** The memory limit for the state: several times what the workloads need. */
 const STATE_BYTES = 1_500_000;
 /**
- * The nodes' settings in runs with this fault. A large state in small chunks would take longer than
- * the log is kept for a follower.
+ * The nodes' settings in runs with this fault. Snapshot chunks are larger: in small ones, a full
+ * state would take longer to send than the leader keeps its log.
  */
 export const SMALL_MEMORY: Settings = { maxStateBytes: STATE_BYTES, snapshotChunkBytes: 65_536 };
-/** Nodes reserve memory for what a snapshot still holds. A larger state would kill them. */
+/**
+ * A state above this multiple of its limit is a violation. Nodes reserve memory for what a snapshot
+ * still holds, and a larger state would crash them.
+ */
 const DEADLY_FACTOR = 2.2;
 
 const PREFIX = 'full-memory/';
@@ -31,7 +34,7 @@ export interface FullMemoryParts {
 
 export class FullMemory {
   readonly #parts: FullMemoryParts;
-  /** The client's current phase; undefined while none of its keys is left. */
+  /** Whether the filling client is writing or deleting its keys; undefined while it has none. */
   #step: 'fill' | 'free' | undefined = undefined;
   #working: Promise<void> = Promise.resolve();
   #isOver = false;
@@ -92,7 +95,8 @@ export class FullMemory {
   }
 
   /**
-   * A full state has to accept deletes, and writes must then succeed without other intervention.
+   * Deletes the filler keys. A full state must accept deletes, and must then accept writes again by
+   * itself.
    */
   async #free(registry: Registry): Promise<void> {
     await registry.deletePrefix(PREFIX);

@@ -13,12 +13,18 @@ const MAX_WAIT_MS = 10_000;
 /** The index of a process's start time in its line of `/proc`, counted after its name. */
 const START_FIELD = 19;
 
-/** Processes with their identities, since a pid may be reused by another process. */
+/**
+ * The start time of each registered pid, which distinguishes the process from a later one that
+ * reuses the pid.
+ */
 const living = new Map<number, string>();
 /** The process group leaders. Each group is killed as a whole. */
 const leaders = new Set<number>();
 
-/** '' for a process that has ended; the same for all processes where there is no `/proc`. */
+/**
+ * Returns a process's start time as its identity; '' if it has ended. Without `/proc`, returns a
+ * constant for any live process.
+ */
 function identityOf(pid: number): string {
   if (!existsSync('/proc/self/stat')) return isThere(pid) ? 'there' : '';
   try {
@@ -39,7 +45,7 @@ function isThere(pid: number): boolean {
   }
 }
 
-/** SIGKILL also ends stopped processes. */
+/** Kills a process, even a stopped one, and waits until it is gone. */
 async function end(pid: number, identity: string): Promise<void> {
   if (identity === '') return;
   const deadline = performance.now() + MAX_WAIT_MS;

@@ -15,14 +15,15 @@ export class Guard {
 
   private constructor(child: ChildProcess) {
     this.#process = child;
-    // A run also works without a guard.
+    // Ignore errors: the run can continue without a guard.
     child.on('error', () => undefined);
     child.stdin?.on('error', () => undefined);
   }
 
-  /** `directory` is removed at the end of the run. */
+  /** Starts the guard process, which removes `directory` at the end of the run. */
   static start(directory: string): Guard {
-    // Signals of the terminal must not reach the guard: it has to clean up after them.
+    // Detached, so that Ctrl-C in the terminal does not reach the guard, which must clean up
+    // afterwards.
     const [command, detached] = [process.execPath, true];
     const stdio: StdioOptions = ['pipe', 'ignore', 'ignore'];
     return new Guard(spawn(command, [MAIN, directory], { stdio, detached }));
@@ -33,7 +34,7 @@ export class Guard {
     this.#process.stdin?.write(`${leadsGroup ? '*' : '+'}${pid}\n`);
   }
 
-  /** The process has ended, so its pid may be reused. */
+  /** Unregisters a process that has ended, since its pid may be reused. */
   ended(pid: number): void {
     this.#process.stdin?.write(`-${pid}\n`);
   }

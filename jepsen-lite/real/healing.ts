@@ -15,7 +15,7 @@ import type { PeerProxies } from './proxies.ts';
 import type { RealClient } from './real-client.ts';
 import { coreOf } from './restore-membership.ts';
 
-/** Generous, for busy machines. */
+/** How long the healed quorum may take to serve a write. Generous, for busy machines. */
 const PROGRESS_MS = 45_000;
 const CONVERGENCE_MS = 90_000;
 const POLL_MS = 200;
@@ -41,7 +41,10 @@ export class Healing {
     this.#parts = parts;
   }
 
-  /** Heals a core, partitions it from the unhealed rest, and requires a write to succeed. */
+  /**
+   * Heals a quorum of the nodes, partitions it from the unhealed rest, and requires a write to
+   * succeed.
+   */
   async healCore(): Promise<void> {
     const { proxies, lives, operator, cluster, access, memory, violations, dice } = this.#parts;
     memory.end();
@@ -77,8 +80,8 @@ export class Healing {
       if (!memory.isFree) difference ??= 'the memory for the state stays full';
       return difference === undefined;
     };
-    // Damaged disks are replaced only after the comparison, which checks that hidden damage was not
-    // served.
+    // Compare the replicas before replacing damaged disks, so that undetected damage shows as a
+    // difference.
     if (await this.#until(CONVERGENCE_MS, isEqual)) {
       await operator.replaceDamaged();
       if (operator.isWhole || (await this.#until(CONVERGENCE_MS, isEqual))) return;

@@ -26,7 +26,7 @@ import type { RealClient } from './real-client.ts';
 
 /** A pause shorter than this may block the event loop instead of stopping the process. */
 const LONGEST_STALL_MS = 1_000;
-/** Most elections take less. */
+/** How long a fault waits for a leader. Most elections take less. */
 const ELECTION_MS = 1_000;
 const POLL_MS = 20;
 const SIMULATED_ONLY = 'only simulated clusters can have it';
@@ -141,17 +141,17 @@ export class FaultInjector implements Injector {
     }
   }
 
-  /** An election may be in progress, so this waits for a leader. */
+  /** Runs a fault that needs a leader, after waiting briefly in case an election is in progress. */
   async #onceLed(carryOut: () => OperatorEffect): Promise<OperatorEffect> {
     const { observer, now } = this.#parts;
     const deadline = now() + ELECTION_MS;
     while (observer.leader() === undefined && now() < deadline) await sleep(POLL_MS);
     const fromMs = now();
-    // The effect object is filled in later, so it must not be copied.
+    // Mutate the effect rather than copy it: the operator fills in the same object later.
     return Object.assign(carryOut(), { fromMs });
   }
 
-  /** While there is no leader, another node is hit instead. */
+  /** Returns the leader, or any running node if there is no leader. */
   #leaderOrOther({ atMs }: Fault): string | undefined {
     const { observer, operator, cluster } = this.#parts;
     const running = operator.initialMembers.filter((id) => cluster.isRunning(id));
@@ -171,7 +171,8 @@ export class FaultInjector implements Injector {
       await kill();
       return { targets: [id], fromMs, undo };
     }
-    // Every other crash comes after the bytes were written.
+    // Half of these crashes interrupt the sync, after the bytes were written; the rest interrupt
+    // the write.
     const isPending = await troubles.whilePending(id, forMs % 2 === 0, kill);
     if (isPending) observer.sometimes.met('crashedWhilePending');
     return {
@@ -183,8 +184,9 @@ export class FaultInjector implements Injector {
   }
 
   /**
-   * Any number of nodes may move at once, since each starts with a list of the current addresses:
-   * of any two nodes, the one that is started last knows where the other is.
+   * Restarts a node at a new address. Any number of nodes may move at once, since each starts with
+   * a list of the current addresses: of any two nodes, the one started last knows where the other
+   * is.
    */
   async #move(id: string, { isNew, peers }: AddressFault): Promise<OperatorEffect> {
     const { lives, cluster, proxies, clients, observer, access } = this.#parts;

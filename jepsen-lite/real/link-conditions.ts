@@ -1,9 +1,9 @@
 /** The conditions for one direction of a link; they can change while bytes are in transit. */
 
 interface NetworkNoise {
-  /** The longest delay of a chunk; order is kept. */
+  /** The maximum random delay of a chunk, in ms. Chunks stay in order. */
   readonly delayMs: number;
-  /** Probability that a chunk breaks the connection in its middle. */
+  /** The probability that the connection breaks in the middle of a chunk. */
   readonly loss: number;
   /** Probability that a bit of the chunk is flipped. */
   readonly corrupt: number;
@@ -19,7 +19,7 @@ export class LinkConditions {
     weather: 0,
     spoiled: 0,
   };
-  /** A cut holds bytes back, as TCP does while it retransmits. */
+  /** The number of active cuts. A cut link holds bytes back, as TCP does while it retransmits. */
   #cuts = 0;
   #slowMs = 0;
   #weather = FAIR;
@@ -71,7 +71,7 @@ export class LinkConditions {
     this.slow(0);
   }
 
-  /** Returns a function that removes the listener. */
+  /** Calls `listener` when the conditions change. Returns a function that removes it. */
   onChange(listener: () => void): () => void {
     this.#listeners.add(listener);
     return () => this.#listeners.delete(listener);

@@ -19,7 +19,7 @@ export class Links {
     }
   }
 
-  /** For what `from` sends to `to`. */
+  /** Returns the conditions for the bytes that `from` sends to `to`. */
   conditions(from: string, to: string): LinkConditions {
     const conditions = this.#conditions.get(from)?.get(to);
     if (conditions === undefined) throw new Error(`there is no link ${from} to ${to}`);
@@ -34,7 +34,10 @@ export class Links {
     for (const [from, to] of links) this.conditions(from, to).heal();
   }
 
-  /** By default so slow that the data in transit stays about as small as a heartbeat's reply. */
+  /**
+   * Delays and throttles a link; a `delayMs` of 0 ends that. The default rate lets little more than
+   * heartbeats through.
+   */
   slow(from: string, to: string, delayMs: number, bytesPerMs: number = SLOW_BYTES_PER_MS): void {
     this.conditions(from, to).slow(delayMs, delayMs > 0 ? bytesPerMs : Infinity);
   }

@@ -9,13 +9,16 @@ import { removeJournal } from './file-damage.ts';
 export interface LostJournal {
   /** The names of the removed files; empty if there was no journal. */
   readonly files: readonly string[];
-  /** What the store lacks although it opens without an error; undefined if it is intact. */
+  /**
+   * Describes the data that the store lost without reporting an error; undefined if it lost none or
+   * reported it.
+   */
   readonly unnoticed: string | undefined;
 }
 
 /**
- * The node of the directory must be down. The store is tried on copies, since opening it would
- * change the evidence that its node needs.
+ * Deletes the journal of a stopped node, and checks that its store notices. The check opens copies,
+ * since opening the real store could change the files before the node sees them.
  */
 export async function loseJournal(kind: StoreKind, directory: string): Promise<LostJournal> {
   // A node that was killed soon after its start has no directory yet.

@@ -4,7 +4,10 @@ import { createInterface } from 'node:readline';
 import { messageOf } from '../../src/base/index.ts';
 import type { Guard } from './guard.ts';
 
-/** A stopped process does not notice that its parent has ended. */
+/**
+ * The running children, which are killed at exit: a paused one would not notice that its parent has
+ * ended.
+ */
 const living = new Set<ManagedProcess>();
 process.on('exit', () => {
   for (const kept of living) kept.kill('SIGKILL');
@@ -12,19 +15,19 @@ process.on('exit', () => {
 
 /** The exit code that shells use for a program that does not exist. */
 export const NOT_FOUND = 127;
-/** How long the last output of a group may take after its end. */
+/** How long to wait for a process group's remaining output after its leader has exited. */
 const LAST_OUTPUT_MS = 500;
 
 export interface KeptProcessOptions {
-  /** Called with each line of its output. */
+  /** Called with each line of the process's output. */
   readonly onLine: (line: string, from: 'stdout' | 'stderr') => void;
-  /** Called when it has ended, for any reason. */
+  /** Called when the process has ended, for any reason. */
   readonly onExit: (code: number | null) => void;
-  /** Ends it if this process is killed. */
+  /** Kills the child if the harness's own process is killed. */
   readonly guard?: Pick<Guard, 'begun' | 'ended'> | undefined;
   /**
-   * Whether it was started `detached`, and so leads a process group with all its children. Signals
-   * go to the whole group, and the group is killed once the process has ended.
+   * Whether the child was started `detached`, and so leads a process group. Signals then go to the
+   * whole group, which is killed once the child has ended.
    */
   readonly leadsGroup?: boolean;
 }
@@ -70,7 +73,7 @@ export class ManagedProcess {
     });
   }
 
-  /** The signal that has ended it, if one has. */
+  /** The signal that ended the process, if any. */
   get signal(): NodeJS.Signals | null {
     return this.#child.signalCode;
   }

@@ -27,7 +27,9 @@ export class NetworkAccess implements NodeAccess {
     return response?.status;
   }
 
-  /** Connects once; concurrent callers share the client. */
+  /**
+   * Returns the client for membership changes. It connects once, and concurrent callers share it.
+   */
   members(): Promise<MemberChanges> {
     const { endpoints, clusterName } = this.#cluster;
     const connecting = this.#admin ?? connect({ endpoints, clusterName });
@@ -44,7 +46,7 @@ export class NetworkAccess implements NodeAccess {
     await client.reinstall(id, { timeout: REINSTALL_MS });
   }
 
-  /** The client that changes the membership has to reconnect. */
+  /** Closes the client for membership changes, so that it reconnects to the new addresses. */
   addressesChanged(): void {
     void this.close();
   }
@@ -95,7 +97,10 @@ export class NetworkAccess implements NodeAccess {
     return { type: 'equal' };
   }
 
-  /** Returns undefined if the cluster does not respond, or responds with an error. */
+  /**
+   * Runs `use` with a temporary client of these nodes. Returns undefined on a `HoldfastError`, such
+   * as a timeout.
+   */
   async #withClient<T>(
     ids: readonly string[],
     use: (client: HoldfastClient) => Promise<T>,

@@ -32,13 +32,16 @@ export type Comparison =
   | { readonly type: 'diverged'; readonly text: string; readonly nodes: readonly string[] };
 
 export interface NodeAccess {
-  /** Undefined while the node does not respond. */
+  /** Resolves to the node's status; undefined if it does not respond. */
   status(id: string): Promise<SeenStatus | undefined>;
-  /** Rejects with a `HoldfastError` when the cluster cannot be reached. */
+  /**
+   * Resolves to a client for membership changes. Rejects with a `HoldfastError` if the cluster is
+   * unreachable.
+   */
   members(): Promise<MemberChanges>;
   /** Makes a node wipe its store and resync. Absent for nodes without the registry. */
   reinstall?(id: string): Promise<void>;
-  /** Must be called when a node has another address. */
+  /** Must be called after a node has moved to a new address. */
   addressesChanged(): void;
   /** Whether these nodes, which are a majority, commit an entry now. */
   serves(ids: readonly string[]): Promise<boolean>;

@@ -23,7 +23,7 @@ const PATIENCE = '30s';
 export class RealNodeConnections implements NodeConnections {
   readonly ids: readonly string[];
   readonly environment: ClientEnvironment = systemClientEnvironment;
-  /** The nodes are processes of `holdfast serve`. */
+  /** False, since no program embeds these nodes: they are processes of `holdfast serve`. */
   readonly hasPrograms = false;
   readonly hasTrueDates = true;
   readonly #cluster: ProcessCluster;

@@ -15,13 +15,18 @@ function isMemberRole(role: string): role is (typeof ROLES)[number] {
 interface Seen {
   readonly id: string;
   readonly timeline: Timeline;
-  /** The address that it last reported. */
+  /** The address that the node last reported. */
   address: string | undefined;
   /** The latest status; undefined while the node does not respond. */
   status: SeenStatus | undefined;
-  /** The latest status that it ever reported. */
+  /**
+   * The last status that the node reported. Unlike `status`, it is kept while the node does not
+   * respond.
+   */
   lastStatus: SeenStatus | undefined;
-  /** Its process was started with data, and has not reported its status since. */
+  /**
+   * Whether the node was restarted on existing data, and has not reported a member's role since.
+   */
   isRestarted: boolean;
 }
 
@@ -99,7 +104,7 @@ export class Observer {
   #note(seen: Seen, status: SeenStatus | undefined): void {
     seen.status = status;
     if (status === undefined) return;
-    // A disk that was replaced began empty.
+    // Ignore the previous status if the store id changed: the disk was replaced by an empty one.
     const before = seen.lastStatus?.storeId === status.storeId ? seen.lastStatus : undefined;
     seen.lastStatus = status;
     const { role, term, commitIndex, appliedIndex, lastIndex, snapshotIndex } = status;
@@ -107,7 +112,7 @@ export class Observer {
       this.sometimes.met('addressChanged');
     }
     seen.address = status.address;
-    // A node without a cluster id is still about to open its store.
+    // Require a cluster id: without one, a `joining` node has merely not opened its store yet.
     if (role === 'joining' && status.clusterId !== '') seen.timeline.outside(this.#now());
     if (isMemberRole(role)) {
       seen.timeline.moment(this.#now(), {

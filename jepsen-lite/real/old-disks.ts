@@ -1,8 +1,8 @@
 /**
- * Replaces a disk by an earlier copy of itself. If the leader detects the rollback, it rejects the
- * node, which then gets an empty disk. The leader may not detect it, so nothing may depend on the
- * lost data: the vote and the membership are the same, and all other nodes hold everything that the
- * disk held.
+ * Replaces a node's disk by an earlier copy of itself. If the leader detects the rollback, it
+ * rejects the node, which then gets an empty disk. Since detection is not guaranteed, the fault is
+ * injected only when it is safe: the vote and the membership are unchanged, and all other nodes
+ * hold every entry that is lost.
  */
 import { cp, rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
@@ -15,12 +15,15 @@ import { decodeMembership } from '../../src/raft/index.ts';
 const MAX_WAIT_MS = 3_000;
 const POLL_MS = 50;
 
-/** The latest status of each node; undefined while it does not respond. */
+/** Provides the latest status of each node; undefined for one that does not respond. */
 interface Statuses {
   status(id: string): { readonly appliedIndex: number } | undefined;
 }
 
-/** Whether the old disk is in place, and the last index of the log that it replaced. */
+/**
+ * Either the copy was put back, and `through` is the last log index that it replaced, or the reason
+ * why not.
+ */
 type Result =
   | { readonly type: 'putBack'; readonly through: number }
   | { readonly type: 'refused'; readonly why: string };
@@ -75,7 +78,10 @@ export class OldDisks {
     return recovered;
   }
 
-  /** Entries that a node has applied are committed, and on its own disk. */
+  /**
+   * Waits until all other nodes have applied the log up to `through`, and so have it on disk.
+   * Returns a message if one has not in time.
+   */
   async #lacking(others: readonly string[], through: number): Promise<string | undefined> {
     const deadline = performance.now() + this.#maxWaitMs;
     const lacks = (id: string): boolean => {
@@ -91,7 +97,7 @@ function difference(before: RecoveredLog, now: RecoveredLog): string | undefined
   if (before.storeId !== now.storeId) return 'its identity differs';
   const isSame = JSON.stringify(before.metadata) === JSON.stringify(now.metadata);
   if (!isSame) return 'its metadata differs';
-  // With another membership, the voters of that time could elect it, or it could elect itself.
+  // With an outdated membership, the node could be elected by former voters, or elect itself.
   return membershipOf(before) === membershipOf(now) ? undefined : 'its membership differs';
 }
 

@@ -6,11 +6,11 @@ import type { Fault } from '../faults/fault.ts';
 /** The nodes that a fault hit, and how to undo it. */
 export interface OperatorEffect {
   readonly targets: readonly string[];
-  /** When it took effect, if that was later than it was begun. */
+  /** When the fault took effect, if that was later than the start of its injection. */
   readonly fromMs?: number;
   readonly undo?: () => void;
   readonly note?: string;
-  /** Absent if injecting the fault is proof enough that it took effect. */
+  /** Shows whether the fault had an observable effect; absent if injecting it is proof enough. */
   readonly evidence?: Evidence;
   /** The fault as it happened, if it differs from the one that was drawn. */
   readonly fault?: Fault;
@@ -21,7 +21,10 @@ export const nothing = (why: string): OperatorEffect => ({
   note: `not carried out: ${why}`,
 });
 
-/** The effect of a change that the cluster may reject. */
+/**
+ * Runs a change, such as a membership change, and describes its effect. A rejected change counts as
+ * not injected.
+ */
 export async function effectOf(
   targets: readonly string[],
   change: () => Promise<void>,

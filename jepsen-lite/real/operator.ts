@@ -1,6 +1,6 @@
 /**
- * Does the work of a human operator: replaces damaged disks and changes the membership. As faults,
- * it does the same at bad moments, within the limits that a cluster survives.
+ * Does the work of a human operator: replaces damaged disks and changes the membership. It also
+ * injects these actions as faults, at bad times but within the limits that a cluster survives.
  */
 import { existsSync } from 'node:fs';
 import { HoldfastError, unreachable } from '../../src/base/index.ts';
@@ -19,7 +19,7 @@ import { effectOf, nothing, type OperatorEffect } from './operator-effect.ts';
 import { nextRestoreStep, type Step } from './restore-membership.ts';
 import { damage } from './file-damage.ts';
 
-/** A node that lost its disk counts as a voter after it has looked like one for this long. */
+/** How long a node that lost its disk must be a caught-up voter before it counts as recovered. */
 const STEADY_MS = 1_500;
 /** The shortest time between two transfers of leadership. */
 const HAND_ON_MS = 3_000;
@@ -56,12 +56,18 @@ export class Operator {
     return this.initialMembers.filter((id) => this.#lives.slot(id).damage === undefined);
   }
 
-  /** Whether every node is known to be a voter with its own disk. */
+  /**
+   * Whether the initial membership is known to be active, and no node is recovering from a lost
+   * disk.
+   */
   get isWhole(): boolean {
     return !this.#mayDiffer && this.#lives.slots.every(({ lost }) => lost === undefined);
   }
 
-  /** The reason why this node's disk must not be lost now: all other disks must be good. */
+  /**
+   * Returns why this node's disk must not be lost now, such as another disk being bad; undefined if
+   * it may.
+   */
   #whyNotLose({ id }: Slot): string | undefined {
     if (this.#mayDiffer) return 'the membership may have changed';
     if (this.initialMembers.length < 3) return 'no majority would be left';
@@ -140,7 +146,7 @@ export class Operator {
     return slot.damage === undefined ? this.#whyNotLose(slot) : 'its disk is damaged';
   }
 
-  /** Returns the reason if the copy cannot be used, else undefined. */
+  /** Rolls the node's disk back to the copy `kept`. Returns the reason if that is not safe now. */
   async #putBack(slot: Slot, kept: string): Promise<string | undefined> {
     const { cluster, oldDisks } = this.#parts;
     const { id } = slot;
@@ -167,7 +173,10 @@ export class Operator {
     return this.#asFault([leader.id, to], (admin) => admin.transfer(to));
   }
 
-  /** The reason why the membership must not be changed now: all initial members must be voters. */
+  /**
+   * Returns why the membership must not be changed now, such as an initial member not being a
+   * voter; undefined if it may.
+   */
   #whyNotChange(): string | undefined {
     const members = this.#parts.observer.leader()?.members;
     if (members === undefined) return 'there is no leader';
@@ -227,7 +236,10 @@ export class Operator {
     );
   }
 
-  /** A node that was removed rejoins as a new node; one that was not simply continues. */
+  /**
+   * Wipes a removed node, and adds it again as a new one. Does nothing if the node is still a
+   * member.
+   */
   async #readmit(id: string): Promise<void> {
     if (this.#parts.observer.leader() === undefined || this.#isMember(id)) return;
     this.#lives.slot(id).isJoining = true;
@@ -241,7 +253,7 @@ export class Operator {
     return this.#parts.observer.leader()?.members.some((member) => member.id === id) === true;
   }
 
-  /** The cluster may reject the change, which is fine. */
+  /** Starts a membership change in the background, and ignores a rejection. */
   #changeMembers(change: Change): void {
     this.#mayDiffer = true;
     this.#do(async () => change(await this.#parts.access.members()));
@@ -252,7 +264,10 @@ export class Operator {
     return this.#asFault([id], change);
   }
 
-  /** A change that the cluster rejects counts as a fault that was not injected. */
+  /**
+   * Starts a change as a fault, and fills in the returned effect when it ends. A rejected change
+   * counts as not injected.
+   */
   #asFault(targets: readonly string[], change: Change): OperatorEffect {
     const effect = nothing('the run ended before');
     this.#do(async () => {
@@ -336,7 +351,7 @@ export class Operator {
     return applied < (leader?.snapshotIndex ?? 0) + 1;
   }
 
-  /** Whether the node has been a voter with all committed entries for a while. */
+  /** Whether the node never lost its disk, or has since been a caught-up voter for `STEADY_MS`. */
   #isFound(slot: Slot): boolean {
     const { observer, now } = this.#parts;
     const leader = observer.leader();
@@ -368,9 +383,9 @@ export class Operator {
   }
 
   /**
-   * A leader continues from the log index that it remembers for a follower, even if the follower's
-   * disk was rolled back. Only a new leader probes it again, so leadership is transferred until no
-   * follower needs that.
+   * Transfers leadership while a follower with a rolled-back disk is behind. The current leader
+   * continues from the log index that it remembers for that follower; only a new leader probes it
+   * again.
    */
   #helpRevertedNodes(leader: SeenStatus): void {
     const { now, observer } = this.#parts;
@@ -385,7 +400,7 @@ export class Operator {
     this.transfer(to);
   }
 
-  /** Lets running steps fail, and starts no new ones. */
+  /** Closes the client, so that running changes fail, and starts no new ones. */
   async stop(): Promise<void> {
     this.#isOver = true;
     this.#lives.stop();

@@ -14,9 +14,12 @@ export interface RealOptions {
    */
   readonly seed: number;
   readonly workload: CreateWorkload;
-  /** The nodes have this state machine instead of the registry; `workload` is that of its test. */
+  /**
+   * A state machine that the nodes run instead of the registry. `workload` must then be that of its
+   * test.
+   */
   readonly machine?: MachineModule;
-  /** A test whose machines the nodes have beside the registry. */
+  /** A test whose state machines the nodes run alongside the registry. */
   readonly besides?: MachineModule<ClusterTest>;
   readonly store: 'sqlite' | 'level' | 'file' | 'memory';
   /** The number of initial members, 3 by default. */
@@ -25,16 +28,16 @@ export interface RealOptions {
   /** How long faults occur, in ms, in all rounds together. */
   readonly faultsMs: number;
   /**
-   * After this time the cluster is healed, and has to serve clients and have equal replicas; then
-   * faults continue.
+   * The length of one round of faults, in ms. After each, the cluster is healed, and must serve
+   * clients and have equal replicas.
    */
   readonly roundMs?: number;
-  /** All by default. */
+  /** The fault groups to inject; all by default. */
   readonly faults?: readonly FaultGroup[];
   /** Factor for a workload's pauses; 4 by default, which gives some hundred calls a second. */
   readonly pace?: number;
   /** Called periodically with the progress. */
   readonly onProgress?: (line: string) => void;
-  /** Ends the run early; the part up to then is checked. */
+  /** Ends the run early. The history so far is still checked. */
   readonly signal?: AbortSignal;
 }

@@ -7,11 +7,14 @@ const MAX_HELD_BYTES = 1 << 20;
 
 interface Piece {
   readonly dueMs: number;
-  /** Undefined marks the end of the source. */
+  /** The chunk's bytes; undefined marks the end of the stream. */
   readonly bytes: Buffer | undefined;
 }
 
-/** How the next chunk breaks a connection. */
+/**
+ * How to damage the next chunk: `frame` breaks the connection in its middle, and `corrupt` flips a
+ * bit.
+ */
 export type StreamFault = 'frame' | 'corrupt';
 
 export interface PipeParts {

@@ -18,21 +18,18 @@ export interface ProcessClusterOptions {
   /** Slots for further nodes, which do not bootstrap the cluster but join it. */
   readonly spares?: number;
   readonly store: 'sqlite' | 'level' | 'file' | 'memory';
-  /** If absent, the default of `serve`. */
+  /** The cluster's name; if absent, the default of `serve`. */
   readonly clusterName?: string;
-  /** Each node gets a directory in it. */
+  /** The parent of the nodes' data directories. */
   readonly directory: string;
   readonly onLog?: (id: string, line: string) => void;
   /** Called with each message that a process sends. */
   readonly onMessage?: (id: string, message: unknown) => void;
   /** Called when a process has ended, for any reason. */
   readonly onExit?: (id: string, code: number | null) => void;
-  /** Receives every process, so that none outlives this one even if this one is killed. */
+  /** Registers every node's process, so that none outlives the harness, even if that is killed. */
   readonly guard?: Pick<Guard, 'begun' | 'ended'>;
-  /**
-   * Keeps Ctrl-C in the terminal away from the nodes; the code that started them then has to end
-   * them.
-   */
+  /** Whether to shield the nodes from Ctrl-C in the terminal. The caller must then stop them. */
   readonly isDetached?: boolean;
   /**
    * The command-line program that a node runs, evaluated at each of its starts; by default that of
@@ -45,7 +42,7 @@ export interface ProcessClusterOptions {
   readonly environmentOf?: (id: string) => Readonly<Record<string, string>>;
   /** Further arguments for every `serve`. */
   readonly serveArguments?: readonly string[];
-  /** Arguments that follow and override these, evaluated at each start. */
+  /** Arguments that follow and override `serveArguments`, evaluated at each start. */
   readonly lastArguments?: () => readonly string[];
   /** Further arguments for Node.js itself, for example `--cpu-prof`. */
   readonly nodeArguments?: readonly string[];
@@ -87,7 +84,7 @@ export async function freePorts(count: number): Promise<number[]> {
   return ports;
 }
 
-/** Undefined if the port is taken. */
+/** Listens on a port; undefined if it is taken. */
 function listening(port: number): Promise<Server | undefined> {
   const server = createServer();
   return new Promise((resolve) => {
@@ -201,7 +198,7 @@ export class ProcessCluster {
         ...serveArguments,
         ...(this.#options.lastArguments?.() ?? []),
       ],
-      // Commands to users' state machines contain bytes.
+      // Advanced serialization, because commands for users' state machines contain bytes.
       { stdio: ['ignore', 'pipe', 'pipe', 'ipc'], serialization: 'advanced', env, detached },
     );
     slot.child = child;
@@ -227,7 +224,7 @@ export class ProcessCluster {
   /** Sends a command to the process. */
   send(id: string, message: ChildCommand): void {
     const { child } = this.#slot(id);
-    // A process that is about to end need not receive it.
+    // Ignore send errors: the process may be about to exit.
     if (child?.connected === true) child.send(message, () => undefined);
   }
 

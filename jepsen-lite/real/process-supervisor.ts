@@ -17,31 +17,31 @@ const PORT_TAKEN = 'address-in-use';
 export interface Slot {
   readonly id: string;
   readonly isInitialMember: boolean;
-  /** The harness ended the process, so its exit is not a failure. */
+  /** Whether the harness killed the process, so that its exit is not a failure. */
   isEnded: boolean;
   isPaused: boolean;
-  /** Its files are being worked on, so it must not start. */
+  /** Whether the harness is changing the node's files, so that it must not start. */
   isHeld: boolean;
-  /** How a fault has changed its files since they were last created. */
+  /** How a fault has damaged the node's files since they were last created, if at all. */
   damage: DamageFault['how'] | undefined;
-  /** An older copy replaced its disk, so other nodes may reject it. */
+  /** Whether an older copy replaced the node's disk, so that other nodes may reject it. */
   isReverted: boolean;
-  /** All its data was removed since it last ran. */
+  /** Whether the node's data was wiped since it last ran. */
   isEmptied: boolean;
-  /** Set when its disk is not the one that the cluster knows. */
+  /** Set while the node recovers from a wiped or rolled-back disk. */
   lost: LostDisk | undefined;
-  /** It was removed, or never was a member, so it can only join. */
+  /** Whether the node must start with `--join`, because it was removed or never was a member. */
   isJoining: boolean;
 }
 
 export interface LostDisk {
-  /** The time since when it seems to be an ordinary member again. */
+  /** Since when the node has been a caught-up voter again; undefined while it is not. */
   steadySinceMs: number | undefined;
-  /** The log index it had reached, and has to reach again. */
+  /** The log index that the node had reached, and must reach again. */
   readonly through: number;
 }
 
-/** All data is gone. */
+/** Returns the `LostDisk` of a node whose data is all gone. */
 export function wholeDiskLost(): LostDisk {
   return { steadySinceMs: undefined, through: 0 };
 }
@@ -64,7 +64,7 @@ export function reportsDamage(said: string): boolean {
 export class ProcessSupervisor {
   readonly #parts: SupervisorParts;
   readonly #slots: ReadonlyMap<string, Slot>;
-  /** Nodes that are not restarted, because their failures are permanent for now. */
+  /** Nodes that are not restarted after an exit, while only a quorum is being healed. */
   #left: ReadonlySet<string> = new Set();
   #isOver = false;
 
@@ -99,7 +99,7 @@ export class ProcessSupervisor {
     if (this.#isOver || slot.isHeld || this.#parts.cluster.isRunning(id)) return;
     slot.isEnded = false;
     slot.isPaused = false;
-    // A node that joins has no data to lose.
+    // A joining node had no data to lose, so it does not count as wiped.
     if (slot.isEmptied && !slot.isJoining) this.#parts.observer.sometimes.met('nodeWiped');
     if (!slot.isEmptied) this.#parts.observer.restarted(id);
     slot.isEmptied = false;
@@ -146,7 +146,9 @@ export class ProcessSupervisor {
     await this.#parts.cluster.signal(id, 'SIGCONT');
   }
 
-  /** Must be called when a process has ended. */
+  /**
+   * Handles a process's exit: reports a violation if it was unexpected, and schedules a restart.
+   */
   exited(id: string, code: number | null): void {
     const slot = this.slot(id);
     if (slot.isEnded || this.#isOver) return;

@@ -8,9 +8,9 @@ import type { OperatorEffect } from './operator-effect.ts';
 import { ProxyPort } from './proxy-port.ts';
 
 /**
- * Nodes send to each other on connections that they opened themselves, so the messages from `from`
- * to `to` are one direction of one port's connections. The other direction only shows that the
- * stream is alive, and is left alone.
+ * The proxies between nodes. A node sends only on connections that it opened itself, so faults of
+ * the link `from` to `to` apply to one direction of one port. The reverse direction only shows that
+ * the stream is alive, and gets no faults.
  */
 export class PeerProxies extends Links {
   readonly #ports = new Map<string, Map<string, ProxyPort>>();
@@ -40,13 +40,13 @@ export class PeerProxies extends Links {
     return proxies;
   }
 
-  /** The proxies that a node connects to instead of its peers, if it knows the peers' addresses. */
+  /** Maps each peer's current address to the proxy port that this node must use instead. */
   routesOf(id: string): Routes {
     const ports = [...(this.#ports.get(id) ?? [])];
     return Object.fromEntries(ports.map(([to, { port }]) => [this.#endpoints.get(to)!, port]));
   }
 
-  /** The node has another address now; its peers need new routes. */
+  /** Retargets the proxies to a node's new address. The caller must send its peers new routes. */
   moved(id: string, endpoint: string): void {
     this.#endpoints.set(id, endpoint);
     for (const ports of this.#ports.values()) ports.get(id)?.retarget(endpoint);
@@ -60,9 +60,9 @@ export class PeerProxies extends Links {
 
 /** One client's connections to the nodes, which advertise their addresses to it. */
 export class ClientProxies {
-  /** By the address that each node had at first. */
+  /** The proxy port of each node, by the node's original address. */
   readonly #ports: ReadonlyMap<string, ProxyPort>;
-  /** The first address of nodes that have moved, by their later ones. */
+  /** Maps each later address of a moved node to its original address. */
   readonly #first = new Map<string, string>();
 
   private constructor(ports: ReadonlyMap<string, ProxyPort>) {
@@ -85,7 +85,10 @@ export class ClientProxies {
     return [...this.#ports.values()].reduce((sum, port) => sum + port.opened, 0);
   }
 
-  /** A node has moved. The client also reaches it at its old address, as with a stable DNS name. */
+  /**
+   * Retargets a moved node's proxy, so that the client also reaches it at its old address, as with
+   * a stable DNS name.
+   */
   moved(from: string, to: string): void {
     this.#portOf(from)?.retarget(to);
     this.#first.set(to, this.#first.get(from) ?? from);
@@ -120,7 +123,8 @@ export class ClientProxies {
       return { evidence };
     }
     for (const port of ports) port.spoilAll(how);
-    // The next chunk is corrupted, so the fault needs some time to take effect.
+    // The no-op `undo` keeps the fault active for its duration, since it takes effect only with the
+    // next chunk.
     return { evidence, undo: () => undefined };
   }
 

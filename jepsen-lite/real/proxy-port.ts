@@ -1,7 +1,4 @@
-/**
- * A port that forwards connections to another port; the conditions of each direction apply to the
- * bytes.
- */
+/** A TCP proxy for one port, which applies link conditions to each direction of its connections. */
 import { connect, createServer, type Server, type Socket } from 'node:net';
 import { parseAddress } from '../../src/wire/index.ts';
 import { LinkConditions } from './link-conditions.ts';
@@ -15,7 +12,7 @@ export interface DuplexConditions {
   readonly back: LinkConditions;
 }
 
-/** Called with each new connection. */
+/** Chooses the conditions for a new connection. */
 export type ConditionsOf = (near: Socket) => DuplexConditions;
 
 interface ProxiedConnection {
@@ -43,7 +40,8 @@ export class ProxyPort implements DuplexConditions {
 
   /**
    * @param target `host:port`, which need not be open yet
-   * @param conditionsOf by default all connections have those of the port
+   * @param conditionsOf chooses each connection's conditions; by default the port's `forth` and
+   * `back`
    */
   static async open(
     target: string,
@@ -83,7 +81,7 @@ export class ProxyPort implements DuplexConditions {
     for (const { breakOff } of this.#connections) breakOff();
   }
 
-  /** Like `breakAll`, as a fault. */
+  /** Breaks every connection, and counts each as hit by a fault. */
   reset(): void {
     this.forth.hits.spoiled += this.connections;
     this.breakAll();
@@ -112,7 +110,8 @@ export class ProxyPort implements DuplexConditions {
       this.#connections.delete(connection);
       for (const pipe of connection.pipes) pipe.end();
       for (const socket of [near, far]) socket.destroySoon();
-      // Does not wait for data that the other side does not read.
+      // Destroy the sockets after a grace period, in case the other side never reads the remaining
+      // data.
       setTimeout(() => [near, far].map((socket) => socket.destroy()), LINGER_MS).unref();
     };
     const random = this.#random;

@@ -47,7 +47,7 @@ class StallableEnvironment implements ClientEnvironment {
     return () => cancel();
   }
 
-  /** Resolves after all timers that are due by then. */
+  /** Resolves after `ms`, once all other timers that are due by then have run. */
   pause(ms: number): Promise<void> {
     return new Promise((resolve) => {
       this.setTimer(ms, () => this.setTimer(0, resolve));
@@ -128,7 +128,7 @@ export class RealClient implements CallingClient {
     return this.#proxies.cut(how);
   }
 
-  /** A node has another address now. */
+  /** Retargets the client's proxy after a node has moved to a new address. */
   moved(from: string, to: string): void {
     this.#proxies.moved(from, to);
   }

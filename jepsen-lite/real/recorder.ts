@@ -13,7 +13,9 @@ import type {
 const NS_PER_MS = 1e6;
 
 export class Recorder extends OperationRecorder {
-  /** In nanoseconds of the system's monotonic clock, which all processes share. */
+  /**
+   * When the run began, in nanoseconds of the system's monotonic clock, which all processes share.
+   */
   readonly #beganNs: bigint;
 
   /** @param beganNs when the run began, if several processes write one history */
@@ -39,9 +41,9 @@ export interface CallingClient extends Pick<HoldfastClient, 'registry' | 'machin
 export interface ContextParts {
   readonly recorder: Recorder;
   readonly client: CallingClient;
-  /** Absent unless the workload calls etcd's API. */
+  /** A client of etcd's API; absent unless the workload uses it. */
   readonly etcd?: EtcdCalls | undefined;
-  /** Absent where workloads cannot have logins. */
+  /** Lets the workload log in as other users; absent if these clients cannot log in. */
   readonly logins?: Pick<LoginContext, 'actAs' | 'connections'>;
   readonly node: string;
   readonly random: () => number;

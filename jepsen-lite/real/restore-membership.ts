@@ -1,20 +1,20 @@
 /** The next step that returns a node to its role in the initial membership. */
 
-/** A node, as the newest leader and the system show it. */
+/** A node's state, according to the newest leader and the operating system. */
 export interface MemberState {
   readonly isInitialMember: boolean;
-  /** Its role in the membership; undefined if it is not a member. */
+  /** The node's role in the membership; undefined if it is not a member. */
   readonly role: string | undefined;
   readonly isRunning: boolean;
-  /** Whether it has applied everything up to the leader's snapshot. */
+  /** Whether the node has applied everything up to the leader's snapshot. */
   readonly hasAll: boolean;
-  /** Whether it has its own disk, or has recovered what it lost. */
+  /** Whether the node never lost its disk, or has recovered from that. */
   readonly isFound: boolean;
 }
 
 export type Step = 'start' | 'remove' | 'empty' | 'readmit' | 'promote' | 'wait';
 
-/** Undefined when no step is needed. */
+/** Returns the next step that restores the node's initial role; undefined if none is needed. */
 export function nextRestoreStep(standing: MemberState): Step | undefined {
   const { isInitialMember, role, isRunning, hasAll, isFound } = standing;
   if (!isInitialMember) {
@@ -29,9 +29,9 @@ export function nextRestoreStep(standing: MemberState): Step | undefined {
 }
 
 /**
- * The nodes whose healing must be enough for progress: a majority of the initial members, in the
- * given order, with intact disks (a node that finds damage stops voting). All initial members while
- * the cluster is not whole.
+ * Chooses the nodes that must make progress once they alone are healed: a majority of the initial
+ * members, taken in order from `undamaged`, since a node that finds damage stops voting. Returns
+ * all initial members if the membership has changed or a disk was lost.
  */
 export function coreOf(
   initialMembers: readonly string[],

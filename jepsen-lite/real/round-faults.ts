@@ -8,7 +8,10 @@ import { overTcp } from '../faults/over-tcp.ts';
 import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { FaultGroup } from './fault-groups.ts';
 
-/** A reinstall needs a whole cluster, so the other faults of its round begin a little later. */
+/**
+ * When a round's reinstall begins. It needs a healthy cluster, so the round's other faults begin
+ * later.
+ */
 const REINSTALL_HEAD_START_MS = 2_000;
 
 export function drawRound(
@@ -27,10 +30,10 @@ export function drawRound(
     .map(overTcp);
   if (groups.includes('address')) mixed.push(...drawMoveOfAll(diceFor('moves of'), targets));
   if (groups.includes('memory') && can.fillMemory) {
-    // One is enough: writes should be accepted during most of a round.
+    // Fill the memory only once, so that writes are accepted during most of the round.
     mixed.push(...drawFullMemory(diceFor('memory in'), targets).slice(0, 1));
   }
-  // Other disks cannot be lost in such a round, so only every other round has a reinstall.
+  // Only every other round has a reinstall, since no other disk may be lost in such a round.
   if (!groups.includes('member') || !can.reinstall || round % 2 === 1) return mixed;
   const node = diceFor('reinstall in').pick(targets.nodes);
   const atMs = REINSTALL_HEAD_START_MS;
@@ -38,7 +41,7 @@ export function drawRound(
   return [{ type: 'reinstall', atMs, forMs: 0, node }, ...later];
 }
 
-/** Every other disk damage deletes the whole journal. */
+/** Turns about half of the disk damage faults into a deletion of the whole journal. */
 function withoutJournal(fault: Fault): Fault {
   return fault.type === 'damage' && fault.forMs % 2 === 1 ? { ...fault, how: 'journal' } : fault;
 }

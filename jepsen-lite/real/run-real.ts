@@ -55,7 +55,10 @@ const END_MS = 60_000;
 const PATIENT_MS = 20_000;
 const REQUEST_MS = 2_000;
 const POLL_MS = 50;
-/** An election, and time in which the new leader does something. */
+/**
+ * The minimum time that each leader keeps its role when faults remove leaders in succession: enough
+ * for an election and some progress.
+ */
 const LEAST_REIGN_MS = 3 * ELECTION_TIMEOUT_MS;
 const PRELOAD = new URL('./child-preload.js', import.meta.url).href;
 
@@ -83,11 +86,11 @@ interface Parts {
 }
 
 class RealRun {
-  /** Undefined for the registry. */
+  /** The parts for a user's state machine; undefined if the nodes run the registry. */
   readonly own: OwnMachine | undefined;
-  /** Undefined for a cluster that begins at the newest level. */
+  /** Bootstraps the cluster at level 1; undefined if it begins at the newest level. */
   readonly firstLevel: FirstLevel | undefined;
-  /** Undefined without an earlier version of a user's code. */
+  /** The rolling upgrade; undefined unless the user's test has an earlier version of its code. */
   readonly #upgrade: RollingUpgrade | undefined;
   readonly #options: RealOptions;
   readonly #workload: Workload;
@@ -110,7 +113,7 @@ class RealRun {
   #stopped = false;
   #clients = 0;
   #clientsDone = 0;
-  /** The workload has made its final reads. */
+  /** Whether the workload has made its final reads. */
   #hasLastCalls = false;
 
   private constructor(options: RealOptions, parts: Parts) {
@@ -269,7 +272,7 @@ class RealRun {
       recorder: this.#recorder,
       node: names[0]!,
       random: randomFor(seed, `workload of client ${number}`),
-      // At the end, pauses are as short as they can be.
+      // Once the run is stopping, the workload's pauses are no longer stretched.
       pace: () => (this.#stopped ? 1 : pace),
       stopped: () => this.#stopped || this.#isOver(),
     };
@@ -364,7 +367,8 @@ class RealRun {
     }
     if (this.#workload.finish === undefined) return;
     const before = this.#recorder.size;
-    // From here on only other programs on the machine can delay the cluster.
+    // No faults are left, so use a long timeout: only other load on the machine can delay the
+    // cluster.
     const context = await this.#addClient(PATIENT_MS);
     const finish = async (): Promise<void> => {
       await this.#workload.finish?.(context);
@@ -401,7 +405,7 @@ class RealRun {
   #check(): readonly CheckResult[] {
     const { name: checker, promise } = this.#workload;
     const lacksCalls = this.#workload.finish !== undefined && !this.#hasLastCalls;
-    // A user's check may need the last calls.
+    // Skip a user's check if the final calls are missing, since it may depend on them.
     if (this.own !== undefined && lacksCalls) {
       const why = 'the run ended before the last calls, so its history was not checked';
       return [{ checker, promise, verdict: { type: 'unknown', why } }];

@@ -4,7 +4,10 @@ import { SMALL_MEMORY } from './full-memory.ts';
 import type { RealOptions, Settings } from './options.ts';
 
 export const ELECTION_TIMEOUT_MS = 400;
-/** Small and frequent snapshots, so that they are taken and sent during other events. */
+/**
+ * The log entries kept behind a snapshot. Snapshots are small and frequent, so that taking and
+ * sending them overlaps with faults.
+ */
 export const TRAILING_ENTRIES = 10;
 const SETTINGS: Settings = {
   electionTimeoutMs: ELECTION_TIMEOUT_MS,
@@ -17,7 +20,7 @@ const SETTINGS: Settings = {
 const UPGRADE_SETTINGS: Settings = { levelDelayMs: 1_000 };
 const MACHINE_SETTINGS: Settings = { ...UPGRADE_SETTINGS, snapshotChunkBytes: 65_536 };
 
-/** Each setting once, with its effective value. */
+/** Returns the nodes' settings as `name=value` texts, with later overrides applied. */
 export function settingsOf({
   faults = ALL_GROUPS,
   machine,

@@ -9,9 +9,15 @@ import type { RandomSource } from '../simulation/random.ts';
 import type { ProcessSupervisor } from './process-supervisor.ts';
 import type { Observer } from './observer.ts';
 
-/** After its start a node applies this many further entries, so that missing state shows. */
+/**
+ * The number of new entries that a restarted node must apply, so that state missing from its
+ * snapshot shows.
+ */
 const FURTHER_ENTRIES = 20;
-/** Clients that write rarely may not bring enough entries in this time. */
+/**
+ * The timeout of each wait. If clients write rarely, the trial continues without enough new
+ * entries.
+ */
 const MAX_WAIT_MS = 10_000;
 const POLL_MS = 50;
 
@@ -36,11 +42,11 @@ export class SnapshotTrials {
     this.#parts = parts;
   }
 
-  /** Must be called when all nodes are healed. */
+  /** Restarts each node from a snapshot. All nodes must be healed first. */
   async run(): Promise<void> {
     const { lives, dice } = this.#parts;
     const nodes: string[] = dice.shuffled(lives.initialMembers);
-    // The other nodes have to form a majority without the last one.
+    // One node is kept down until it falls behind, but only if the rest still form a majority.
     const last = nodes.length >= 3 ? nodes.pop() : undefined;
     for (const id of nodes) await this.#startFromSnapshot(id);
     if (last !== undefined) await this.#fallBehind(last);
@@ -49,7 +55,8 @@ export class SnapshotTrials {
   async #startFromSnapshot(id: string): Promise<void> {
     const { lives, observer } = this.#parts;
     const hasSnapshot = (): boolean => (observer.status(id)?.snapshotIndex ?? 0) > 0;
-    // A node without a snapshot restarts too, since that may complete an upgrade.
+    // Restart the node even if no snapshot appears in time, since the restart may complete an
+    // upgrade.
     await this.#until(hasSnapshot);
     if (this.#parts.isOver()) return;
     await lives.kill(id);

@@ -9,11 +9,11 @@ export interface Stage {
   readonly faultsMs: number;
 }
 
-/** The time and rounds to divide. */
+/** The total fault time to divide among workloads, and the seed that orders them. */
 export interface StagesOptions {
   readonly seed: number;
   readonly faultsMs: number;
-  /** The shortest stage, unless there is only one. */
+  /** The length of one round, in ms. No stage is shorter, unless it is the only one. */
   readonly roundMs: number;
 }
 

@@ -46,8 +46,8 @@ export class Clients {
   }
 
   /**
-   * Writes and reads all data, and returns the token of a lock. The first call starts the workload.
-   * Rejects if the cluster does not serve.
+   * Runs the workload's final reads, then takes a lock and returns its fencing token. The first
+   * call also starts the workload. Rejects if the cluster does not serve.
    */
   async probe(): Promise<number> {
     const { registry } = this.#prober;
@@ -109,7 +109,10 @@ export class Clients {
     });
   }
 
-  /** A spare rejects the connection here. A real one names the leader. */
+  /**
+   * Returns the simulated network for client connections. Here a spare rejects a connection,
+   * whereas a real spare names the leader.
+   */
   #host(): ConnectionHost {
     const { world, network, running, dark } = this.#fleet;
     return {

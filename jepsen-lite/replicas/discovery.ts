@@ -13,7 +13,7 @@ export class Discovery {
     this.#fleet = fleet;
   }
 
-  /** These addresses are listed from now on, the oldest first. */
+  /** Lists these addresses from now on. They must be ordered oldest replica first. */
   publish(addresses: readonly string[]): void {
     this.#lists.push({ atMs: this.#fleet.world.now, addresses });
   }
@@ -32,8 +32,8 @@ export class Discovery {
   }
 
   /**
-   * A partial result keeps the assumption of the bootstrap rule: it includes the oldest replica,
-   * which all candidates then reach, and one that knows the cluster.
+   * Returns a stale and possibly partial list. As the bootstrap rule assumes, it never omits the
+   * oldest replica, or the first one that knows the cluster.
    */
   #result(): readonly string[] {
     const { world, dice, scenario } = this.#fleet;

@@ -16,7 +16,7 @@ const DISK_TROUBLES: readonly DiskFailure[] = [
   { type: 'error', written: false },
 ];
 
-/** Faults begin within `forMs`, and all have ended after it. Returns their number. */
+/** Schedules random faults that begin and end within `forMs`. Returns their number. */
 export function injectFaults(fleet: Fleet, orchestrator: Orchestrator, forMs: number): number {
   const { world, dice, safety } = fleet;
   const endMs = world.now + forMs;

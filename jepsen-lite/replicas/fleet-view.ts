@@ -11,7 +11,7 @@ import type { Scenario } from './scenario.ts';
 import type { StoreView } from './store-view.ts';
 
 export interface ProcessSetup {
-  /** The id, unless the store has one. */
+  /** The replica's id, unless its store already has one. */
   readonly name: string;
   readonly address: string;
   readonly zone: string;
@@ -29,9 +29,12 @@ export interface SimulatedReplica {
   readonly node: SimulatedNode | undefined;
   readonly isReady: boolean;
   readonly isLeaving: boolean;
-  /** It has started on a store with data. */
+  /** Whether the replica started on a store with data. */
   readonly hasResumed: boolean;
-  /** Whether it would make another replica wait for its cluster, however long that takes. */
+  /**
+   * Whether the replica belongs to a cluster, so that others must wait for that cluster rather than
+   * bootstrap a new one.
+   */
   readonly hasCluster: boolean;
   readonly waitsFor: string;
   respond(offer: Offer): OfferResponse;

@@ -11,12 +11,15 @@ import type { FleetView, SimulatedReplica } from './fleet-view.ts';
 import { ReplicaSafety } from './safety.ts';
 import type { Scenario } from './scenario.ts';
 
-/** An offer fails after this time without a response, or without a connection, as over TCP. */
+/**
+ * The timeouts of an offer, the message by which replicas find each other: for its response and for
+ * its connection, as over TCP.
+ */
 const RESPONSE_TIMEOUT_MS = 1_000;
 const CONNECT_TIMEOUT_MS = 3_000;
 
 class SplitNetwork extends SimulatedNetwork {
-  /** While the network is split: the side of a replica, even of one that starts later. */
+  /** While the network is split, returns which side a replica is on, even one that starts later. */
   sideOf: ((id: string) => boolean) | undefined = undefined;
 
   override isCut(from: string, to: string): boolean {
@@ -38,7 +41,7 @@ export class Fleet implements FleetView {
   readonly dark: Set<string> = new Set();
   /** How often each situation has occurred. */
   readonly situations: Record<string, number> = {};
-  /** Responses to offers take up to this much longer. */
+  /** The maximum extra delay of a response to an offer, in ms. */
   responseDelayMs = 0;
   /** Called when the connections of clients to an address break. */
   onReset: (address: string) => void = ignore;
@@ -89,7 +92,10 @@ export class Fleet implements FleetView {
     this.#print?.(`${this.world.now.toFixed(1)} -- ${line}`);
   }
 
-  /** Carries an offer and its response over the links that the messages of nodes take. */
+  /**
+   * Delivers one replica's offer to another, and the response back, subject to the same partitions
+   * as Raft messages.
+   */
   send(from: SimulatedReplica, to: string, offer: Offer, done: (r: OfferResult) => void): void {
     const { world, network } = this;
     let isOpen = true;

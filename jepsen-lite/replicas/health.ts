@@ -38,8 +38,9 @@ export function copiesOf(fleet: Fleet, index: number): number {
 }
 
 /**
- * Whether the stores of a majority are gone, in the committed membership or in a later one. A
- * replica with a later one that is not committed grants no vote to the others.
+ * Whether the stores of a majority of voters are gone, in the committed membership or in a later
+ * one. Later ones count because a replica that has one in its log does not vote for replicas that
+ * lack it.
  */
 export function hasLostMajority(fleet: Fleet): boolean {
   const committed = fleet.safety.cluster.memberships.at(-1);

@@ -7,7 +7,7 @@ import type { SimulatedReplica } from './fleet-view.ts';
 
 /** SIGKILL follows SIGTERM after this time. */
 const GRACE_MS = HAND_OVER_MS + 10_000;
-/** A process that has ended is started again after at least this time. */
+/** The minimum delay before a process that has ended is restarted. */
 const BACK_OFF_MS = 500;
 
 /** One version of the service. */
@@ -22,9 +22,9 @@ export interface Pod {
   readonly disk: SimulatedDisk;
   address: string;
   process: SimulatedReplica | undefined;
-  /** It is not started again, and its disk is deleted. */
+  /** Whether the pod is being removed: it is not restarted, and its disk is deleted. */
   isDeleted: boolean;
-  /** Its next process gets another address. */
+  /** Whether the pod's next process gets a new address. */
   moves: boolean;
 }
 
@@ -35,10 +35,13 @@ export function templateOf(isOlder: boolean): Template {
 export class Orchestrator {
   template: Template;
   size = 0;
-  /** See `Deploy`. */
+  /** How many replicas may run beyond `size` during a deploy, as a fraction of it. */
   surge = 0;
   pods: Pod[] = [];
-  /** A process of `template` has ended because the cluster needs a newer release. */
+  /**
+   * Whether a process of the current `template` has exited because the cluster needs a newer
+   * release.
+   */
   isRejected = false;
   /** Whether a process may end with an error of its disk. */
   expectsFailures = false;
@@ -51,7 +54,7 @@ export class Orchestrator {
     this.template = templateOf(fleet.scenario.isOlder);
   }
 
-  /** Exactly the wanted replicas run, and all are ready. */
+  /** Whether exactly the wanted replicas run, and all are ready. */
   get isDone(): boolean {
     const isGood = (pod: Pod): boolean => pod.template === this.template && isAvailable(pod);
     return this.pods.length === this.size && this.pods.every(isGood);
@@ -85,7 +88,7 @@ export class Orchestrator {
     this.#fleet.world.after(GRACE_MS, () => process.kill(false));
   }
 
-  /** The pod is gone at once, with its disk. */
+  /** Removes the pod and its disk at once, without a graceful stop. */
   destroy(pod: Pod, power: boolean): void {
     pod.isDeleted = true;
     if (pod.process === undefined) this.#remove(pod);

@@ -36,7 +36,7 @@ export class ReplicaProcess implements SimulatedReplica {
   readonly #store: LogStore;
   readonly #exited: (why: unknown) => void;
   #replica: Replica | undefined = undefined;
-  /** When its time for the hand-over ends, on its own clock. */
+  /** The deadline for handing over after SIGTERM, on the process's own clock. */
   #leavesAtMs = Infinity;
 
   /** `exited` is called once, with the error that has ended the process, if any. */

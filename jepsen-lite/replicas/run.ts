@@ -11,7 +11,7 @@ import type { SimulatedReplica } from './fleet-view.ts';
 import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
 
 const POLL_INTERVAL_MS = 200;
-/** A step may take this long for each replica, and for two more. */
+/** The time allowed per replica for a step to settle. A step gets this times the size plus two. */
 const STEP_MS = 40_000;
 /** The membership is stable if it has not changed for this long. */
 const REST_MS = 2_000;
@@ -30,7 +30,7 @@ export interface ReplicaRunResult {
   readonly seed: number;
   readonly violation: Violation | undefined;
   readonly situations: Readonly<Record<string, number>>;
-  /** The number of replicas at first. */
+  /** The initial number of replicas. */
   readonly nodes: number;
   readonly faults: number;
   readonly operations: number;
@@ -38,7 +38,7 @@ export interface ReplicaRunResult {
   readonly traceHash: string;
 }
 
-/** Does not reject for failures in the run, which are in the result. */
+/** Runs one seed. A violation is reported in the result, not as a rejection. */
 export async function runReplicas(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
   const { seed, print } = options;
   const fleet = new Fleet(seed, { ...drawScenario(seed), ...options.scenario }, print);
@@ -62,9 +62,12 @@ class ReplicaRun {
   #clients: Clients | undefined = undefined;
   /** The highest fencing token so far, in any cluster. */
   #token = 0;
-  /** A fault or a crash of this step may cost the majority. */
+  /** Whether faults or crashes in the current step may legitimately cost the majority. */
   #mayLose = false;
-  /** Two replicas must hold the log up to this index; undefined if that is not promised now. */
+  /**
+   * During a deploy, the log index up to which two replicas must hold the log; undefined if that is
+   * not guaranteed now.
+   */
   #copiedIndex: number | undefined = undefined;
 
   constructor(fleet: Fleet) {
@@ -92,9 +95,9 @@ class ReplicaRun {
   }
 
   /**
-   * The orchestrator may soon stop all replicas of other versions. The leader cannot distinguish
-   * the first replica of a deploy from the last of the previous deploy, and that one replaces only
-   * one other.
+   * Checks that some replica of a deploy holds the data once two of them are ready, since the
+   * orchestrator may then stop all old ones. The first ready replica is exempt: the leader cannot
+   * distinguish it from the last one of the previous deploy, and it replaces only one old replica.
    */
   #checkReady(replica: SimulatedReplica): void {
     const index = this.#copiedIndex;
@@ -191,7 +194,8 @@ class ReplicaRun {
   async #deploy({ surge, isOlder, rollbackMs }: Deploy): Promise<void> {
     const orchestrator = this.#orchestrator;
     const { template: before, size } = orchestrator;
-    // Without surge one replica is missing at a time, and a single replica would lose the data.
+    // A single replica always gets surge: stopping it before its successor starts would lose the
+    // data.
     orchestrator.surge = size === 1 ? 1 : surge;
     orchestrator.template = templateOf(isOlder);
     const keepsTwo = size - (orchestrator.surge === 0 ? 1 : 0) >= 2;
@@ -254,7 +258,7 @@ class ReplicaRun {
     }
   }
 
-  /** Does what an operator does after the loss of a majority. */
+  /** Replaces all replicas by empty ones, as an operator would after the loss of a majority. */
   async #replaceAll(): Promise<void> {
     this.#fleet.met('majorityLost');
     this.#fleet.note('the majority is lost: all replicas are replaced');

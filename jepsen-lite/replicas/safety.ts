@@ -15,9 +15,9 @@ const NO_RESULT = new Uint8Array(0);
 interface GivenUpStore {
   readonly id: string;
   readonly storeId: string;
-  /** `ended`: its replica exited before the handover timeout. */
+  /** How the store was given up: the replica emptied it, or exited before its handover timeout. */
   readonly how: 'emptied' | 'ended';
-  /** The log was committed up to this index then. */
+  /** The cluster's commit index when the store was given up. */
   readonly index: number;
   /** Whether the replica started on a store with data, and so may have had another id before. */
   readonly hasResumed: boolean;
@@ -28,7 +28,7 @@ class ClusterRecord {
   readonly state: StateSafety;
   /** The committed memberships, complete up to `knownIndex`. */
   readonly memberships: LoggedMembership[] = [];
-  /** The stores that were given up, and are not checked yet. */
+  /** The stores that replicas have emptied or left behind, and that are not checked yet. */
   givenUp: GivenUpStore[] = [];
   knownIndex = 0;
   commitIndex = 0;
@@ -48,7 +48,9 @@ class ClusterRecord {
 
 export class ReplicaSafety {
   cluster: ClusterRecord;
-  /** Two clusters run, since discovery did not show the first one. No guarantee holds then. */
+  /**
+   * Whether two clusters run because discovery did not list the first one. No guarantee holds then.
+   */
   isBeyondAssumption = false;
   /** Called when a cluster is bootstrapped. */
   onBootstrap: () => void = () => {};
@@ -78,7 +80,7 @@ export class ReplicaSafety {
     this.onBootstrap();
   }
 
-  /** The cluster is gone. */
+  /** Discards what is known of the current cluster, except for its highest term. */
   forget(): void {
     this.#earlierTerm = Math.max(this.#earlierTerm, this.cluster.term);
     this.cluster = new ClusterRecord(this.#fleet);
@@ -95,7 +97,7 @@ export class ReplicaSafety {
     for (const replica of this.#fleet.running.values()) this.observe(replica);
   }
 
-  /** Learns from a leader what is committed. */
+  /** If the replica is a leader, records its term, commit index and committed memberships. */
   observe(replica: SimulatedReplica): void {
     const { view, node, id } = replica;
     if (!view.mayLead || node === undefined) return;
@@ -129,9 +131,12 @@ export class ReplicaSafety {
   }
 
   /**
-   * Returns false if the result is not known yet. A standby may be added again while the response
-   * that reports its removal is in transit. It then counts as one that has lost its disk. A standby
-   * that has no data yet may also end at once.
+   * Reports a violation if a replica gave up its store while the committed membership still named
+   * it. Returns false if that cannot be decided yet.
+   *
+   * Two cases are excused for a standby. It may be added again while the response that reports its
+   * removal is in transit, and then counts as having lost its disk. It may also exit at once if it
+   * has no data yet.
    */
   #checkGivenUp({ id, how, storeId, index, hasResumed }: GivenUpStore): boolean {
     const { memberships, knownIndex } = this.cluster;
@@ -148,7 +153,10 @@ export class ReplicaSafety {
     return true;
   }
 
-  /** Compares what the node that starts now applies with what the others do. */
+  /**
+   * Returns an observer for a starting node, which compares what it applies with what the other
+   * nodes apply.
+   */
   machineOf({ id, view }: SimulatedReplica): MachineObserver {
     const { state } = this.cluster;
     state.begun(id);

@@ -12,7 +12,7 @@ export type Change =
   | { readonly type: 'scale'; readonly size: number }
   /** Each replica is stopped, and started on its store: one after another, or all at once. */
   | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
-  /** The leader gets SIGKILL, and a replica with an empty store follows it. */
+  /** The leader gets SIGKILL, and is replaced by a replica with an empty store. */
   | { readonly type: 'killLeader' }
   /** This many replicas survive, and the others are replaced by replicas with empty stores. */
   | { readonly type: 'disaster'; readonly survivors: number }
@@ -23,7 +23,7 @@ export interface Deploy {
   readonly type: 'deploy';
   /** How many replicas may run beyond the size, as a share of it. With 0, one stops first. */
   readonly surge: number;
-  /** The new replicas run the release before this one, which lacks the newest level. */
+  /** Whether the new replicas run the previous release, which lacks the newest cluster level. */
   readonly isOlder: boolean;
   /** The deploy is rolled back after this time. */
   readonly rollbackMs?: number;
@@ -31,22 +31,22 @@ export interface Deploy {
 
 export interface Step {
   readonly change: Change;
-  /** For how long faults occur from its start on; 0 for none. */
+  /** How long faults occur from the start of the step, in ms; 0 for none. */
   readonly faultsMs: number;
 }
 
-/** Plain JSON. */
+/** Everything that the seed draws for a run, as plain JSON. */
 export interface Scenario {
   readonly size: number;
   readonly voters: number;
   readonly zones: number;
-  /** The first replicas run the release before this one. */
+  /** Whether the first replicas run the previous release. */
   readonly isOlder: boolean;
-  /** A new replica gets the lowest free address, not one that was never used. */
+  /** Whether a new replica gets the lowest free address, rather than one that was never used. */
   readonly reusesAddresses: boolean;
-  /** A process starts within this time after the orchestrator has decided so. */
+  /** The maximum delay between the orchestrator's decision and the start of a process, in ms. */
   readonly startMs: number;
-  /** Discovery reports the state of up to this long ago. */
+  /** The maximum age of discovery's results, in ms. */
   readonly staleMs: number;
   /** The share of replicas that a result of discovery omits. */
   readonly omitted: number;

@@ -11,15 +11,18 @@ export interface LoggedMembership {
 /** What the checks know of the store of one process. */
 export class StoreView implements StoreObserver {
   storeId = '';
-  /** The end of the durable log. */
+  /** The last log index that is durable. */
   lastIndex = 0;
-  /** The end of the log as far as the node has asked to write it. */
+  /** The last log index that the node has asked the store to write. */
   askedIndex = 0;
   /** The snapshot's membership, and those in the log after it. */
   memberships: LoggedMembership[] = [];
   /** The index of the snapshot that was opened last. */
   readIndex = 0;
-  /** False once the node was seen not to lead, until it knows another leader. */
+  /**
+   * Whether the node may be the leader. It is set at each leader change, and cleared once the node
+   * is seen not to lead.
+   */
   mayLead = false;
 
   opened({ storeId, lastIndex, snapshot, membershipEntries }: RecoveredLog): void {

@@ -4,7 +4,7 @@ import type { RunRecord } from '../simulation/run-record.ts';
 import { SITUATIONS_OF_FAULTS } from '../simulation/sometimes.ts';
 import { hadEffect } from './fault-text.ts';
 
-/** An event that happened less often than this may have had no effect by chance. */
+/** An event that happened fewer times than this is reported as too rare to count as tested. */
 const FEW = 3;
 
 export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
@@ -39,7 +39,7 @@ export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   raiseLevel: 'levels raised by an operator',
 };
 
-/** Snapshots on real processes, by the counters of a run. */
+/** The labels of the snapshot counters in a run on real processes. */
 const SNAPSHOT_WORDS: Readonly<Record<string, string>> = {
   snapshotSaved: 'saved',
   snapshotInstalled: 'received from another node',
@@ -51,7 +51,7 @@ interface Rare {
   readonly count: number;
 }
 
-/** How often each kind that this run could have was injected, the most frequent first. */
+/** Counts the effective faults of each kind that the run could have, most frequent first. */
 export function faultCounts({ faults, possibleFaults = [] }: RunRecord): [Fault['type'], number][] {
   const counts = new Map<Fault['type'], number>(possibleFaults.map((type) => [type, 0]));
   for (const injected of faults) {
@@ -61,7 +61,9 @@ export function faultCounts({ faults, possibleFaults = [] }: RunRecord): [Fault[
   return [...counts].toSorted((a, b) => b[1] - a[1]);
 }
 
-/** The counters of a run on real processes: those of faults come from the faults themselves. */
+/**
+ * Adds the coverage counters that stand for faults to those observed in a run on real processes.
+ */
 export function withFaultCounts(
   noticed: RunRecord['sometimes'],
   faults: RunRecord['faults'],
@@ -89,7 +91,9 @@ export function coverageLines(record: RunRecord): readonly string[] {
   ];
 }
 
-/** What a run on real processes could have tested, but had less than three times. */
+/**
+ * Returns the faults and snapshot events that a run on real processes had fewer than `FEW` times.
+ */
 export function rareOf(record: RunRecord): readonly Rare[] {
   const faults = faultCounts(record).map(([type, count]) => ({ what: FAULT_WORDS[type], count }));
   const snapshots = Object.entries(SNAPSHOT_WORDS).map(([name, words]) => {

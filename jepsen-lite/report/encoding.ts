@@ -14,7 +14,7 @@ export interface DrawnOrder {
   readonly part: string;
   readonly operations: readonly number[];
   readonly end: 'whole' | 'stuck' | 'gaveUp';
-  /** The operation that fits nowhere after the others; -1: none. */
+  /** The operation that cannot be placed after `operations`; -1 if there is none. */
   readonly stuck: number;
 }
 
@@ -24,11 +24,11 @@ export interface PageData {
   readonly orders: readonly DrawnOrder[];
 }
 
-/** Stands for an absent value in columns that hold positions in the list of values. */
+/** Marks an absent value in a column of indexes into `EncodedPage.values`. */
 const ABSENT = -1;
 const TYPES: readonly OperationType[] = ['ok', 'fail', 'info'];
 
-/** One list for each field; `more` has the unknown fields, by position. */
+/** The operations as one array per field. `more` has any unknown fields, by operation index. */
 interface OperationColumns {
   readonly process: number[];
   readonly call: number[];
@@ -83,7 +83,7 @@ export function decodePage(page: EncodedPage): PageData {
   return { record: { ...page.record, history, messages: { ...page.messages, kept } }, orders };
 }
 
-/** Gives equal values the same position. */
+/** Interns JSON values: equal values get the same index in `list`. */
 class Values {
   readonly list: unknown[] = [];
   readonly #positions = new Map<string, number>();

@@ -1,4 +1,4 @@
-/** A history of any program as the record of a run, so that the report draws it like one. */
+/** Converts any program's history into a `RunRecord`, so that the report can draw it. */
 import { basename } from 'node:path';
 import type { Checker, Contradiction, Verdict } from '../checkers/verdict.ts';
 import type { Operation } from '../history/operation.ts';
@@ -11,7 +11,9 @@ const NS_PER_MS = 1e6;
 
 export interface CheckedHistory {
   readonly file: string;
-  /** As `readHistory` returned it. */
+  /**
+   * The history exactly as `readHistory` returned it, so that its line numbers can be looked up.
+   */
   readonly history: readonly Operation[];
   readonly checker: Checker;
   readonly verdict: Verdict;
@@ -59,11 +61,15 @@ interface DrawnOperation {
   readonly operation: Operation & { readonly line?: number | undefined };
 }
 
-/** In the order of the calls, which files need not have. */
+/**
+ * Rescales the operations' times for the timeline, and sorts them by call time, which a file need
+ * not do.
+ */
 function drawnHistory(history: readonly Operation[]): readonly DrawnOperation[] {
   const factor = unitOf(history) === 'tick' ? NS_PER_MS : 1;
   const { first, last } = spanOf(history);
-  // A clock that began long before the history would leave the timeline mostly empty.
+  // Start at the first call if the clock began long before it, or the timeline would be mostly
+  // empty.
   const begin = first > last - first ? first : 0;
   const at = (time: number): number => (time - begin) * factor;
   const lines = linesOf(history);

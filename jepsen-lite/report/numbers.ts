@@ -1,7 +1,10 @@
 /** Numbers and times in a readable form, for the page and its script. */
 import { areTicksShown } from '../history/unit.ts';
 
-/** `12.3 s` if the view is a minute wide, `12.34500 s` if it is a few milliseconds wide. */
+/**
+ * Formats a time with a precision that suits the view's width `spanMs`: `12.3 s` for a minute,
+ * `12.34500 s` for a few milliseconds.
+ */
 export function timeText(ms: number, spanMs: number): string {
   if (areTicksShown()) return ticksText(ms);
   if (spanMs >= 50_000) return `${(ms / 1000).toFixed(1)} s`;
@@ -30,7 +33,10 @@ export function valueText(value: unknown, maxLength = 60): string {
   return text.length > maxLength ? `${text.slice(0, maxLength - 1)}…` : text;
 }
 
-/** `1 run`, `12000 runs`; without thin spaces, for terminals and scripts. */
+/**
+ * Formats a count with its noun, such as `1 run` or `12000 runs`. Unlike `plural`, it uses no thin
+ * spaces, for terminals and scripts.
+ */
 export function counted(count: number, one: string, many = `${one}s`): string {
   return `${count} ${count === 1 ? one : many}`;
 }

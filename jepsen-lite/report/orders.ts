@@ -4,7 +4,7 @@ import type { Operation } from '../history/operation.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import type { DrawnOrder } from './encoding.ts';
 
-/** The verdict is known already, so a drawing may cost only this much time. */
+/** The time limit for finding an order to draw. It is short, since the verdict is already known. */
 const TIME_LIMIT_MS = 5_000;
 
 /** The orders found by each of the run's checkers whose guarantee is about an order. */

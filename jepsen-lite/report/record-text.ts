@@ -2,12 +2,12 @@
 import { SITUATIONS } from '../simulation/sometimes.ts';
 
 const SITUATION_TEXTS: Readonly<Record<string, string>> = SITUATIONS;
-/** Drawn numbers are rounded to this many digits. */
+/** The significant digits shown for a numeric setting. */
 const DIGITS = 4;
 
 /**
- * The situation that a *sometimes* counter counts, as a sentence if it is known: `a snapshot was
- * saved`.
+ * Describes a coverage counter in words, such as `a snapshot was saved`. An unknown name is
+ * returned as it is.
  */
 export function situationText(name: string): string {
   return Object.hasOwn(SITUATION_TEXTS, name) ? SITUATION_TEXTS[name]! : name;

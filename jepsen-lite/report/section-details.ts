@@ -12,11 +12,14 @@ import { untestedOf } from './untested.ts';
 
 /** Longer lists are truncated, with a note. */
 const MAX_ROWS = 200;
-/** A longer list of what was not tested is folded. */
+/** A list of untested items starts collapsed if it is longer than this. */
 const MOST_OPEN = 5;
 const NS_PER_MS = 1e6;
 
-/** `shown` is the record as the timeline shows it; links lead there. */
+/**
+ * Renders the details. `shown` is the possibly shortened record that the timeline draws, whose
+ * indexes the links use.
+ */
 export function detailsSection(record: RunRecord, shown: RunRecord): Html {
   return html`${contradiction(shown)}
     <div class="details">
@@ -59,12 +62,12 @@ function contradiction({ violation, history }: RunRecord): Html {
   </section>`;
 }
 
-/** With its line, if the history comes from a file. */
+/** Describes an operation, with its line number if the history comes from a file. */
 function operationText(operation: Operation & { readonly line?: number }): string {
   const { line, call, return: end } = operation;
   const position = line === undefined ? '' : `line ${line}: `;
   if (!areTicksShown()) return position + describeOperation(operation);
-  // The record has a millisecond for each tick.
+  // Convert back to ticks: the record stores each tick as one millisecond.
   const ticks = { call: call / NS_PER_MS, return: end === null ? null : end / NS_PER_MS };
   return position + describeOperation({ ...operation, ...ticks });
 }

@@ -85,7 +85,10 @@ function ended(text: string): string {
   return /[.!?]$/.test(text) ? text : `${text}.`;
 }
 
-/** The nodes at the beginning. Others may have joined under faults. */
+/**
+ * Returns the number of initial members, and a remark on nodes that joined and on the number of
+ * terms.
+ */
 function nodesFact({ nodes, configuration }: RunRecord): [string, string] {
   const terms = Math.max(0, ...nodes.map(({ term }) => term.at(-1)?.[1] ?? 0));
   const initialMembers =

@@ -35,7 +35,10 @@ function unchecked({ results, history }: RunRecord): readonly string[] {
   return items;
 }
 
-/** A fault that was drawn, but never took effect, has its reasons below the table of faults. */
+/**
+ * Lists the possible fault kinds that never took effect. The reasons appear elsewhere, below the
+ * table of faults.
+ */
 function absentFaults({ faults, possibleFaults }: RunRecord): readonly string[] {
   const met = new Set(faults.filter(hadEffect).map(({ fault }) => fault.type));
   const possible = new Set(possibleFaults ?? (Object.keys(FAULT_FAMILIES) as Fault['type'][]));
@@ -48,7 +51,7 @@ function absentFaults({ faults, possibleFaults }: RunRecord): readonly string[] 
 }
 
 function absentSituations({ harness, sometimes }: RunRecord): readonly string[] {
-  // Faults that did not happen have a group of their own.
+  // Skip the counters that stand for faults, since `absentFaults` lists those.
   const named: readonly string[] = harness === 'real' ? Object.values(SITUATIONS_OF_FAULTS) : [];
   const names = Object.keys(sometimes).filter((name) => sometimes[name] === 0);
   return names.filter((name) => !named.includes(name)).map(situationText);

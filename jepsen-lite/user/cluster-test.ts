@@ -80,7 +80,8 @@ export function clusterWorkloadOf(test: ClusterTest): Workload {
     promise: 'what your check demands',
     checkers: check === undefined ? [] : [checkerOf(check)],
     machines,
-    // Without commands, the clients may have written to the registry, which the history shows.
+    // Undefined if no machine command succeeded: writes to the registry are then counted from the
+    // history.
     get writes() {
       return count.writes > 0 ? count.writes : undefined;
     },
@@ -94,7 +95,10 @@ export function clusterWorkloadOf(test: ClusterTest): Workload {
   };
 }
 
-/** The functions do not depend on `this`, so the client can be destructured. */
+/**
+ * Builds the client that the user's workload receives. Its functions do not use `this`, so it can
+ * be destructured.
+ */
 function clientOf(
   context: WorkloadContext,
   client: number,
@@ -110,7 +114,7 @@ function clientOf(
     client,
     registry: context.registry,
     machine: (definition) => {
-      // Pass an invalid argument on: the client's error explains how to fix it.
+      // Pass an invalid definition on unchanged, so that the real client throws its helpful error.
       if (typeof definition?.callsOver !== 'function') return context.machine(definition);
       const { name } = definition;
       return context.machine({ name, callsOver: (raw) => definition.callsOver(counted(raw)) });

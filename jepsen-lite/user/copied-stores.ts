@@ -76,7 +76,10 @@ export class CopiedStores implements RealStores, AsyncDisposable {
     return mkdtempSync(join(this.#root, `${this.#directories++}-`));
   }
 
-  /** The old store may continue to write, but to a directory that is no longer used. */
+  /**
+   * Closes a node's store in the background. It may still write, but to a directory that is no
+   * longer used.
+   */
   #abandon(entry: Node): void {
     const { store } = entry;
     entry.store = undefined;
@@ -91,8 +94,8 @@ interface Abandonable {
 }
 
 /**
- * A store whose incoming snapshot chunks end when it is abandoned; otherwise it would wait for them
- * forever.
+ * Wraps a store so that `abandon` aborts its snapshot saves, which would otherwise wait for further
+ * chunks forever.
  */
 function abandonable(store: LogStore): Abandonable {
   const stops: ((why: Error) => void)[] = [];
@@ -126,7 +129,10 @@ async function* untilStopped(
   }
 }
 
-/** Repeats the copy if files changed meanwhile: a crash leaves all files as of the same moment. */
+/**
+ * Copies a directory, and retries if files changed meanwhile: a crash leaves all files as of the
+ * same instant.
+ */
 function copyAsItIs(from: string, to: string): void {
   for (let copies = 0; copies < MOST_COPIES; copies++) {
     const before = looksOf(from);

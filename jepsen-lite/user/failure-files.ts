@@ -15,7 +15,7 @@ export interface FailureFiles {
 }
 
 /**
- * Must be called before the first run.
+ * Creates the output directories, so that a bad path fails before the first run.
  * @throws HoldfastError `invalid-argument` when a directory is missing and cannot be created
  */
 export function prepareFolders({ save, report }: FailureFiles): void {
@@ -31,7 +31,7 @@ function prepareFolder(option: string, path: string): void {
   }
 }
 
-/** Returns the path of the file. */
+/** Saves a failing run's replay file, and returns its path. */
 export function saveReplay(replay: string, seed: number, { save }: FailureFiles): string {
   const folder = save ?? mkdtempSync(join(tmpdir(), 'jepsen-lite-'));
   const path = join(folder, `jepsen-lite-${seed}.json`);

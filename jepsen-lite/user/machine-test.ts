@@ -65,7 +65,8 @@ export function workloadOf({ workload, finish, check }: MachineTest): MachineWor
  * @throws HoldfastError `invalid-argument` if the module does not load, or the test breaks a rule
  */
 export async function loadMachineTest(file: string): Promise<MachineTest | ClusterTest> {
-  // The module may keep references, such as `Date.now`, whose use has to be noticed later.
+  // Load with the clock and other inputs patched, so that a captured reference such as `Date.now`
+  // stays watched.
   const test = await whilePatched(() => importTest<MachineTest | ClusterTest>(file));
   checkMachineTest(`'${file}'`, test);
   if (isClusterTest(test)) {

@@ -14,7 +14,7 @@ export interface Complaint {
   readonly operations?: readonly Operation[];
 }
 
-/** Returns undefined for a correct history. */
+/** A user's check: describes a violation in the history, or returns undefined if there is none. */
 export type CheckHistory = (history: readonly Operation[]) => string | Complaint | undefined;
 
 export interface MachineWorkloadParts {
@@ -24,7 +24,10 @@ export interface MachineWorkloadParts {
   readonly timeoutMs: number;
 }
 
-/** Every context of a run with a user's state machine is a `MachineContext`. */
+/**
+ * Runs a user's functions as a `Workload`. It must be given `MachineContext`s, as every run with a
+ * user's state machine does.
+ */
 export class MachineWorkload implements Workload {
   readonly name: string = OWN_WORKLOAD;
   readonly promise = 'what your check demands';
@@ -76,7 +79,9 @@ export function checkerOf(check: Checker | CheckHistory): Checker {
   };
 }
 
-/** Checks the result at run time, since users of plain JavaScript have no types. */
+/**
+ * Normalizes and validates what a user's check returned, since plain JavaScript has no type checks.
+ */
 function complaintOf(found: unknown): Required<Complaint> {
   if (typeof found === 'string') return { message: found, operations: [] };
   const { message, operations = [] } = Object(found) as Partial<Complaint>;

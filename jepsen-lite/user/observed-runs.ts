@@ -22,7 +22,10 @@ import { Mistakes, watched } from './watched-machine.ts';
 
 export interface ObservedRun {
   readonly result: SimulationResult;
-  /** One for each machine. It is absent if the violation needs no explanation. */
+  /**
+   * Collects the data for replaying each state machine. Absent if the violation needs no
+   * explanation.
+   */
   readonly evidence?: () => Promise<readonly RunEvidence[]>;
 }
 
@@ -32,8 +35,9 @@ interface Observed extends Pick<RunEvidence, 'commands'>, Pick<SimulationResult,
 }
 
 /**
- * An initial member starts with the earlier code. It is upgraded at its first restart, or else when
- * all faults are healed. A node that joins later starts with the newer code.
+ * Chooses the code version for each node's start. An initial member starts with the earlier code,
+ * and is upgraded at its first restart, or else when all faults are healed. A node that joins later
+ * starts with the newer code.
  */
 class Upgrade<Code> {
   readonly #test: Code & { readonly earlier?: Code };
@@ -93,7 +97,8 @@ export async function runInPlace(
   if (first !== undefined && (isCause || result.record.violation === undefined)) {
     return failed(result, first.check, first.message);
   }
-  // Such snapshots make nodes diverge, which explains most violations of other checks.
+  // Report a snapshot that changes while it is read in place of any other violation: it makes nodes
+  // diverge, and is the likely cause.
   const mistake = await snapshots.run(test.stateMachine());
   if (mistake !== undefined) return failed(result, 'snapshot-changes', mistake);
   const observed = { commands, seen, positions: result.positions };
@@ -124,7 +129,8 @@ export async function runBeside(
     parts: { machinesOf, isOutdated: upgrade.isOutdated },
   });
   const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
-  // If no call fails, the clients may have written only to the registry, as the history shows.
+  // Without machine writes or failing calls, the clients may have used only the registry. Writes
+  // are then counted from the history.
   const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
   const result = isKnown ? changed(simulated, { writes }) : simulated;
   const ofMachine = async ([machine, log]: [string, HostedLog]): Promise<RunEvidence> => {
@@ -171,7 +177,10 @@ async function evidenceOf(
   };
 }
 
-/** In a simulation, clients do the work of effect handlers, and acknowledge it. */
+/**
+ * Converts a command that acknowledges effects into handler calls. In a simulation, clients do the
+ * handlers' work.
+ */
 function callsOf(node: string, command: Uint8Array, atMs: number): HandlerCall[] {
   const ids = acknowledgedIn(command);
   const call = { node, fromMs: atMs, toMs: atMs, isDone: true, how: 'a client acknowledged it' };

@@ -1,4 +1,4 @@
-/** Runs simulated clusters that contain a user's own part, one seed after another. */
+/** Runs simulated clusters with a user's state machine or log store, one seed after another. */
 import { HoldfastError } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
 import { hadEffect } from '../report/fault-text.ts';
@@ -64,7 +64,7 @@ export interface RunsResult {
   readonly failure?: RunFailure;
 }
 
-/** Makes one run that contains the user's part. */
+/** Runs one simulation with the user's state machine or log store. */
 export type RunOne = (options: SimulationOptions) => Promise<SimulationResult>;
 
 const DEFAULT_SEEDS = '1..20';
@@ -80,7 +80,10 @@ export interface RunCaller {
   readonly explain?: (record: RunRecord) => Promise<readonly Explanation[]>;
 }
 
-/** Stops after the first run that fails. */
+/**
+ * Runs the chosen seeds or the saved run. Stops at the first violation, and shrinks and saves that
+ * run.
+ */
 export async function runSeeds(
   run: RunOne,
   choice: RunChoice,

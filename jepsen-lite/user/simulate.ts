@@ -67,7 +67,10 @@ const NO_HANDLERS: Explanation = {
   ],
 };
 
-/** Breakpoints slow down the following run, so they are set only in runs 1, 4, 16 and so on. */
+/**
+ * Debugger breakpoints catch captured functions such as `Date.now`, but slow down the next run. So
+ * only runs 1, 4, 16 and so on use them.
+ */
 const BREAKPOINTS_GROWTH = 4;
 
 /** Executes runs, and replays their commands on single replicas to find a violation's cause. */
@@ -99,7 +102,7 @@ class MachineRuns {
       : runInPlace(test, simulation));
     if (evidence === undefined) return result;
     let { violation } = result.record;
-    // A run that is cut short for shrinking skips the replay, which comes after its end.
+    // Replay the commands only after a complete run, not after one that shrinking has cut short.
     if (violation === undefined && (simulation.endsAtMs ?? Infinity) === Infinity) {
       violation = await this.#repeat(result.record, await evidence());
     }

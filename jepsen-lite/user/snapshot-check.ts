@@ -12,17 +12,20 @@ import { beginSnapshot } from '../../src/node/snapshots/snapshot-stream.ts';
 const GROWTH = 1.5;
 const MEANWHILE = 'when more commands were applied before it was read to its end';
 
-/** The commands of a run, which are applied once more to a new machine when the run is over. */
+/** Records a run's commands, and afterwards replays them on a new machine to test its snapshots. */
 export class SnapshotCheck {
   readonly #commands = new Map<number, AppliedCommand>();
 
-  /** Every node applies the same command at an index, so the first one is kept. */
+  /**
+   * Records an applied command. All nodes apply the same one at an index, so only the first is
+   * kept.
+   */
   applied(command: Uint8Array, context: ApplyContext): void {
     if (this.#commands.has(context.index)) return;
     this.#commands.set(context.index, { command: command.slice(), context });
   }
 
-  /** In the order of the log. */
+  /** The recorded commands, in log order. */
   get commands(): readonly AppliedCommand[] {
     const applied = [...this.#commands.values()];
     return applied.toSorted((a, b) => a.context.index - b.context.index);
@@ -72,7 +75,8 @@ class Rerun {
       const whole = await this.#hash();
       how = ` ${MEANWHILE}`;
       const slow = await this.#hash(() => this.applyNext());
-      // Snapshots that differ with no command between them are another bug, found across nodes.
+      // If two undisturbed snapshots differ too, that is a different bug, which the comparison of
+      // nodes finds.
       const isChanged = slow !== whole && (await this.#hash()) === (await this.#hash());
       return isChanged ? `changed${how}` : undefined;
     } catch (error) {
@@ -80,7 +84,10 @@ class Rerun {
     }
   }
 
-  /** Calls `meanwhile` after each request for a chunk, before the chunk is used, as a node may. */
+  /**
+   * Hashes a snapshot. Calls `meanwhile` between requesting and using each chunk, when a node may
+   * apply commands.
+   */
   async #hash(meanwhile?: () => void): Promise<string> {
     const hash = createHash('sha1');
     const chunks = beginSnapshot(this.#machine, { version: knownVersion(this.#machine) });

@@ -16,7 +16,7 @@ export interface LogStoreUnderFaultsOptions extends RunChoice {
    * the killed process left it.
    */
   readonly create: CreateStore;
-  /** 5 s by default. */
+  /** How long faults occur, in simulated time; 5 s by default. */
   readonly time?: string | number;
   /**
    * The workload of the clients, a name that `simulate --workload` takes; by default the seed
@@ -73,7 +73,7 @@ export function testLogStoreUnderFaults(options: LogStoreUnderFaultsOptions): vo
   }
 }
 
-/** For example `run-7.html` for `run.html`. */
+/** Inserts the seed into a file name: `run.html` becomes `run-7.html`. */
 function fileOfSeed(path: string | undefined, seed: number): string | undefined {
   if (path === undefined) return undefined;
   const { dir, name, ext } = parse(path);

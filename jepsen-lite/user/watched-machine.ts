@@ -95,7 +95,8 @@ export function watched(
         const applied = apply(command, context, true);
         return isUnfinished(applied) ? finish(applied) : (applied as Uint8Array);
       },
-      // Without it, the simulator compares every result.
+      // Only a machine that applies in steps or can skip results gets `applyInSteps`. For any other
+      // machine, the simulator compares every result.
       ...(machine.applyInSteps === undefined && machine.applyUnanswered === undefined
         ? {}
         : { applyInSteps: apply as NonNullable<StateMachine['applyInSteps']> }),

@@ -59,7 +59,7 @@ function failure(f: string, code: number | null, said: string): Error {
   return new HoldfastError('invalid-argument', `client: ${text}`);
 }
 
-/** The arguments as variables: `$KEY`, `$VALUE`, ... */
+/** Converts a call's arguments into environment variables: `$KEY`, `$VALUE`, ... */
 function wordsOf(call: Call): Record<string, string> {
   const given = Object.entries(argumentsOf(call));
   return Object.fromEntries(given.map(([name, value]) => [name.toUpperCase(), textOf(value)]));

@@ -15,16 +15,16 @@ export interface Connection {
   close(): unknown;
 }
 
-/** How the programs of clients are started. */
+/** The working directory, target ports and process guard with which a client is started. */
 export interface ClientLocation {
-  /** The folder of the plan. */
+  /** The directory of the plan file, in which commands run. */
   readonly cwd: string;
   readonly target: PlanTarget;
   readonly guard: Guard;
 }
 
 /**
- * The arguments for every kind of client: a swap has `from` and `to` in place of `value`, and a
+ * Returns the arguments that a client receives: `cas` has `from` and `to` instead of `value`, and a
  * transaction has `steps`.
  */
 export function argumentsOf({ f, key, value }: Call): Partial<Record<keyof PlanCall, unknown>> {

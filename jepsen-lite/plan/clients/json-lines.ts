@@ -26,7 +26,7 @@ export class JsonLinesClient implements Connection {
   readonly #child: ChildProcess;
   readonly #process: ManagedProcess;
   #waiting: Waiting | undefined = undefined;
-  /** The last line on its stderr, which says why it ended. */
+  /** The last line that the client program wrote to stderr, reported if it exits. */
   #said = 'it said nothing';
   #end: Error | undefined = undefined;
 

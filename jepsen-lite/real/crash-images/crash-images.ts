@@ -19,8 +19,8 @@ import { loadStores, type StoreKind, type StoreSafety } from './stores.ts';
 const OPERATIONS = 150;
 const IMAGES_PER_RECORDING = 125;
 /**
- * Images that are opened at a time. A store waits two seconds for another owner if the crash has
- * torn the file in which the owner was named.
+ * The number of images opened concurrently. Opening can be slow: a store waits two seconds for
+ * another owner if the crash tore its owner file.
  */
 const AT_ONCE = 16;
 
@@ -29,8 +29,8 @@ export interface CrashImagesOptions {
   readonly images: number;
   readonly seed?: number;
   /**
-   * `unsafe` is a control: writes are acknowledged before they are synced, and the images have to
-   * show it.
+   * `unsafe` tests the check itself: writes are acknowledged before they are synced, so some images
+   * must fail.
    */
   readonly safety?: StoreSafety;
   /** By default the first that works: strace, then the library. */
@@ -43,7 +43,7 @@ export interface CrashImagesOptions {
 
 export interface CrashFailure {
   readonly seed: number;
-  /** The number of steps before the crash. */
+  /** The number of recorded file operations before the crash. */
   readonly step: number;
   readonly loss: Loss;
   readonly message: string;
@@ -75,7 +75,7 @@ export async function crashImages(options: CrashImagesOptions): Promise<CrashIma
   }
 }
 
-/** One image, laid out on the disk. */
+/** One crash image, written to a directory, and the store that will open it. */
 interface Crash {
   readonly seed: number;
   readonly loss: Loss;
@@ -106,7 +106,8 @@ class CrashImages {
     }
     const recorder = this.#recorder.kind;
     const images = this.#images;
-    // Images that were opened together can fail together.
+    // Several images of one concurrent batch may have failed; `untilFailure` reports only the
+    // first.
     const failures = untilFailure ? this.#failures.slice(0, 1) : this.#failures;
     return { store, recorder, images, losses: this.#losses, failures };
   }
@@ -149,7 +150,10 @@ class CrashImages {
   }
 }
 
-/** Every other crash comes right after an acknowledgement, which must be durable by then. */
+/**
+ * Picks the step at which to crash. Half of all crashes come right after an acknowledgement, when
+ * the write must already be durable.
+ */
 function crashPoint({ steps }: Recording, dice: RandomSource): number {
   const at = 1 + dice.below(steps.length);
   if (dice.chance(0.5)) return at;
@@ -168,7 +172,7 @@ function lay(image: CrashImage, from: string, to: string): void {
   }
 }
 
-/** The error of a store that opened the image; undefined if it recovered. */
+/** Opens the store on a crash image, and returns what is wrong; undefined if it recovered. */
 async function complaintOf(
   store: LogStore,
   { begun, done }: CrashImage,

@@ -1,7 +1,7 @@
 /** The contents of a file, to which changes can be applied in whole or only for some sectors. */
 import type { FileChange } from './trace.ts';
 
-/** Whether a change reaches a sector, or, for undefined, the length of the file. */
+/** Whether a change was persisted in this sector. `undefined` stands for the file's length. */
 type Reaches = (sector: number | undefined) => boolean;
 
 export class FileContents {
@@ -32,7 +32,10 @@ export class FileContents {
     if (reaches(undefined)) this.#length = Math.max(this.#length, end);
   }
 
-  /** Truncated bytes must not reappear when the file grows again. */
+  /**
+   * Truncates the file, and zeroes the removed bytes so that they cannot reappear when it grows
+   * again.
+   */
   #truncate(length: number, reaches: Reaches): void {
     for (const { sector, from, to } of this.#sectors(length, this.#contents.length)) {
       if (reaches(sector)) this.#contents.fill(0, from, to);

@@ -17,7 +17,7 @@ export interface CrashImage {
   /** Contents by path. */
   readonly files: ReadonlyMap<string, Buffer>;
   readonly begun: number;
-  /** The number of operations that must be there. */
+  /** The number of acknowledged operations, all of which must survive the crash. */
   readonly done: number;
 }
 
@@ -85,7 +85,10 @@ function contentsAfterCrash({ changes }: FileHistory, loss: Loss, dice: RandomSo
   return contents.bytes();
 }
 
-/** How many of the unsynced changes a sector, or for undefined the length, contains. */
+/**
+ * Returns a function that gives how many of the unsynced changes reached a sector. `undefined`
+ * stands for the file's length.
+ */
 function newestOf(
   loss: Loss,
   open: number,
@@ -107,7 +110,7 @@ function newestOf(
   }
 }
 
-/** Remembers the drawn number of each sector. */
+/** Draws one number per sector, and returns the same number on later calls. */
 function memoized(draw: () => number): (sector: number | undefined) => number {
   const drawn = new Map<number | undefined, number>();
   return (sector) => {

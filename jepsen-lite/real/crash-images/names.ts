@@ -3,13 +3,13 @@ import { dirname } from 'node:path';
 import type { RandomSource } from '../../simulation/random.ts';
 import type { Loss } from './loss.ts';
 
-/** `file` is undefined for a name that is removed. */
+/** A path that now refers to `file`, or that was removed if `file` is undefined. */
 interface NameChange<File> {
   readonly path: string;
   readonly file: File | undefined;
 }
 
-/** A step that changes names in one directory: one of them, or both of a renamed file. */
+/** One atomic change of a directory: one name, or both names of a renamed file. */
 interface NameStep<File> {
   readonly changes: readonly NameChange<File>[];
   isSynced: boolean;

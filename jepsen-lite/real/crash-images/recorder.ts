@@ -12,9 +12,12 @@ const LONGEST_STRING = 16 * 1024 * 1024;
 
 /** What is recorded, and where to. */
 export interface RecordingPaths {
-  /** Changes of all files below it are recorded. */
+  /** Changes to all files below this directory are recorded. */
   readonly directory: string;
-  /** Changes of this file are recorded too. */
+  /**
+   * The file in which the process counts its begun and acknowledged operations. Its changes are
+   * recorded too.
+   */
   readonly progressFile: string;
   /** The file for the record, in the format that `parseTrace` reads. */
   readonly traceFile: string;

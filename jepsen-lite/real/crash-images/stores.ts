@@ -14,7 +14,8 @@ export async function loadStores(
     const { SqliteMedium } = await import('../../../adapters/sqlite/sqlite-medium.ts');
     return (directory, safety) => {
       const synchronous = safety === 'safe' ? 'full' : 'normal';
-      // Small, so that the journal wraps around over old frames several times.
+      // A small checkpoint size makes SQLite's write-ahead log overwrite old frames several times
+      // per run.
       const checkpointBytes = 256 * 1024;
       const path = `${directory}/holdfast.db`;
       const medium = new SqliteMedium({ path, synchronous, checkpointBytes });
@@ -24,7 +25,7 @@ export async function loadStores(
   if (kind === 'file') {
     const { FileMedium } = await import('../../../src/log-store/file/file-medium.ts');
     return (directory, safety) => {
-      // Small, so that segments are released and written again.
+      // Small segments make the store release and reuse them within a run.
       const options = { segmentBytes: 32 * 1024, sync: safety === 'safe' };
       const medium = new FileMedium({ path: `${directory}/log`, ...options });
       return new BackedLogStore(new BlockBackend(medium));

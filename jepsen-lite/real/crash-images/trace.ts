@@ -8,9 +8,8 @@ export type FileChange =
 export type Step =
   | { readonly type: 'change'; readonly path: string; readonly change: FileChange }
   /**
-   * Every change of the file, or of the names in the directory, before step `before` is on the
-   * disk. A write that syncs itself guarantees this only for its own bytes: the changes from step
-   * `from` on.
+   * A sync: all changes to the file, or to the directory's names, before step `before` are on disk.
+   * An `O_DSYNC` write covers only its own bytes: the changes from step `from` on.
    */
   | {
       readonly type: 'sync';
@@ -26,7 +25,7 @@ export type Step =
   | { readonly type: 'progress'; readonly begun: number; readonly done: number };
 
 export interface TraceOptions {
-  /** Only files below it matter. */
+  /** The store's directory. Files outside it are ignored. */
   readonly directory: string;
   readonly progressFile: string;
 }
@@ -60,8 +59,8 @@ export const NOT_UNDERSTOOD: readonly string[] = [
 ];
 
 /**
- * Not a system call: the preloaded library's name for the end of a write that syncs its own bytes.
- * Such a write may also end without them on the disk, if the sync fails.
+ * A pseudo system call that the preloaded library logs when an `O_DSYNC` write has synced. It is
+ * separate from the write, whose sync may fail.
  */
 const SYNCED_ITSELF = 'synced_itself';
 
@@ -128,9 +127,12 @@ function descriptorOf(text: string): string {
 class Steps {
   readonly list: Step[] = [];
   readonly #options: TraceOptions;
-  /** The position of the next plain write: these files are written from front to back. */
+  /**
+   * Each file's length, which is the offset of its next plain `write`: stores write those files
+   * sequentially.
+   */
   readonly #lengths = new Map<string, number>();
-  /** Descriptors that were opened so that each write syncs what it has written. */
+  /** The descriptors opened with `O_SYNC` or `O_DSYNC`, on which each write syncs its own bytes. */
   readonly #syncing = new Set<string>();
 
   constructor(options: TraceOptions) {
@@ -201,7 +203,7 @@ class Steps {
     }
   }
 
-  /** The last write to the file returned when its bytes were on the disk. */
+  /** Records that the last write to the file synced its own bytes. */
   #syncedItself(path: string): void {
     const from = this.list.findLastIndex((step) => step.type === 'change' && step.path === path);
     this.list.push({ type: 'sync', path, before: from + 1, from });

@@ -9,11 +9,11 @@ import { SOURCE } from './source.ts';
 const COMPILERS: readonly (readonly string[])[] = [['cc'], ['gcc'], ['clang']];
 
 export interface ShimSettings {
-  /** Access to files below it is intercepted. */
+  /** Access to files below this directory is intercepted. */
   readonly directory: string;
   /** While this file exists, the disk misbehaves; see `setShimFault`. */
   readonly troubleFile?: string;
-  /** Receives a line for every call that changes files. */
+  /** The file to which the library logs every call that changes files. */
   readonly journalFile?: string;
   /** A file elsewhere whose changes are also recorded in the journal. */
   readonly progressFile?: string;
@@ -65,9 +65,7 @@ function runs(command: string, options: readonly string[]): boolean {
   }
 }
 
-/**
- * A disk fault; or `stuck sync`, where syncs do not return while writes reach the system's cache.
- */
+/** A disk fault, or `stuckSync`: syncs block, while writes still reach the page cache. */
 export type ShimFault = DiskFault['how'] | { readonly type: 'stuckSync' };
 
 /** Sets the disk fault for the process's next calls; undefined ends it. */

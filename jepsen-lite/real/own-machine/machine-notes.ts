@@ -15,9 +15,9 @@ export type MachineNote =
 export interface NodeState {
   /** The log index that the node has applied. */
   readonly position: number;
-  /** The newest version that its code supports. */
+  /** The newest version of the state machine that the node's code supports. */
   readonly version: number;
-  /** Absent if it is too large to be sent. */
+  /** A snapshot of the state; absent if it is too large to send. */
   readonly snapshot?: Uint8Array;
 }
 
@@ -28,8 +28,8 @@ export class NotedMachine {
   readonly #send: (note: MachineNote) => void;
 
   /**
-   * Patches the machine's methods in place, because `use(node)` of a defined machine has to find
-   * the same object in the node.
+   * Patches the machine's methods in place rather than wrapping it, because `use(node)` of a
+   * defined machine must find the same object in the node.
    */
   constructor(machine: StateMachine, send: (note: MachineNote) => void) {
     this.#machine = machine;

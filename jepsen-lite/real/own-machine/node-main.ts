@@ -1,9 +1,10 @@
 /**
- * The process of a node with state machines. Takes the arguments of `holdfast serve` that a
- * `ProcessCluster` gives. With `--machine FILE` the node has the state machine of a user's test,
- * which the run calls over IPC. With `--workload NAME` it has the machines of this workload beside
- * the registry, and with `--besides FILE` those of a user's test. `--earlier` selects the earlier
- * version of a test's code.
+ * The process of a node with state machines. It takes the arguments that a `ProcessCluster` gives
+ * to `holdfast serve`, and these:
+ * - `--machine FILE`: run the state machine of a user's test, which the harness calls over IPC;
+ * - `--workload NAME`: run that workload's machines alongside the registry;
+ * - `--besides FILE`: run those of a user's test alongside the registry;
+ * - `--earlier`: use the earlier version of the test's code.
  */
 import { parseArgs } from 'node:util';
 import { HoldfastError, messageOf } from '../../../src/base/index.ts';
@@ -85,13 +86,15 @@ function send(message: RpcOpened | RpcResponse | MachineNote): void {
 
 function serveRpc(methods: NodeRpc): void {
   process.on('message', (message: RpcCall) => {
-    // The preloaded code executes all other commands.
+    // `child-preload.ts` handles all other message types.
     if (message.type === 'call') void responseTo(methods, message).then(send);
   });
   send({ type: 'opened' });
 }
 
-/** Prints the error as one line, since the run keeps only the last lines. */
+/**
+ * Prints the error as one line, since the harness keeps only the last lines of output, and exits.
+ */
 function fail(error: unknown): never {
   const isKnown = error instanceof HoldfastError || !(error instanceof Error);
   const line = isKnown ? errorLine(error) : (error.stack ?? '').replaceAll(/\s*\n\s*/g, ' ');

@@ -8,7 +8,7 @@ import type { SeenStatus } from '../node-access.ts';
 import type { NodeState } from './machine-notes.ts';
 
 export interface MachineStatus extends SeenStatus {
-  /** Absent while no member supports more than version 1. */
+  /** The state machine's version status; absent while no member supports more than version 1. */
   readonly machine?: MachineVersionStatus | undefined;
 }
 

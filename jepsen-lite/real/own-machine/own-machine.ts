@@ -53,7 +53,7 @@ export interface OwnMachineParts {
   readonly isUpgraded: () => boolean;
 }
 
-/** What such a run leaves out, since it needs the registry. */
+/** The faults that a run with a user's state machine omits, since they need the registry. */
 export const NOT_FOR_MACHINES: readonly string[] = [
   'pauses and lost connections of clients (yours call nodes in their processes)',
   'a full memory for the state (only the registry limits it)',
@@ -88,7 +88,10 @@ export class OwnMachine {
     else this.#notes.received(id, received, this.#parts.now());
   }
 
-  /** To be called after a violation, while the nodes still run. */
+  /**
+   * Collects the nodes' states for the explanation. Call it after a violation, while the nodes
+   * still run.
+   */
   async lookAtStates(): Promise<void> {
     await this.#notes.lookAtStates(this.#parts.initialMembers, (id) => {
       return this.#rpc.ask(id, { timeoutMs: STATE_MS, outcome: 'not-applied' }, 'state');
@@ -143,7 +146,10 @@ export class OwnMachine {
     );
   }
 
-  /** No call or pause of a client ends from now on, so that an endless loop cannot go on. */
+  /**
+   * Leaves all further calls and pauses of clients pending forever, which stops a workload that
+   * loops endlessly.
+   */
   end(): void {
     this.#isOver = true;
     this.#rpc.end();

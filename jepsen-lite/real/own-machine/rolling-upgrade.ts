@@ -8,10 +8,10 @@ export class RollingUpgrade {
   readonly #now: () => number;
   /**
    * For each initial member, the share of the fault time that it spends on the earlier version. The
-   * last one keeps it until `finish`, so that replicas of both versions are compared.
+   * last member keeps that version until `finish`, so that replicas of both versions are compared.
    */
   readonly #shares: ReadonlyMap<string, number>;
-  /** From this time of the run on, the node starts with the newer version. */
+  /** For each node, the time in the run from which it starts with the newer version. */
   readonly #dueMs = new Map<string, number>();
 
   constructor(initialMembers: readonly string[], now: () => number) {
@@ -19,7 +19,10 @@ export class RollingUpgrade {
     this.#shares = new Map(initialMembers.map((id, i) => [id, (i + 1) / initialMembers.length]));
   }
 
-  /** The restarts in a round that begins now, after `fromMs` of the `faultsMs` with faults. */
+  /**
+   * Returns the upgrade restarts for a round that begins now, `fromMs` into a total fault time of
+   * `faultsMs`.
+   */
   restarts(fromMs: number, roundMs: number, faultsMs: number): CrashFault[] {
     const now = this.#now();
     return [...this.#shares].flatMap(([node, share]) => {

@@ -49,7 +49,10 @@ export class RpcAccess implements NodeAccess {
   /** Does nothing: IPC reaches a process wherever its node listens. */
   addressesChanged(): void {}
 
-  /** A comparison of the replicas appends an entry. Its result is not needed here. */
+  /**
+   * Whether the commit index advances. `verify` is called only because it appends an entry; its
+   * result is ignored.
+   */
   async serves(ids: readonly string[]): Promise<boolean> {
     const { rpc } = this.#parts;
     const before = await this.#committed(ids);

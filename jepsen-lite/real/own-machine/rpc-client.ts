@@ -1,9 +1,11 @@
-/** The run's side of the calls into the nodes' processes. */
+/** The harness's side of the IPC calls into the nodes' processes. */
 import { HoldfastError, type Outcome } from '../../../src/base/index.ts';
 import type { ProcessCluster } from '../process-cluster.ts';
 import type { RpcResponse, RpcOpened, NodeRpc } from './node-rpc.ts';
 
-/** A call to a node that is down fails after this time, so that a client's loop lets time pass. */
+/**
+ * A call to a node that is down fails after this delay, so that a retrying client does not spin.
+ */
 const AWAY_MS = 5;
 
 type Result<K extends keyof NodeRpc> = Awaited<ReturnType<NodeRpc[K]>>;
@@ -33,7 +35,10 @@ export class RpcClient {
     this.#cluster = cluster;
   }
 
-  /** Rejects with a `HoldfastError`, also if the process ends or does not respond in time. */
+  /**
+   * Calls a method in a node's process. Rejects with a `HoldfastError` if it fails, times out, or
+   * the process ends.
+   */
   ask<K extends keyof NodeRpc>(
     id: string,
     { timeoutMs, outcome }: CallTimeout,
@@ -66,13 +71,13 @@ export class RpcClient {
     else this.#calls.get(message.number)?.settle(message);
   }
 
-  /** The process has ended. The calls in progress may have had an effect. */
+  /** Fails the pending calls of a process that has ended. They may have taken effect. */
   ended(id: string): void {
     this.#opened.delete(id);
     for (const call of this.#calls.values()) if (call.id === id) call.lose();
   }
 
-  /** Settles no call from now on. */
+  /** Fails the pending calls. Later calls never settle. */
   end(): void {
     this.#isOver = true;
     for (const call of this.#calls.values()) call.lose();

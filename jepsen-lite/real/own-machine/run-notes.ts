@@ -10,7 +10,7 @@ import type { Restore } from '../../simulation/run-record.ts';
 import type { MachineNote, NodeState } from './machine-notes.ts';
 import type { MachineModule } from '../../user/machine-test.ts';
 
-/** Later commands are not kept. */
+/** The maximum total size of recorded commands. Later commands are dropped. */
 const MOST_BYTES = 256 * 1024 * 1024;
 /** Nodes that are behind get this long to apply the same commands. */
 const MAX_WAIT_MS = 5_000;
@@ -62,7 +62,10 @@ export class RunNotes {
     this.#handling.delete(key);
   }
 
-  /** Every node applies the same command at an index, so the first one is kept. */
+  /**
+   * Records an applied command. All nodes apply the same one at an index, so only the first report
+   * is kept.
+   */
   #applied(node: string, { command, context }: AppliedCommand): void {
     const { index } = context;
     const atMs = this.#restored.get(node);

@@ -6,19 +6,19 @@ export interface Buckets {
   readonly fromMs: number;
   readonly stepMs: number;
   readonly count: number;
-  /** One number for each bucket, by the time of the call. */
+  /** The number of calls with each outcome that began in each bucket. */
   readonly ok: Float64Array;
   readonly fail: Float64Array;
   readonly info: Float64Array;
   /**
-   * In ms, of completed calls; NaN for buckets without any. Notes, which take no time, do not
-   * count.
+   * Latency quantiles of each bucket's successful calls, in ms; NaN if it has none. Entries of zero
+   * duration do not count.
    */
   readonly median: Float64Array;
   readonly p99: Float64Array;
 }
 
-/** `includes` decides which operations count. */
+/** Groups the operations that `includes` accepts into buckets of `stepMs`, by call time. */
 export function bucketsOf(
   run: Run,
   fromMs: number,

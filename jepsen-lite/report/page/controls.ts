@@ -2,7 +2,10 @@
 import { find, findAs, make } from './element.ts';
 import type { Stage } from './stage.ts';
 
-/** Returns a function that updates the controls after a change of the filter. */
+/**
+ * Connects the controls to the stage. Returns a function that updates them after the filter has
+ * changed.
+ */
 export function followControls(stage: Stage): () => void {
   const { run, view } = stage;
   const key = new Choice('filter-key', 'all keys', run.keys);
@@ -28,7 +31,10 @@ export function followControls(stage: Stage): () => void {
   return show;
 }
 
-/** A selection of one name, or of all. Option values are positions, since a key may be any text. */
+/**
+ * A `<select>` of one name, or of all. Options are identified by index, since a key may be any
+ * text.
+ */
 class Choice {
   readonly element: HTMLSelectElement;
   readonly #names: readonly string[];

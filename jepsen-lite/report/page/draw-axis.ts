@@ -56,7 +56,9 @@ export function drawPhases(scene: Scene): void {
   });
 }
 
-/** 1, 2 or 5 times a power of ten, and at least `least`. */
+/**
+ * Returns the smallest number of the form 1, 2 or 5 times a power of ten that is at least `least`.
+ */
 export function niceStep(least: number): number {
   const power = 10 ** Math.floor(Math.log10(least));
   for (const factor of [1, 2, 5]) if (power * factor >= least) return power * factor;

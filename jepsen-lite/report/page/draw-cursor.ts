@@ -7,7 +7,7 @@ import { timeText } from '../numbers.ts';
 
 export interface Cursor {
   readonly atMs: number;
-  /** The cursor stays in place until it is released. */
+  /** Whether the cursor stays in place instead of following the pointer. */
   readonly isPinned: boolean;
   /** The operation under the pointer; -1: none. */
   readonly operation: number;
@@ -38,7 +38,7 @@ export function drawCursor(scene: Scene, cursor: Cursor): void {
   context.fillText(text, left + 6, layout.axis.top + 10.5);
 }
 
-/** Beside each lane: role, term and commit index. */
+/** Draws each node's role and term at the cursor's time, beside its lane. */
 function drawReadings({ context, theme, run, layout, filter }: Scene, atMs: number): void {
   context.textAlign = 'left';
   context.textBaseline = 'alphabetic';

@@ -83,7 +83,7 @@ export function drawFaultTints(scene: Scene): void {
   });
 }
 
-/** Bands behind a plot, for all faults. */
+/** Draws a tinted band behind a plot for the duration of each fault. */
 export function drawFaultBands(scene: Scene, band: Band): void {
   const { context, run, theme } = scene;
   clipped(scene, () => {

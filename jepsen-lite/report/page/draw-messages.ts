@@ -9,11 +9,13 @@ const MOST_DRAWN = 700;
 /** The drawn duration of a message that never arrives. */
 const LOST_MS = 3;
 const LONGEST_MS = 2_000;
-/** From this width on, in px, a message's flight is drawn fully opaque. */
+/**
+ * The width in px of the median message's transit from which messages are drawn at full opacity.
+ */
 const CLEAR_PX = 12;
 const FAINTEST = 0.3;
 
-/** The lines of the visible messages; empty while there are too many. */
+/** The line of one visible message on the canvas. */
 export interface DrawnMessage {
   readonly message: Message;
   readonly fromX: number;
@@ -43,7 +45,7 @@ export function drawnMessages(scene: Scene): DrawnMessage[] {
     const { from, to, sentMs, receivedMs } = message;
     const fromY = yOf(from);
     const toX = xOf(scene, receivedMs ?? sentMs + LOST_MS);
-    // The line of a lost message ends on its way.
+    // The line of a lost message ends about halfway to the receiver.
     const toY = receivedMs === null ? fromY + (yOf(to) - fromY) * 0.55 : yOf(to);
     return { message, fromX: xOf(scene, sentMs), fromY, toX, toY };
   });

@@ -36,7 +36,10 @@ export function drawNodes(scene: Scene): void {
   });
 }
 
-/** Calls `draw` for each visible stretch, with its value and its ends on the canvas. */
+/**
+ * Calls `draw` for each visible interval between two changes, with its value and its left and right
+ * x.
+ */
 function eachStretch<T>(
   scene: Scene,
   changes: Changes<T>,
@@ -88,8 +91,8 @@ function upUntil({ life }: NodeTimeline, fromMs: number): number {
 }
 
 /**
- * The commit index as a line, the applied index as an area; a node that lags is drawn lower than
- * the others.
+ * Draws the commit index as a line and the applied index as an area. All nodes share one scale, so
+ * a lagging node appears lower.
  */
 function drawProgress(scene: Scene, timeline: NodeTimeline, top: number, range: Range): void {
   const { context, theme, layout } = scene;
@@ -169,7 +172,7 @@ function drawDisk(scene: Scene, timeline: NodeTimeline, top: number): void {
   });
 }
 
-/** A lane keeps only its outline while the node is down, and is faded while it is paused. */
+/** Fades a node's lane while it is paused, and almost hides it while it is down. */
 function drawLife(scene: Scene, timeline: NodeTimeline, top: number): void {
   const { context, theme, layout } = scene;
   eachStretch(scene, timeline.life, (life, left, right) => {

@@ -38,8 +38,8 @@ export function drawOperations(scene: Scene): void {
 }
 
 /**
- * At low zoom, colours are only noise, so all bars look alike. They gain colour as they become
- * wider.
+ * Returns the bar colour of each kind of call. Narrow bars fade to one grey, since at low zoom
+ * colours are only noise.
  */
 function barColors({ run, theme, pxPerMs }: Scene): readonly string[] {
   const meanPx = run.latencies.meanMs * pxPerMs;
@@ -100,7 +100,7 @@ function drawBar(
   if (width > LABEL_PX && height > 9) drawLabel(scene, i, left, right, top + height / 2);
 }
 
-/** The end of the call is unknown, so its bar fades out. */
+/** Draws a call of unknown outcome as a bar that fades out. */
 function drawOpenEnd(
   { context, theme }: Scene,
   left: number,
@@ -136,7 +136,10 @@ function drawLabel(scene: Scene, i: number, left: number, right: number, y: numb
   if (text !== undefined) context.fillText(text, from, y + 0.5);
 }
 
-/** `put register/1 = "3"`, `get register/1 → "3"`; the short form leaves out the key. */
+/**
+ * Formats a bar's label, such as `put register/1 "3"` or `get register/1 → "3"`. The short form
+ * omits the key.
+ */
 export function operationText(operation: Operation, isLong: boolean): string {
   const { f, key, value, output, type, error } = operation;
   const on = isLong && key !== undefined ? ` ${key}` : '';

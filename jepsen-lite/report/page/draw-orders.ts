@@ -29,7 +29,10 @@ export function drawOrders(scene: Scene): void {
   });
 }
 
-/** The path of the selected key; -1: all paths. */
+/**
+ * Returns the index of the path for the selected operation or the filtered key; -1 to draw all
+ * paths.
+ */
 function chosenPath({ run, selected, filter }: Scene): number {
   if (selected >= 0) return run.pathOf[selected]!;
   if (filter.key === undefined) return -1;
@@ -102,7 +105,9 @@ function drawNumbers(scene: Scene, path: OrderPath, from: number, to: number): v
   context.textAlign = 'left';
 }
 
-/** A broken line from the end of the order to the operation that fits nowhere after it. */
+/**
+ * Draws a dashed line from the end of the order to the operation that cannot be placed after it.
+ */
 function drawBreak(scene: Scene, path: OrderPath, row: number): void {
   const { context, theme, run, layout } = scene;
   const last = path.pointsMs.length - 1;
@@ -119,7 +124,7 @@ function drawBreak(scene: Scene, path: OrderPath, row: number): void {
   context.setLineDash([]);
 }
 
-/** Along the lower edges of the bars, so that their text stays readable. */
+/** Returns a path's y in a row: the lower edge of the bars, so that their text stays readable. */
 function pathY({ clients, clientRow }: Layout, row: number): number {
   return clients.top + (row + 1) * clientRow - Math.min(3, clientRow * 0.2);
 }

@@ -86,7 +86,7 @@ function drawLatency(scene: Scene, buckets: Buckets, radius: number): void {
   });
 }
 
-/** Explains the lines, beside the plot. */
+/** Draws one legend entry beside the plot. */
 function drawKey({ context, theme }: Scene, y: number, text: string, color: string): void {
   context.fillStyle = color;
   context.fillRect(0, y - 1, 12, 2);

@@ -48,7 +48,7 @@ function markNodes({ context, theme, run, layout }: Scene, x: number): void {
   });
 }
 
-/** Around an operation's bar. */
+/** Draws an outline around an operation's bar. */
 export function outline(scene: Scene, operation: number, color: string, width: number): void {
   const { context, run, layout } = scene;
   const left = xOf(scene, run.callMs[operation]!);

@@ -1,6 +1,9 @@
 /** Creates and finds elements. Text is inserted as text, never as markup. */
 
-/** @throws Error when the page lacks the element: page and script belong together */
+/**
+ * Returns the element with this id.
+ * @throws Error if the page lacks it
+ */
 export function find(id: string): HTMLElement {
   const element = document.getElementById(id);
   if (element === null) throw new Error(`the page has no element #${id}`);

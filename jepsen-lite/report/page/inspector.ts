@@ -99,7 +99,7 @@ function showNode(timeline: NodeTimeline, atMs: number, cells: readonly HTMLElem
   cells[4]!.className = disk === 'ok' ? 'disk ok' : 'disk bad';
 }
 
-/** An operation, field by field. */
+/** Lists an operation's fields as name and value pairs, for the panel and the tooltip. */
 export function operationRows(run: Run, i: number): [name: string, value: string][] {
   const { process, f, key, value, output, type, error, revision, node } = run.record.history[i]!;
   const rows: [string, string][] = [['called', `${f}${key === undefined ? '' : ` ${key}`}`]];

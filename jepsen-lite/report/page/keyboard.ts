@@ -24,7 +24,7 @@ export function followKeyboard(stage: Stage, filterChanged: () => void): void {
   });
 }
 
-/** Returns whether the key has a function. */
+/** Runs the action bound to a key. Returns whether there is one. */
 function act(stage: Stage, event: KeyboardEvent, filterChanged: () => void): boolean {
   const { view } = stage;
   const middleMs = stage.isPinned ? view.nearest(stage.cursorMs) : (view.fromMs + view.toMs) / 2;

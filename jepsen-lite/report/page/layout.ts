@@ -8,7 +8,7 @@ export const NODE_HEIGHT = 50;
 const FAULT_ROW = 17;
 const MAX_FAULT_ROWS = 8;
 const SECTION_GAP = 22;
-/** Leaves space for a label after a fault that would share its row with the next. */
+/** The minimum gap between two faults in one row, as a fraction of the run's duration. */
 const FAULT_GAP_SHARE = 0.004;
 
 export interface Band {

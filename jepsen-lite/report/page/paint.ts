@@ -29,7 +29,7 @@ export function paint(scene: Scene): readonly DrawnMessage[] {
   return messages;
 }
 
-/** Gives a canvas the resolution of the screen; returns whether its size changed. */
+/** Sizes a canvas in CSS pixels, and scales it to the screen's resolution. */
 export function fitCanvas(canvas: HTMLCanvasElement, width: number, height: number): void {
   const scale = devicePixelRatio;
   const [fine, high] = [Math.round(width * scale), Math.round(height * scale)];

@@ -1,6 +1,6 @@
 /**
- * Handles the mouse: moving it moves the cursor, dragging moves the view, shift-drag and the strip
- * select a range, the wheel zooms.
+ * Handles the mouse: moving it moves the cursor, dragging pans the view, and the wheel zooms.
+ * Shift-dragging, or dragging in the overview strip, selects a range.
  */
 import { GUTTER } from './layout.ts';
 import { plotWidth } from './scene.ts';
@@ -15,7 +15,9 @@ const HANDLE_PX = 6;
 type Drag =
   | { readonly type: 'pan'; readonly fromMs: number; readonly spanMs: number }
   | { readonly type: 'choose'; readonly startMs: number }
-  /** In the strip: one end of the window, or (`both`) the whole window. */
+  /**
+   * Dragging in the overview strip: one end of the visible range, or with `both` the whole range.
+   */
   | { readonly type: 'window'; readonly end: 'from' | 'to' | 'both'; readonly gripMs: number };
 
 export function followPointer(stage: Stage): void {
@@ -129,8 +131,8 @@ class Pointer {
   }
 
   /**
-   * Scrolling sideways moves the view; with a key or a pinch it zooms. Otherwise the page scrolls
-   * as usual.
+   * Handles the wheel: scrolling sideways pans, and a pinch or Ctrl, Meta or Alt zooms. Otherwise
+   * the page scrolls as usual.
    */
   #wheel(event: WheelEvent): void {
     const { view } = this.#stage;
@@ -156,7 +158,10 @@ class Pointer {
     return ((x - GUTTER) / plotWidth(this.#stage.layout)) * this.#stage.view.durationMs;
   }
 
-  /** The part of the window under the pointer; a press outside it moves the window there. */
+  /**
+   * Starts a drag in the overview strip, on an edge or the middle of the visible range. A press
+   * outside the range first centres it there.
+   */
   #grip(x: number): Drag {
     const { view } = this.#stage;
     const pxPerMs = plotWidth(this.#stage.layout) / view.durationMs;

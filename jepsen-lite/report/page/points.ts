@@ -13,7 +13,7 @@ export function drawnPoints(
     earliest = Math.max(earliest, callMs[operation]!);
     points[i] = earliest;
   });
-  // An operation that never returned has no latest moment, so it gets that of the last return.
+  // An operation that never returned has no upper bound, so use the last return in the order.
   let latest = order.reduce((ms, operation) => {
     const end = returnMs[operation]!;
     return end === Infinity ? ms : Math.max(ms, end);

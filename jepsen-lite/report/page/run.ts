@@ -7,9 +7,9 @@ import { drawnPoints } from './points.ts';
 
 const NS_PER_MS = 1e6;
 
-/** A row of clients: a process, and the ones that continued in its place. */
+/** One row of the timeline's clients: processes that follow each other without overlapping. */
 export interface ClientRow {
-  /** Positions in the history, sorted by the time of the calls; they do not overlap. */
+  /** The row's operations as indexes into the history, sorted by call time. They do not overlap. */
   readonly operations: readonly number[];
   readonly processes: readonly number[];
 }
@@ -30,11 +30,13 @@ interface Latencies {
 export interface Run {
   readonly record: RunRecord;
   readonly durationMs: number;
-  /** By position in the history. */
+  /** Each operation's call time in ms, by its index in the history. */
   readonly callMs: Float64Array;
-  /** Infinity for calls that never returned. */
+  /** Each operation's return time in ms; Infinity if it never returned. */
   readonly returnMs: Float64Array;
-  /** The end of its bar: for a call that never returned, before the next call in its row. */
+  /**
+   * Where each operation's bar ends, in ms. If it never returned, that is the next call in its row.
+   */
   readonly endMs: Float64Array;
   readonly row: Int32Array;
   /** The colour of the call, as an index into the theme's colours. */
@@ -45,8 +47,8 @@ export interface Run {
   readonly flightMs: number;
   readonly paths: readonly OrderPath[];
   /**
-   * By position in the history: the index of its path (-1: none), and its position there (-1:
-   * none).
+   * For each operation: the index of the path that contains it, and its position there; -1 if there
+   * is none.
    */
   readonly pathOf: Int32Array;
   readonly positionInPath: Int32Array;
@@ -108,12 +110,15 @@ export function prepareRun({ record, orders }: PageData): Run {
   };
 }
 
-/** When replicas came to differ; undefined if that is not known. */
+/** Returns when the replicas diverged; undefined if that is not known. */
 export function causeMsOf(violation: RunRecord['violation']): number | undefined {
   return violation?.explanations?.find(({ atMs }) => atMs !== undefined)?.atMs;
 }
 
-/** The moment when the last of the contradicting operations returned, or that of the cause. */
+/**
+ * Returns the time at which to mark the violation: the last return among its operations, or else
+ * the time of its cause.
+ */
 function violationMsOf(
   { violation }: RunRecord,
   accused: readonly number[],
@@ -156,7 +161,8 @@ interface Packed {
 }
 
 /**
- * A process ends with a call of unknown outcome. The next process to begin continues in its row.
+ * Packs processes into rows. A process ends after a call of unknown outcome, so a later one can
+ * reuse its row.
  */
 function packRows(
   history: readonly Operation[],

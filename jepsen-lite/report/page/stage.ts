@@ -154,7 +154,7 @@ export class Stage {
     if (order === undefined) return;
     const { operations } = order;
     const at = this.run.positionInPath[this.selected]!;
-    // An operation without a position comes after all others.
+    // An operation that could not be placed in the order counts as following its end.
     const position = at < 0 ? operations.length : at;
     const next = operations[position + direction];
     if (next !== undefined) this.select(next, true);
@@ -211,7 +211,10 @@ export class Stage {
     this.redraw();
   }
 
-  /** Debounced, because browsers reject a URL that changes with every frame. */
+  /**
+   * Writes the view to the URL. Debounced, because browsers reject a URL that changes with every
+   * frame.
+   */
   #rememberAddress(): void {
     clearTimeout(this.#addressTimer);
     this.#addressTimer = setTimeout(() => {

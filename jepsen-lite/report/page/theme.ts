@@ -69,7 +69,7 @@ export function readTheme(): Theme {
   };
 }
 
-/** A colour between two `#rrggbb`; 0 is the first, 1 the second. */
+/** Interpolates between two `#rrggbb` colours: a `share` of 0 gives `from`, and 1 gives `to`. */
 export function mixed(from: string, to: string, share: number): string {
   if (share <= 0) return from;
   if (share >= 1) return to;

@@ -1,4 +1,4 @@
-/** Describes the thing under the pointer. */
+/** The tooltip for the operation, fault or message under the pointer. */
 import { faultDetail, faultName } from '../fault-text.ts';
 import { faultAt } from './draw-faults.ts';
 import { messageAt } from './draw-messages.ts';
@@ -10,8 +10,8 @@ import { durationText, secondsText } from '../numbers.ts';
 
 const OFFSET_PX = 14;
 /**
- * The tooltip is above the pointer only if this much space remains, so that the strip stays
- * visible.
+ * The tooltip goes above the pointer only if this much space remains, so that it does not cover the
+ * overview strip.
  */
 const SPACE_ABOVE_PX = 120;
 

@@ -1,6 +1,6 @@
 /** The visible part of the run, and its movements. */
 
-/** The closest zoom. */
+/** The shortest visible time span, which limits zooming in. */
 const MIN_SPAN_MS = 0.02;
 const GLIDE_MS = 180;
 
@@ -21,18 +21,18 @@ export class View {
     return this.toMs - this.fromMs;
   }
 
-  /** The moment itself if it is visible, else the nearer edge of the view. */
+  /** Clamps a time to the visible range. */
   nearest(atMs: number): number {
     return Math.min(this.toMs, Math.max(this.fromMs, atMs));
   }
 
-  /** Shows this part at once, limited to the run. */
+  /** Shows this range without animation, clamped to the run. */
   show(fromMs: number, toMs: number): void {
     cancelAnimationFrame(this.#glide);
     this.#set(fromMs, toMs);
   }
 
-  /** Moves there smoothly, unless the reader prefers reduced motion. */
+  /** Animates the view to this range, unless the reader prefers reduced motion. */
   glideTo(fromMs: number, toMs: number): void {
     cancelAnimationFrame(this.#glide);
     if (matchMedia('(prefers-reduced-motion: reduce)').matches) {
@@ -79,8 +79,8 @@ export class View {
 }
 
 /**
- * The progress of a movement, computed from the span, so that one point of the picture stays in
- * place.
+ * Returns a zoom's progress from 0 to 1, measured by its span. Panning by this fraction keeps one
+ * point of the picture in place.
  */
 function rest(before: number, after: number, now: number): number {
   return (now - before) / (after - before);
