@@ -149,8 +149,11 @@ const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli',
 const APART = ['process', 'examples'];
 /** Areas with many files. The files of all other areas share processes with each other. */
 const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
-/** Each process first spends about 3 s on loading and optimizing the code. */
-const FILES_PER_PROCESS = 30;
+/**
+ * Each process first spends about 3 s on loading and optimizing the code, so many quick files share
+ * one. Slow files need smaller groups, or the last process would run alone for minutes.
+ */
+const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 6 : 30;
 /** A heap that a file measures is for its own tests. */
 const ALONE = /--expose-gc/;
 /** The tests that are still to come would not be missed. */
