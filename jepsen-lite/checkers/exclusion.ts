@@ -109,10 +109,7 @@ export const grantedInOrder: Rule<Holds> = (holds, { skewNs }) => {
   return undefined;
 };
 
-/**
- * Two grants have the same token only if they belong to the same holder without a release in
- * between.
- */
+/** Two grants have the same token only if they belong to the same holder. */
 export const tokensAreUnique: Rule<Holds> = (holds) => {
   const seen = new Map<number, Hold>();
   for (const hold of holds) {

@@ -118,7 +118,10 @@ export class SnapshotSchedule {
     return nowMs - since >= (1 + this.#hooks.shareOf(index)) * QUIET_MS;
   }
 
-  /** Whether a restart would take much longer to apply the log than if the state were saved now. */
+  /**
+   * Whether saving a large state now would shorten a restart much: a due snapshot was missed, or the
+   * log has grown enough since the last one.
+   */
   isWorthSaving(stateBytes: number): boolean {
     return isLarge(stateBytes) && (this.#isOwed || this.#hasCome(EARLY_PART, stateBytes));
   }
