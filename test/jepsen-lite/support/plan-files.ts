@@ -2,7 +2,6 @@
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { after } from 'node:test';
 import { fileURLToPath } from 'node:url';
 
 /** Starts the store: `--keep` lets its writes survive a kill. */
@@ -27,7 +26,8 @@ export const FETCH = `({ port }) => {
 }`;
 
 export const directory: string = mkdtempSync(join(tmpdir(), 'holdfast-plans-'));
-after(() => rmSync(directory, { recursive: true, force: true }));
+// Test files share this module, so an `after` hook would run at the end of the first one.
+process.once('exit', () => rmSync(directory, { recursive: true, force: true }));
 
 let written = 0;
 
