@@ -2,7 +2,7 @@
  * `npm run test:upgrade`: upgrades clusters of every earlier release to this build node by node,
  * under load, and then adds a state machine to a cluster of this build. Exits 1 when anything went
  * wrong. `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`, `--stuck`: only
- * these; `--to DIRECTORY`: to the build in there.
+ * these; `--to DIRECTORY`: to the build in there; `--quick`: one store for each older release.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
@@ -38,6 +38,7 @@ const { values } = parseArgs({
     access: { type: 'boolean' },
     embedded: { type: 'boolean' },
     stuck: { type: 'boolean' },
+    quick: { type: 'boolean' },
   },
 });
 const to: Build = { name: 'the new build', directory: resolve(values.to ?? '.') };
@@ -65,17 +66,22 @@ async function upgradeFrom(release: Release, store: Store, wanted: Origin): Prom
       report: (finding) => send(title, finding),
     });
   } catch (error) {
-    send(title, { what: 'the judge comes to its end', isGood: false, why: String(error) });
+    send(title, { what: 'it comes to its end', isGood: false, why: String(error) });
   }
 }
 
 const releases = RELEASES.filter(({ version }) => (values.from ?? version) === version);
 const cases = releases.flatMap((release) =>
-  CASES.filter(({ store }) => (values.store ?? store) === store).map((one) => ({
-    release,
-    ...one,
-  })),
+  casesOf(release)
+    .filter(({ store }) => (values.store ?? store) === store)
+    .map((one) => ({ release, ...one })),
 );
+
+/** With `--quick`, the releases before the last one alternate between the stores. */
+function casesOf(release: Release): typeof CASES {
+  if (values.quick !== true || release === RELEASES.at(-1)) return CASES;
+  return [CASES[RELEASES.indexOf(release) % CASES.length]!];
+}
 
 /** A run that reports its own steps. An error outside of them is a failure, too. */
 async function runTitled(
