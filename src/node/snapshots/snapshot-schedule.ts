@@ -119,8 +119,8 @@ export class SnapshotSchedule {
   }
 
   /**
-   * Whether saving a large state now would shorten a restart much: a due snapshot was missed, or the
-   * log has grown enough since the last one.
+   * Whether saving a large state now would shorten a restart much: a due snapshot was missed, or
+   * the log has grown enough since the last one.
    */
   isWorthSaving(stateBytes: number): boolean {
     return isLarge(stateBytes) && (this.#isOwed || this.#hasCome(EARLY_PART, stateBytes));
