@@ -27,7 +27,7 @@ interface BankRead {
  * The maximum number of transfers of unknown outcome whose subsets are tried to explain the
  * difference between two reads.
  */
-const MOST_EXPLAINED_BY = 12;
+const MAX_EXPLAINED_BY = 12;
 
 function viewOf(history: readonly Operation[]): BankHistory {
   const transfers: Operation[] = [];
@@ -141,7 +141,7 @@ function move(balances: Record<string, number>, { value }: Operation): void {
  */
 function isExplained(expected: Balances, seen: Balances, open: readonly Operation[]): boolean {
   if (textOf(expected) === textOf(seen)) return true;
-  if (open.length > MOST_EXPLAINED_BY) return true;
+  if (open.length > MAX_EXPLAINED_BY) return true;
   const [first, ...rest] = open;
   if (first === undefined) return false;
   const moved = { ...expected };

@@ -148,8 +148,8 @@ const silentAfterDisconnect: Rule<EdgeHistory> = ({ notices, disconnects }) => {
 const entriesGoWithSessions: Rule<EdgeHistory> = (view) => {
   for (const edge of view.edges) {
     if (!ERASES.has(edge.type)) continue;
-    const life = view.lives.get(edge.peer);
-    const ended = life === undefined ? undefined : certainEndOf(life);
+    const lifetime = view.lives.get(edge.peer);
+    const ended = lifetime === undefined ? undefined : certainEndOf(lifetime);
     if (ended === undefined || mayBeDisconnected(view, edge, endOf(ended))) continue;
     const list = view.tableLists.find(
       (one) => one.call > Math.max(endOf(ended), endOf(edge.made)) && shows(one, edge),
@@ -219,11 +219,11 @@ function mayHaveGone(view: EdgeHistory, store: Operation, list: Operation): bool
 
 /** Whether the session that `tie` linked to an entry may have ended by the time `beforeNs`. */
 function mayHaveEnded({ lives }: EdgeHistory, tie: Operation, beforeNs: number): boolean {
-  const life = lives.get(numberOf(tie.value, 'peer') ?? 0);
-  if (life === undefined || life.isClosable) return true;
-  if (life.endings.some(({ call }) => call <= beforeNs)) return true;
-  const last = life.renewals.findLast(({ call }) => call <= beforeNs);
-  return last === undefined || last.call + life.ttlNs <= beforeNs || life.signs.length > 0;
+  const lifetime = lives.get(numberOf(tie.value, 'peer') ?? 0);
+  if (lifetime === undefined || lifetime.isClosable) return true;
+  if (lifetime.endings.some(({ call }) => call <= beforeNs)) return true;
+  const last = lifetime.renewals.findLast(({ call }) => call <= beforeNs);
+  return last === undefined || last.call + lifetime.ttlNs <= beforeNs || lifetime.signs.length > 0;
 }
 
 /** Once all notices have been read, every edge to a removed entry has caused its notice. */

@@ -77,12 +77,12 @@ const sumsAddUp: Rule<KeyHistory> = ({ increments, reads }) => {
     .toSorted((a, b) => endOf(a) - endOf(b));
   const called = increments.toSorted((a, b) => a.call - b.call);
   const least = prefixSums(byEnd);
-  const most = prefixSums(called);
+  const max = prefixSums(called);
   for (const read of [...reads, ...byEnd.filter(({ output }) => typeof output === 'number')]) {
     const sum = Number(read.output ?? 0);
     const acknowledged = countWhile(byEnd, (one) => endOf(one) < read.call);
     const begun = countWhile(called, (one) => one.call <= read.return!);
-    const [low, high] = [least[acknowledged]!, most[begun]!];
+    const [low, high] = [least[acknowledged]!, max[begun]!];
     if (sum >= low && sum <= high) continue;
     const what =
       sum < low

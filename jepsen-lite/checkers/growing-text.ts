@@ -29,16 +29,16 @@ export function textAccesses(
   const found = new Map<Operation, string>();
   for (const { f, output } of operations) {
     if (!READS.has(f) || typeof output !== 'string') continue;
-    if (!notePieces(output, writers, found)) return undefined;
+    if (!recordParts(output, writers, found)) return undefined;
   }
   return operations.map((one): Access | undefined => {
     if (READS.has(one.f)) return { reads: stateOf(one.output) };
-    const piece = stateOf(one.value);
-    if (one.f !== 'append') return { writes: piece };
-    if (writers.byPiece.get(String(one.value)) !== one) return undefined;
+    const part = stateOf(one.value);
+    if (one.f !== 'append') return { writes: part };
+    if (writers.byPart.get(String(one.value)) !== one) return undefined;
     const before = found.get(one);
     // No read shows the chunk, so the text was replaced before it was read.
-    if (before === undefined) return { writes: `a text with ${piece} at its end` };
+    if (before === undefined) return { writes: `a text with ${part} at its end` };
     const writes = stateOf(before + String(one.value));
     return { reads: before === '' ? empty : stateOf(before), writes };
   });
@@ -46,7 +46,7 @@ export function textAccesses(
 
 interface Writers {
   /** The operation that wrote each chunk; undefined for a chunk that was written more than once. */
-  readonly byPiece: ReadonlyMap<string, Operation | undefined>;
+  readonly byPart: ReadonlyMap<string, Operation | undefined>;
   /** The distinct lengths of the chunks. */
   readonly lengths: readonly number[];
 }
@@ -56,34 +56,34 @@ interface Writers {
  * way.
  */
 function writersOf(operations: readonly Operation[]): Writers | undefined {
-  const byPiece = new Map<string, Operation | undefined>();
+  const byPart = new Map<string, Operation | undefined>();
   for (const one of operations) {
     if (READS.has(one.f)) continue;
     const { f, value } = one;
     if (!WRITES.has(f) || typeof value !== 'string' || value === '') return undefined;
-    byPiece.set(value, byPiece.has(value) ? undefined : one);
+    byPart.set(value, byPart.has(value) ? undefined : one);
   }
-  const pieces = [...byPiece.keys()].toSorted();
+  const parts = [...byPart.keys()].toSorted();
   // In sorted order, a chunk directly precedes the chunks that it is a prefix of.
-  if (pieces.some((piece, i) => pieces[i + 1]?.startsWith(piece) === true)) return undefined;
-  return { byPiece, lengths: [...new Set(pieces.map(({ length }) => length))] };
+  if (parts.some((part, i) => parts[i + 1]?.startsWith(part) === true)) return undefined;
+  return { byPart, lengths: [...new Set(parts.map(({ length }) => length))] };
 }
 
 /**
  * Records in `found` the prefix that each chunk of `text` was appended to. Returns false if another
  * read showed a different prefix.
  */
-function notePieces(
+function recordParts(
   text: string,
-  { byPiece, lengths }: Writers,
+  { byPart, lengths }: Writers,
   found: Map<Operation, string>,
 ): boolean {
   for (let at = 0; at < text.length;) {
     const rest = text.slice(at);
-    const length = lengths.find((one) => byPiece.has(rest.slice(0, one)));
+    const length = lengths.find((one) => byPart.has(rest.slice(0, one)));
     // No operation wrote such a text. The checker reports that separately.
     if (length === undefined) return true;
-    const writer = byPiece.get(rest.slice(0, length));
+    const writer = byPart.get(rest.slice(0, length));
     if (writer?.f === 'append') {
       const before = text.slice(0, at);
       if ((found.get(writer) ?? before) !== before) return false;

@@ -59,10 +59,10 @@ export function holdsOf(history: readonly Operation[]): Hold[] {
   if (!holds.some(({ delayNs }) => delayNs > 0)) return holds;
   const lives = sessionLifetimes(history);
   for (const hold of holds) {
-    const life = lives.get(numberOf(hold.grant.value, 'session') ?? 0);
+    const lifetime = lives.get(numberOf(hold.grant.value, 'session') ?? 0);
     const lostNs = hold.end?.call ?? Infinity;
-    const renewal = life?.renewals.findLast(({ call }) => call < lostNs);
-    if (renewal !== undefined) hold.openNs = renewal.call + life!.ttlNs;
+    const renewal = lifetime?.renewals.findLast(({ call }) => call < lostNs);
+    if (renewal !== undefined) hold.openNs = renewal.call + lifetime!.ttlNs;
   }
   return holds;
 }
@@ -71,7 +71,7 @@ function beliefsOf(history: readonly Operation[]): Hold[] {
   const holds: Hold[] = [];
   const open = new Map<string, Hold>();
   const asked = new Map<string, number>();
-  for (const { operation, isReturn } of momentsOf(history)) {
+  for (const { operation, isReturn } of lockEventsOf(history)) {
     const key = keyOf(operation);
     if (isReturn) {
       const hold = holdOf(operation, asked.get(key) ?? operation.call);
@@ -96,10 +96,10 @@ function beliefsOf(history: readonly Operation[]): Hold[] {
 }
 
 /** Lists the lock events in time order: each relevant call, and the return of each grant. */
-function momentsOf(
+function lockEventsOf(
   history: readonly Operation[],
 ): { readonly operation: Operation; readonly isReturn: boolean; readonly ns: number }[] {
-  const moments = byCall(history).flatMap((operation) => {
+  const events = byCall(history).flatMap((operation) => {
     const { f } = operation;
     const called = { operation, isReturn: false, ns: operation.call };
     if (isGrant(operation)) return [called, { operation, isReturn: true, ns: operation.return! }];
@@ -107,7 +107,7 @@ function momentsOf(
     return isAttempt(operation) || SHOWS.has(f) || ends ? [called] : [];
   });
   // At equal times the grant comes first, since a client can act only after the grant.
-  return moments.toSorted((a, b) => a.ns - b.ns || Number(b.isReturn) - Number(a.isReturn));
+  return events.toSorted((a, b) => a.ns - b.ns || Number(b.isReturn) - Number(a.isReturn));
 }
 
 function holdOf(grant: Operation, askedNs: number): Hold {

@@ -28,7 +28,7 @@ const FIRST_SHARE_MS = 10;
 /**
  * The maximum number of visited search positions that all searches together cache, to bound memory.
  */
-const MOST_POSITIONS = 4_000_000;
+const MAX_POSITIONS = 4_000_000;
 
 /** The operations of one object. */
 type Part = readonly Operation[];
@@ -87,7 +87,7 @@ function searchAll<State>(
   for (let shareMs = FIRST_SHARE_MS; hard.size > 0; shareMs *= 2) {
     for (const [name, search] of hard) {
       positions -= search.size;
-      const isFull = (): boolean => positions + search.size > MOST_POSITIONS;
+      const isFull = (): boolean => positions + search.size > MAX_POSITIONS;
       const untilMs = Math.min(deadlineMs, now() + shareMs);
       const found = search.run(() => now() > untilMs || isFull());
       if (found.type === 'none') return illegal(name, found);
@@ -139,7 +139,7 @@ export function linearizationOrders<State>(
     const checked = checkPart(model, operations);
     const found =
       checked.type === 'search'
-        ? checked.run(() => now() > deadlineMs || checked.size > MOST_POSITIONS)
+        ? checked.run(() => now() > deadlineMs || checked.size > MAX_POSITIONS)
         : checked;
     if (found.type === 'order') return { part, order: found.order, end: 'whole' };
     const { order, stuck } = longestOrder(model, operations);

@@ -82,11 +82,11 @@ const noRevival: Rule<SessionHistory> = ({ lives }) => {
 const ephemeralsGo: Rule<SessionHistory> = ({ lives, ephemerals }) => {
   for (const read of ephemerals) {
     const session = numberOf(read.output, 'session');
-    const life = session === undefined ? undefined : lives.get(session);
-    if (life === undefined) continue;
+    const lifetime = session === undefined ? undefined : lives.get(session);
+    if (lifetime === undefined) continue;
     const signs = [
-      ...life.signs,
-      ...life.endings.filter(({ type, f }) => type === 'ok' && f !== 'exit'),
+      ...lifetime.signs,
+      ...lifetime.endings.filter(({ type, f }) => type === 'ok' && f !== 'exit'),
     ];
     const end = signs.find((one) => endOf(one) < read.call);
     if (end === undefined) continue;
@@ -125,10 +125,10 @@ interface Abandoned {
 function abandonedIn(list: Operation, lives: SessionHistory['lives']): Abandoned[] {
   const shown = Array.isArray(list.output) ? (list.output as unknown[]) : [];
   return shown.flatMap((id) => {
-    const life = typeof id === 'number' ? lives.get(id) : undefined;
-    const last = life?.abandoned;
-    if (life === undefined || last === undefined || last.call > list.call) return [];
-    return [{ session: life.id, ttlNs: life.ttlNs, lastNs: last.call, last }];
+    const lifetime = typeof id === 'number' ? lives.get(id) : undefined;
+    const last = lifetime?.abandoned;
+    if (lifetime === undefined || last === undefined || last.call > list.call) return [];
+    return [{ session: lifetime.id, ttlNs: lifetime.ttlNs, lastNs: last.call, last }];
   });
 }
 

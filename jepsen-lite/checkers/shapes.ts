@@ -282,17 +282,17 @@ const SHAPES: Readonly<Record<string, Shapes>> = {
 };
 
 /** Operations of one name that a model skipped because it does not know them. */
-export interface LeftOut {
+export interface Skipped {
   readonly f: string;
   readonly count: number;
   /** The index of the first such operation in the history. */
   readonly first: number;
 }
 
-export function leftOutBy(model: string, history: readonly Operation[]): readonly LeftOut[] {
+export function skippedBy(model: string, history: readonly Operation[]): readonly Skipped[] {
   const shapes = SHAPES[model] ?? ANY;
   if (shapes === ANY) return [];
-  const found = new Map<string, LeftOut>();
+  const found = new Map<string, Skipped>();
   for (const [i, { f }] of history.entries()) {
     if (Object.hasOwn(shapes, f)) continue;
     const before = found.get(f) ?? { f, count: 0, first: i };

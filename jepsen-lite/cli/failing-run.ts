@@ -52,7 +52,7 @@ async function shrinkWithProgress(
   const endAt = performance.now() + shrinkMs;
   const shrunk = await shrink(result, {
     run: runSimulation,
-    mayGoOn: () => performance.now() < endAt && signal?.aborted !== true,
+    mayContinue: () => performance.now() < endAt && signal?.aborted !== true,
     onProgress: (reached, runs) =>
       progress.update(() => `shrinking the run: ${sizeText(reached)} after ${runs} runs`),
   });

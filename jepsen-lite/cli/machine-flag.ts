@@ -7,7 +7,7 @@ import type { Use } from '../explain/ambient/watched-call.ts';
 import type { ClusterTest } from '../user/cluster-test.ts';
 import { loadMachineTest, type MachineTest } from '../user/machine-test.ts';
 
-const MOST_USES = 5;
+const MAX_USES = 5;
 
 export async function machineTestOf(file: string): Promise<MachineTest | ClusterTest> {
   try {
@@ -28,7 +28,7 @@ function warnOfUses(uses: readonly Use[]): void {
   if (uses.length === 0) return;
   const lines = [
     'warning: not tested: other values of what your modules read while they load',
-    ...uses.slice(0, MOST_USES).map(({ text }) => `  ${text}`),
+    ...uses.slice(0, MAX_USES).map(({ text }) => `  ${text}`),
     '  if the state machine uses such a value, put it into the command; otherwise list it in the ' +
       `test: harmless: ['${uses[0]!.name}']`,
   ];

@@ -7,7 +7,7 @@ import { countsOf, type RunCounts } from '../simulation/tally.ts';
 
 /** How to run each seed. Plain data, since it is sent to other threads. */
 export interface SeedOrder {
-  readonly wishes: RunOverrides;
+  readonly overrides: RunOverrides;
   /** The share of seeds that are run twice and compared, from 0 to 1. */
   readonly twice: number;
   /** Whether every report includes the whole run, even if it passed. */
@@ -29,9 +29,9 @@ export interface SeedReport {
 }
 
 export async function reportOfSeed(seed: number, order: SeedOrder): Promise<SeedReport> {
-  const first = await runSimulation({ seed, wishes: order.wishes });
+  const first = await runSimulation({ seed, overrides: order.overrides });
   const isTwice = isSampled(seed, order.twice);
-  const result = isTwice ? await rerun(first, order.wishes) : first;
+  const result = isTwice ? await rerun(first, order.overrides) : first;
   const { record } = result;
   const counts = countsOf(record);
   const isWanted = order.whole || counts.outcome === 'violation';

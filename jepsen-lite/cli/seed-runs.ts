@@ -42,7 +42,7 @@ class SeedThreads {
   #asked: number;
   #failure: Error | undefined;
   /** Settles the pending `reportOf` if its report has arrived or a thread has failed. */
-  #look: () => void = () => {};
+  #check: () => void = () => {};
 
   constructor({ from, to }: SeedRange, threads: number, order: SeedOrder) {
     this.#to = to;
@@ -61,7 +61,7 @@ class SeedThreads {
       this.#done.set(report.seed, report);
       this.#idle.push(thread);
       this.#giveOut();
-      this.#look();
+      this.#check();
     });
     thread.on('error', (error: unknown) => {
       this.#fail(error instanceof Error ? error : new Error(String(error)));
@@ -72,7 +72,7 @@ class SeedThreads {
 
   #fail(error: Error): void {
     this.#failure ??= error;
-    this.#look();
+    this.#check();
   }
 
   #giveOut(): void {
@@ -87,7 +87,7 @@ class SeedThreads {
     this.#asked = seed;
     this.#giveOut();
     return new Promise((resolve, reject) => {
-      this.#look = () => {
+      this.#check = () => {
         const report = this.#done.get(seed);
         if (report !== undefined) {
           this.#done.delete(seed);
@@ -96,12 +96,12 @@ class SeedThreads {
           reject(this.#failure);
         }
       };
-      this.#look();
+      this.#check();
     });
   }
 
   async end(): Promise<void> {
-    this.#look = () => {};
+    this.#check = () => {};
     await Promise.all(this.#threads.map((thread) => thread.terminate()));
   }
 }

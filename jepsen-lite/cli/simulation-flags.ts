@@ -58,10 +58,10 @@ function extrasOf(list: string): readonly Extra[] {
   return list.split(',').map((name) => oneOf('--extras', name, known));
 }
 
-function upTo(most: number, option: string, text: string | undefined): number | undefined {
+function upTo(max: number, option: string, text: string | undefined): number | undefined {
   if (text === undefined) return undefined;
   const value = numberOption(option, text);
-  if (value > most) throw usageError(`${option} takes up to ${most}, not ${value}`);
+  if (value > max) throw usageError(`${option} takes up to ${max}, not ${value}`);
   return value;
 }
 

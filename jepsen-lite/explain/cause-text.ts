@@ -8,7 +8,7 @@ import { isFromTimer, isMigration } from './hosted-replica.ts';
 import { restoreRemedy } from './restore-remedy.ts';
 import type { Cause, Circumstance } from './replica-pairs.ts';
 
-const MOST_COMMAND = 200;
+const MAX_COMMAND = 200;
 const EXAMPLE =
   'an example, found by repeating the commands on single nodes: ' +
   'other entries can differ for the same reason';
@@ -44,7 +44,7 @@ function whatOf({ circumstance, command }: Cause): string {
 function entryName({ command, context }: AppliedCommand): string {
   const text = commandText(command);
   if (isMigration(context)) return text;
-  const shown = text.length > MOST_COMMAND ? `${text.slice(0, MOST_COMMAND)}...` : text;
+  const shown = text.length > MAX_COMMAND ? `${text.slice(0, MAX_COMMAND)}...` : text;
   return `entry ${context.index}, ${shown}${isFromTimer(context) ? ' from a timer' : ''},`;
 }
 

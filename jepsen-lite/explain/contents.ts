@@ -8,7 +8,7 @@ import { Table } from '../../src/machine/state/table.ts';
  * Larger snapshots and results are compared as bytes, since decoding takes several times the
  * memory.
  */
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 /** The prefix of a `defineStateMachine` snapshot. */
 const DEFINED = '["holdfast state machine",';
 /** The property under which `stateIn` adds the pending effects to the decoded state. */
@@ -80,7 +80,7 @@ export function hexOf(bytes: Uint8Array): string {
 }
 
 function textIn(bytes: Uint8Array): string | undefined {
-  if (bytes.length > MOST_BYTES) return undefined;
+  if (bytes.length > MAX_BYTES) return undefined;
   try {
     return new TextDecoder('utf-8', { fatal: true }).decode(bytes);
   } catch {

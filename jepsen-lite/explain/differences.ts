@@ -14,7 +14,7 @@ export interface Difference {
 }
 
 const MISSING = Symbol('missing');
-const MOST_TEXT = 60;
+const MAX_TEXT = 60;
 /** How much equal text is shown before the position where two long texts differ. */
 const BEFORE = 20;
 const NAME = /^[\p{L}_$][\p{L}\p{N}_$]*$/u;
@@ -113,13 +113,13 @@ function textsOf(one: unknown, other: unknown): readonly [string, string] {
   const [left, right] = [textOf(one), textOf(other)];
   let same = 0;
   while (same < left.length && left[same] === right[same]) same += 1;
-  const from = Math.max(left.length, right.length) <= MOST_TEXT ? 0 : Math.max(0, same - BEFORE);
+  const from = Math.max(left.length, right.length) <= MAX_TEXT ? 0 : Math.max(0, same - BEFORE);
   return [partOf(left, from), partOf(right, from)];
 }
 
 function partOf(text: string, from: number): string {
-  const rest = text.slice(from, from + MOST_TEXT);
-  return `${from > 0 ? '...' : ''}${rest}${from + MOST_TEXT < text.length ? '...' : ''}`;
+  const rest = text.slice(from, from + MAX_TEXT);
+  return `${from > 0 ? '...' : ''}${rest}${from + MAX_TEXT < text.length ? '...' : ''}`;
 }
 
 function textOf(value: unknown): string {
@@ -132,7 +132,7 @@ function ofBytes(name: string, one: Uint8Array, other: Uint8Array): Difference {
   let position = 0;
   while (position < least && one[position] === other[position]) position += 1;
   const shown = (bytes: Uint8Array): string => {
-    const rest = bytes.subarray(position, position + MOST_TEXT / 4);
+    const rest = bytes.subarray(position, position + MAX_TEXT / 4);
     if (rest.length === 0) return 'nothing';
     const text = Buffer.from(rest).toString();
     return /^[\x20-\x7E]+$/.test(text) ? JSON.stringify(text) : hexOf(rest);

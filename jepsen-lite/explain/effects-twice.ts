@@ -17,8 +17,8 @@ export interface HandlerCall {
 }
 
 const MAX_SHOWN = 3;
-const MOST_EVENTS = 6;
-const MOST_TEXT = 100;
+const MAX_EVENTS = 6;
+const MAX_TEXT = 100;
 
 /** @param effectOf looks up an effect by id, if the calls do not include it */
 export async function effectsTwice(
@@ -56,7 +56,7 @@ function countText(certain: number, all: number): string {
 
 function inShort(effect: unknown): string {
   const text = JSON.stringify(effect) ?? 'of unknown content';
-  return text.length > MOST_TEXT ? `${text.slice(0, MOST_TEXT)}...` : text;
+  return text.length > MAX_TEXT ? `${text.slice(0, MAX_TEXT)}...` : text;
 }
 
 function story(record: RunRecord, calls: readonly HandlerCall[]): readonly string[] {
@@ -64,9 +64,7 @@ function story(record: RunRecord, calls: readonly HandlerCall[]): readonly strin
   const between = eventsBetween(record, first, second);
   // Keep the last event, which is usually the leader change.
   const shown =
-    between.length > MOST_EVENTS
-      ? [...between.slice(0, MOST_EVENTS - 1), between.at(-1)!]
-      : between;
+    between.length > MAX_EVENTS ? [...between.slice(0, MAX_EVENTS - 1), between.at(-1)!] : between;
   return [callEvent(first), ...shown, callEvent(second)]
     .toSorted((a, b) => a.atMs - b.atMs)
     .map(({ atMs, text }) => `${secondsText(atMs)}  ${text}`);

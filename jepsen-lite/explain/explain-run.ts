@@ -38,8 +38,8 @@ export interface RunEvidence {
   readonly effects?: readonly HandlerCall[];
 }
 
-const MOST_DIFFERENCES = 5;
-const MOST_FAULTS = 3;
+const MAX_DIFFERENCES = 5;
+const MAX_FAULTS = 3;
 
 /**
  * Explains the run's violation. Returns an empty list if it does not concern the state machines.
@@ -90,7 +90,7 @@ export async function violationByRepetition(
 async function effectIn({ run, commands }: RunEvidence, id: string): Promise<unknown> {
   const index = Number(id.split('/')[0]);
   const made = commands.filter(({ context }) => context.index <= index);
-  const { lastState } = await run({ commands: made, surroundings: USUAL });
+  const { lastState } = await run({ commands: made, ambient: USUAL });
   return pendingEffectsIn(await stateIn(lastState)).get(id);
 }
 
@@ -115,7 +115,7 @@ async function seenDifference({ states, results }: RunEvidence): Promise<readonl
 function textsOf(differences: Iterable<Difference>, { nodes }: Pair): readonly string[] {
   const texts: string[] = [];
   for (const difference of differences) {
-    if (texts.length === MOST_DIFFERENCES) return [...texts, 'and more'];
+    if (texts.length === MAX_DIFFERENCES) return [...texts, 'and more'];
     const again = nodes[0] === nodes[1] ? ' after a restart' : '';
     texts.push(differenceText(difference, [`at ${nodes[0]}`, `at ${nodes[1]}${again}`]));
   }
@@ -197,7 +197,7 @@ function beforeViolation(
     const details = [
       restoreText(restores, node) ?? `${node} restored no snapshot while it ran`,
       ...(version === undefined ? [] : [`${node} ran version ${version} of the code`]),
-      ...hits.slice(-MOST_FAULTS).map(({ fault, fromMs }) => {
+      ...hits.slice(-MAX_FAULTS).map(({ fault, fromMs }) => {
         const detail = faultDetail(fault);
         const how = detail === '' ? '' : ` (${detail})`;
         return `fault at ${secondsText(fromMs)}: ${faultName(fault)}${how}`;

@@ -63,8 +63,8 @@ interface Pair {
   readonly second: (order: Pick<ReplicaOrder, 'commands' | 'from'>) => Promise<ReplicaTrace>;
 }
 
-const MOST_DIFFERENCES = 5;
-const MOST_USES = 3;
+const MAX_DIFFERENCES = 5;
+const MAX_USES = 3;
 /**
  * For each kind of ambient input, the values to try instead of the usual ones. The extreme ones
  * cross any deadline or threshold in the user's code.
@@ -79,16 +79,16 @@ const OTHER_VALUES: Readonly<Record<Kind, readonly Partial<AmbientValues>[]>> = 
 /** Returns the first circumstance that makes replicas differ. */
 export async function findCause(options: TwinOptions): Promise<Cause | undefined> {
   if (options.commands.length === 0) return undefined;
-  const cause = await new Twins(options).run();
+  const cause = await new ReplicaPair(options).run();
   if (cause === undefined || cause.uses.length > 0) return cause;
   // The proxy for `Date` breaks `value.constructor === Date`, and may itself have caused the
   // difference. Repeat without it.
   const run: RunReplica = (order, isEarlier) =>
     options.run({ ...order, keepsDate: true }, isEarlier);
-  return await new Twins({ ...options, run }).run();
+  return await new ReplicaPair({ ...options, run }).run();
 }
 
-class Twins {
+class ReplicaPair {
   readonly #options: TwinOptions;
   readonly #commands: readonly AppliedCommand[];
   readonly #uses = new Map<string, Use>();
@@ -139,7 +139,7 @@ class Twins {
 
   #usesFor({ type }: Circumstance): readonly Use[] {
     const uses = new Set([...this.#breaches, ...this.#uses.values()]);
-    return [...uses].filter(({ kind }) => type === kind || type === 'none').slice(0, MOST_USES);
+    return [...uses].filter(({ kind }) => type === kind || type === 'none').slice(0, MAX_USES);
   }
 
   #ambient(type: Kind): readonly Pair[] {
@@ -162,20 +162,16 @@ class Twins {
     return trace;
   }
 
-  #plain(order: Omit<ReplicaOrder, 'surroundings'>): Promise<ReplicaTrace> {
-    return this.#run({ ...order, surroundings: USUAL });
+  #plain(order: Omit<ReplicaOrder, 'ambient'>): Promise<ReplicaTrace> {
+    return this.#run({ ...order, ambient: USUAL });
   }
 
-  #pair(
-    circumstance: Circumstance,
-    surroundings: ReplicaOrder['surroundings'],
-    isRestarted = false,
-  ): Pair {
+  #pair(circumstance: Circumstance, ambient: ReplicaOrder['ambient'], isRestarted = false): Pair {
     return {
       circumstance,
       begin: 0,
       end: this.#commands.length,
-      second: (order) => this.#run({ ...order, surroundings, isRestarted }),
+      second: (order) => this.#run({ ...order, ambient, isRestarted }),
     };
   }
 
@@ -188,7 +184,7 @@ class Twins {
     if (earlier === undefined) return [];
     const newer = this.#commands.findIndex(({ context }) => (context.version ?? 1) > earlier);
     const end = newer === -1 ? this.#commands.length : newer;
-    const second: Pair['second'] = (order) => run({ ...order, surroundings: USUAL }, true);
+    const second: Pair['second'] = (order) => run({ ...order, ambient: USUAL }, true);
     return end === 0 ? [] : [{ circumstance: { type: 'version', earlier }, begin: 0, end, second }];
   }
 
@@ -210,7 +206,7 @@ class Twins {
       circumstance: { type: 'restore', after },
       begin,
       end: this.#commands.length,
-      second: (order) => this.#run({ ...order, snapshot, surroundings: USUAL }, begin),
+      second: (order) => this.#run({ ...order, snapshot, ambient: USUAL }, begin),
     };
   }
 
@@ -256,7 +252,7 @@ class Twins {
     return {
       circumstance,
       command,
-      differences: [...ofResult, ...ofState].slice(0, MOST_DIFFERENCES),
+      differences: [...ofResult, ...ofState].slice(0, MAX_DIFFERENCES),
       isReordered: isReordered(ofResult, ofState, [one.lastState, other.lastState]),
       uses: this.#usesFor(circumstance),
     };

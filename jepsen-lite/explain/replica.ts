@@ -13,7 +13,7 @@ export interface ReplicaOrder {
   /** The snapshot to start from; undefined for an empty state. */
   readonly snapshot?: Uint8Array | undefined;
   readonly commands: readonly AppliedCommand[];
-  readonly surroundings: AmbientValues;
+  readonly ambient: AmbientValues;
   /** The number of commands after which hashing of the state begins. */
   readonly from?: number;
   /** The number of commands after which to take the snapshot that `ReplicaTrace.kept` returns. */
@@ -45,7 +45,7 @@ export interface ReplicaTrace {
 /**
  * The approximate budget of snapshot bytes for one replay. It limits how often the state is hashed.
  */
-const MOST_BYTES = 2 * 1024 * 1024;
+const MAX_BYTES = 2 * 1024 * 1024;
 
 export async function runReplica(
   create: () => StateMachine,
@@ -53,7 +53,7 @@ export async function runReplica(
 ): Promise<ReplicaTrace> {
   const work = (): Promise<ReplicaTrace> => {
     watchImportedNumbers();
-    return applyAll(new WatchedMachine(create, order.surroundings), order);
+    return applyAll(new WatchedMachine(create, order.ambient), order);
   };
   return await whilePatched(order.keepsDate === true ? work : () => whileDateIsPatched(work));
 }
@@ -73,12 +73,12 @@ export function addUses(known: Map<string, Use>, uses: readonly Use[]): void {
 class WatchedMachine {
   readonly uses = new Map<string, Use>();
   readonly #create: () => StateMachine;
-  readonly #surroundings: AmbientValues;
+  readonly #ambient: AmbientValues;
   #machine: StateMachine | undefined = undefined;
 
-  constructor(create: () => StateMachine, surroundings: AmbientValues) {
+  constructor(create: () => StateMachine, ambient: AmbientValues) {
     this.#create = create;
-    this.#surroundings = surroundings;
+    this.#ambient = ambient;
   }
 
   /**
@@ -95,7 +95,7 @@ class WatchedMachine {
 
   apply({ command, context }: AppliedCommand, at: number): Uint8Array {
     const phase = isMigration(context) ? 'migrate' : 'apply';
-    const call = new WatchedCall(phase, this.#surroundings, {
+    const call = new WatchedCall(phase, this.#ambient, {
       index: Math.ceil(context.index),
       at,
     });
@@ -109,7 +109,7 @@ class WatchedMachine {
   }
 
   async #during<T>(phase: Phase, work: () => Promise<T>): Promise<T> {
-    const call = new WatchedCall(phase, this.#surroundings);
+    const call = new WatchedCall(phase, this.#ambient);
     try {
       return await call.run(work);
     } finally {
@@ -153,7 +153,7 @@ async function applyAll(
 
 /** The number of commands between two hashes of a state of this size. */
 function gapFor({ length }: Uint8Array, commands: number): number {
-  return Math.max(1, Math.ceil((length * commands) / MOST_BYTES));
+  return Math.max(1, Math.ceil((length * commands) / MAX_BYTES));
 }
 
 /**

@@ -51,7 +51,7 @@ const FOR_LEASES = ['$begun', 'ackedRoundTick', 'leaseVoid'];
 const FOR_MEMBERS = ['hasFollowed', 'catchUpMark'];
 
 /** Fields that hold a point in time, in ticks. The fingerprint has the time elapsed since then. */
-const MOMENTS = new Set([
+const TIME_FIELDS = new Set([
   'lastReplyTick',
   'lastAdvanceTick',
   'lastHeartbeatTick',
@@ -70,14 +70,14 @@ export interface StateText {
 }
 
 export class CoreText implements StateText {
-  readonly #leftOut: ReadonlySet<string>;
+  readonly #omitted: ReadonlySet<string>;
   readonly #electionTicks: number;
 
   constructor({ reads, changes, ticks }: Budget, electionTicks: number) {
     const forReads = reads + ticks === 0 ? FOR_READS : [];
     const forMembers = changes === 0 ? FOR_MEMBERS : [];
     const forTicks = ticks === 0 ? [...TIMERS, ...FOR_LEASES] : [];
-    this.#leftOut = new Set([...LEFT_OUT, ...forReads, ...forMembers, ...forTicks]);
+    this.#omitted = new Set([...LEFT_OUT, ...forReads, ...forMembers, ...forTicks]);
     this.#electionTicks = electionTicks;
   }
 
@@ -112,8 +112,8 @@ export class CoreText implements StateText {
     if ('$lastIndexes' in value) return inflightText(value as Inflight);
     let text = '(';
     for (const [name, one] of Object.entries(value)) {
-      if (this.#leftOut.has(name)) continue;
-      if (MOMENTS.has(name)) text += Math.min(now - one, this.#electionTicks);
+      if (this.#omitted.has(name)) continue;
+      if (TIME_FIELDS.has(name)) text += Math.min(now - one, this.#electionTicks);
       else if (name === 'sinceLeader') text += Math.min(one, this.#electionTicks);
       else text += this.#write(one, now);
       text += ';';

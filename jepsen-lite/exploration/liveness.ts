@@ -13,7 +13,7 @@ import type { Step } from './step.ts';
 const ONE_TIMEOUT = packed(settingOf({ timeouts: 1 }).budget);
 const ONE_TICK = packed(settingOf({ ticks: 1 }).budget);
 /** The most messages that may follow one timeout. More count as an endless exchange. */
-const MOST_MESSAGES = 500;
+const MAX_MESSAGES = 500;
 const ENDLESS = 'the nodes answer each other without end, though nothing goes wrong any more';
 /** The number of timeouts per node within which the cluster must make progress. */
 const ROUNDS = 6;
@@ -41,7 +41,7 @@ export function afterTimeout(
   const left = cluster.isTicking ? ONE_TICK : ONE_TIMEOUT;
   let next = stepFrom(cluster, { ...state, left }, isTimeout, onStep);
   for (let messages = 0; !isFinding(next) && next.flight.length > 0; messages++) {
-    if (messages > MOST_MESSAGES) return { check: 'liveness', message: ENDLESS };
+    if (messages > MAX_MESSAGES) return { check: 'liveness', message: ENDLESS };
     const [oldest] = next.flight;
     next = stepFrom(cluster, next, ({ message }) => message === oldest, onStep);
   }

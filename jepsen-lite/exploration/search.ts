@@ -49,9 +49,9 @@ interface Waiting {
 type Broken = Required<Pick<SearchResult, 'finding' | 'path'>>;
 
 /** Time and memory are checked once in this many states. */
-const LOOK_EVERY = 256;
+const CHECK_EVERY = 256;
 /** The maximum size of a `Map`. */
-const MOST_STATES = 2 ** 24 - 1;
+const MAX_STATES = 2 ** 24 - 1;
 
 export class Search {
   readonly #cluster: Cluster;
@@ -77,12 +77,12 @@ export class Search {
   }
 
   /**
-   * @param mayGoOn receives the progress, and returns false to interrupt the search. The search
+   * @param mayContinue receives the progress, and returns false to interrupt the search. The search
    * blocks the event loop between two calls.
    */
   async run(
     start: ClusterState,
-    mayGoOn: (progress: Progress) => Promise<boolean>,
+    mayContinue: (progress: Progress) => Promise<boolean>,
   ): Promise<SearchResult> {
     this.#reach(start, 0, -1, 0);
     for (let surprises = 0; surprises < this.#waiting.length; surprises++) {
@@ -95,9 +95,9 @@ export class Search {
         if (this.#surprises[number]! < surprises) continue;
         const broken = this.#stuck(state, number) ?? this.#expand(state, number, surprises);
         if (broken !== undefined) return { ...this.#result('violation', surprises - 1), ...broken };
-        if (at % LOOK_EVERY !== 0) continue;
-        const goesOn = await mayGoOn({ states: this.#numbers.size, surprises });
-        const limit = goesOn ? this.#reachedLimit() : 'interrupted';
+        if (at % CHECK_EVERY !== 0) continue;
+        const shouldContinue = await mayContinue({ states: this.#numbers.size, surprises });
+        const limit = shouldContinue ? this.#reachedLimit() : 'interrupted';
         if (limit !== undefined) return this.#result(limit, surprises - 1);
       }
       this.#waiting[surprises] = [];
@@ -111,7 +111,7 @@ export class Search {
 
   #reachedLimit(): 'time' | 'memory' | undefined {
     if (performance.now() - this.#begunAt > this.#limits.ms) return 'time';
-    if (this.#numbers.size > MOST_STATES - LOOK_EVERY * LOOK_EVERY) return 'memory';
+    if (this.#numbers.size > MAX_STATES - CHECK_EVERY * CHECK_EVERY) return 'memory';
     return getHeapStatistics().used_heap_size > this.#limits.bytes ? 'memory' : undefined;
   }
 

@@ -5,7 +5,7 @@ import type { FaultTargets } from './fault-targets.ts';
 
 /** The share of seeds in which a member is removed after the moved host has joined. */
 const REPLACING = 0.7;
-const MOST_ELECTIONS = 8;
+const MAX_ELECTIONS = 8;
 
 /** @param neighbours the nodes of the other cluster */
 export function drawNeighbourFaults(
@@ -19,7 +19,7 @@ export function drawNeighbourFaults(
   const faults: Fault[] = [];
   // Force elections in the neighbouring cluster, so that its term may be above or below this
   // cluster's.
-  const elections = dice.below(MOST_ELECTIONS);
+  const elections = dice.below(MAX_ELECTIONS);
   let atMs = someMs(2, 20);
   for (let i = 0; i < elections && atMs < faultsMs / 2; i++) {
     const node = dice.pick(neighbours);

@@ -2,9 +2,9 @@ import type { Operation } from './operation.ts';
 import { timeText } from './unit.ts';
 
 /** The names of read calls, whose empty output is shown as "nothing" rather than "ok". */
-const LOOKS: ReadonlySet<string> = new Set(['get', 'read', 'leader', 'ephemeral']);
+const READS: ReadonlySet<string> = new Set(['get', 'read', 'leader', 'ephemeral']);
 /** At most this many characters of a value or output are shown. */
-const MOST_CHARACTERS = 120;
+const MAX_CHARACTERS = 120;
 
 /** An operation in words: the process, the call, its times, and the result. */
 export function describeOperation(operation: Operation): string {
@@ -58,11 +58,11 @@ function whenText(call: number, end: number | null): string {
 function outcomeOf({ f, type, output, error }: Operation): string {
   if (type !== 'ok') return error ?? type;
   if (output !== undefined && output !== null) return short(output);
-  return LOOKS.has(f) ? 'nothing' : 'ok';
+  return READS.has(f) ? 'nothing' : 'ok';
 }
 
 /** The value as JSON, truncated if it is long. */
 export function short(value: unknown): string {
   const text = JSON.stringify(value) ?? 'nothing';
-  return text.length <= MOST_CHARACTERS ? text : `${text.slice(0, MOST_CHARACTERS)} ...`;
+  return text.length <= MAX_CHARACTERS ? text : `${text.slice(0, MAX_CHARACTERS)} ...`;
 }

@@ -7,7 +7,7 @@ const LITERAL = /^\+?(-?)(\d+)\.?(\d*)(?:e([+-]?\d+))?$/i;
 const MAY_HAVE_LARGE = /\d(?:\d{15}|[eE])/;
 const TEXT_OR_NUMBER = /"[^"\\]*(?:\\.[^"\\]*)*"|-?\d[\d.eE+-]*/g;
 /** A number that ends with more zeros is written with an exponent. */
-const MOST_ZEROS = 100;
+const MAX_ZEROS = 100;
 
 /**
  * Parses a JSON or EDN number. One beyond 2^53 becomes a canonical string, so that equal numbers
@@ -21,7 +21,7 @@ export function exactNumber(literal: string): number | string {
   let { length } = padded;
   while (padded[length - 1] === '0') length--;
   const zeros = Number(power) - fraction.length + padded.length - length;
-  const end = zeros >= 0 && zeros <= MOST_ZEROS ? '0'.repeat(zeros) : `e${zeros}`;
+  const end = zeros >= 0 && zeros <= MAX_ZEROS ? '0'.repeat(zeros) : `e${zeros}`;
   return `${sign}${padded.slice(0, length)}${end}`;
 }
 

@@ -57,7 +57,7 @@ export const clusterMutants: readonly Mutant[] = [
     id: '84',
     breaks: 'a replica skips a command when it runs out of memory to apply it',
     file: 'src/node/apply/machine-calls.js',
-    text: 'throw applyFailure(entry.index, error, this.#skips.withPresentPart());',
+    text: 'throw applyFailure(entry.index, error, this.#skips.withCurrentPart());',
     replacement: '{ }',
     extras: ['apply'],
   },

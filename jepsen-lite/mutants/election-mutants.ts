@@ -169,7 +169,7 @@ export const electionMutants: readonly Mutant[] = [
     also: [
       {
         file: 'src/node/members/peers.js',
-        text: 'return recorded === givenUp(storeId);',
+        text: 'return recorded === abandonedStoreId(storeId);',
         replacement: 'return true;',
       },
     ],

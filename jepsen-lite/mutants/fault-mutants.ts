@@ -56,8 +56,8 @@ export const faultMutants: readonly Mutant[] = [
     id: 'disk-error',
     breaks: 'a failing disk accepts every write',
     file: 'jepsen-lite/simulation/medium.js',
-    text: 'const { trouble } = this.#disk;',
-    replacement: 'const trouble = undefined;',
+    text: 'const { fault } = this.#disk;',
+    replacement: 'const fault = undefined;',
   }),
   idleFault('damageFound', {
     id: 'bit-flip',
@@ -84,7 +84,7 @@ export const faultMutants: readonly Mutant[] = [
     id: 'pause',
     breaks: 'no process is paused',
     file: INJECTOR,
-    text: 'node.life.pause(untilMs, fault.asleep === true);',
+    text: 'node.incarnation.pause(untilMs, fault.asleep === true);',
     replacement: '',
   }),
   idleFault('clientCut', {

@@ -69,7 +69,7 @@ export const levelMutants: readonly Mutant[] = [
     text: 'for (const entry of entries) {',
     replacement:
       'for (const entry of entries) {\n' +
-      '        if (store.locks.heldPlace(entry) === undefined) continue;',
+      '        if (store.locks.heldQueueEntry(entry) === undefined) continue;',
     workload: 'lock',
   },
 ];

@@ -65,8 +65,8 @@ export class MutantRunner {
   async #outcomeOf(mutant: Mutant, sources: PlantedSources): Promise<Outcome> {
     const { faultsMs } = this.#options;
     const { workload, nodes, extras } = mutant;
-    const wishes = { workload, nodes, extras, faultsMs };
-    const search = new Search(mutant, sources, wishes, this.#options);
+    const overrides = { workload, nodes, extras, faultsMs };
+    const search = new Search(mutant, sources, overrides, this.#options);
     try {
       return await search.run(this.#soundness);
     } finally {
@@ -92,12 +92,12 @@ class Search {
   constructor(
     mutant: Mutant,
     sources: PlantedSources,
-    wishes: RunOverrides,
+    overrides: RunOverrides,
     options: RunnerOptions,
   ) {
     this.#mutant = mutant;
     this.#sources = sources;
-    this.#overrides = wishes;
+    this.#overrides = overrides;
     this.#options = options;
   }
 

@@ -92,8 +92,8 @@ export const serviceMutants: readonly Mutant[] = [
     id: '28',
     breaks: 'an unlock does not check its fencing token',
     file: 'src/registry/commands/locks.js',
-    text: 'if (place?.token !== token) {',
-    replacement: 'if (place === undefined) {',
+    text: 'if (queueEntry?.token !== token) {',
+    replacement: 'if (queueEntry === undefined) {',
   },
   {
     id: '29',
@@ -158,7 +158,7 @@ export const serviceMutants: readonly Mutant[] = [
     breaks: 'a watch that resumes at another node receives nothing more, and no error',
     file: 'src/client/watches/watch-stream.js',
     text: 'for (const revision of decodeEvents(payload)) {',
-    replacement: 'for (const revision of this.#placement > 1 ? [] : decodeEvents(payload)) {',
+    replacement: 'for (const revision of this.#attachCount > 1 ? [] : decodeEvents(payload)) {',
     workload: 'watch',
   },
   {

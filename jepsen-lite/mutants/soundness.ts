@@ -22,13 +22,13 @@ export class Soundness {
     this.#longestMs = longestMs;
   }
 
-  async passes(seed: number, wishes: RunOverrides): Promise<boolean> {
-    return (await this.#of(seed, wishes)).passes;
+  async passes(seed: number, overrides: RunOverrides): Promise<boolean> {
+    return (await this.#of(seed, overrides)).passes;
   }
 
   /** Returns how often each coverage situation occurs in the seed's run without a bug. */
-  async met(seed: number, wishes: RunOverrides): Promise<Readonly<Record<string, number>>> {
-    return (await this.#of(seed, wishes)).met;
+  async met(seed: number, overrides: RunOverrides): Promise<Readonly<Record<string, number>>> {
+    return (await this.#of(seed, overrides)).met;
   }
 
   end(): void {
@@ -36,17 +36,17 @@ export class Soundness {
     this.#trials.clear();
   }
 
-  async #of(seed: number, wishes: RunOverrides): Promise<Sound> {
-    const kind = JSON.stringify(wishes);
+  async #of(seed: number, overrides: RunOverrides): Promise<Sound> {
+    const kind = JSON.stringify(overrides);
     const key = `${seed} ${kind}`;
-    const known = this.#known.get(key) ?? (await this.#run(seed, wishes, kind));
+    const known = this.#known.get(key) ?? (await this.#run(seed, overrides, kind));
     this.#known.set(key, known);
     return known;
   }
 
-  async #run(seed: number, wishes: RunOverrides, kind: string): Promise<Sound> {
+  async #run(seed: number, overrides: RunOverrides, kind: string): Promise<Sound> {
     try {
-      const trial = this.#trials.get(kind) ?? (await Trial.begin({}, wishes, this.#longestMs));
+      const trial = this.#trials.get(kind) ?? (await Trial.begin({}, overrides, this.#longestMs));
       this.#trials.set(kind, trial);
       const { violation, sometimes } = await trial.run(seed, this.#longestMs);
       return { passes: violation === undefined, met: sometimes };

@@ -8,7 +8,7 @@ import { REPLICAS } from './mutant.ts';
 import { loadPlanted } from './planted-modules.ts';
 import type { FromTrial, ToTrial } from './trial-messages.ts';
 
-let wishes: RunOverrides = {};
+let overrides: RunOverrides = {};
 let last: SimulationResult | undefined;
 
 process.on('message', (message: ToTrial) => {
@@ -20,11 +20,11 @@ async function handle(message: ToTrial): Promise<void> {
   switch (message.type) {
     case 'simulate':
       loadPlanted(message.sources);
-      ({ wishes } = message);
+      ({ overrides } = message);
       send({ type: 'ready' });
       return;
     case 'run':
-      send(await (wishes.workload === REPLICAS ? runOfReplicas : run)(message.seed));
+      send(await (overrides.workload === REPLICAS ? runOfReplicas : run)(message.seed));
       return;
     case 'shrink':
       send(await makeSmall(message.forMs));
@@ -39,7 +39,7 @@ function send(message: FromTrial): void {
 async function run(seed: number): Promise<FromTrial> {
   const { runSimulation } = await import('../simulation/run.ts');
   const before = process.cpuUsage();
-  last = await runSimulation({ seed, wishes });
+  last = await runSimulation({ seed, overrides });
   const cpuMs = cpuMsSince(before);
   const { record, schedule } = last;
   const { violation } = record;
@@ -80,7 +80,7 @@ async function makeSmall(forMs: number): Promise<FromTrial> {
   const before = process.cpuUsage();
   const { schedule, violation } = await shrink(last, {
     run: runSimulation,
-    mayGoOn: () => cpuMsSince(before) < forMs,
+    mayContinue: () => cpuMsSince(before) < forMs,
   });
   const { faults, operations, configuration } = schedule;
   return {

@@ -5,7 +5,7 @@ import type { PlantedSources } from './planting.ts';
 export interface SimulationTrial {
   readonly type: 'simulate';
   readonly sources: PlantedSources;
-  readonly wishes: RunOverrides;
+  readonly overrides: RunOverrides;
 }
 
 /** Messages to the child process: first `simulate`, then any number of tasks. */

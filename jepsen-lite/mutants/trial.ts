@@ -37,12 +37,12 @@ export class Trial {
 
   static async begin(
     sources: PlantedSources,
-    wishes: RunOverrides,
+    overrides: RunOverrides,
     limitMs: number,
   ): Promise<Trial> {
     const { child, lastWords } = start();
     const trial = new Trial(child, lastWords);
-    await trial.#ask({ type: 'simulate', sources, wishes }, limitMs);
+    await trial.#ask({ type: 'simulate', sources, overrides }, limitMs);
     return trial;
   }
 

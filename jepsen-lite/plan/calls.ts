@@ -119,7 +119,7 @@ const append: CreateCalls = () => {
   };
 };
 
-const MOST_STEPS = 4;
+const MAX_STEPS = 4;
 
 function txn(...steps: readonly PlanStep[]): Call {
   return { f: 'txn', value: steps };
@@ -135,7 +135,7 @@ const transactions: CreateCalls = () => {
   const appendStep = (key: string): PlanStep => ['append', key, values.next()];
   return {
     next(dice) {
-      const count = 1 + dice.below(MOST_STEPS);
+      const count = 1 + dice.below(MAX_STEPS);
       const steps = Array.from({ length: count }, () => {
         const key = keys.next(dice);
         return dice.chance(0.5) ? readStep(key) : appendStep(key);

@@ -15,7 +15,7 @@ import type { Programs } from './programs.ts';
 export interface PlanInjectorParts {
   readonly programs: Programs;
   readonly network: PlanNetwork;
-  readonly troubles: DiskFaults;
+  readonly diskFaults: DiskFaults;
   readonly clients: Clients;
   readonly now: () => number;
 }
@@ -52,11 +52,11 @@ export class PlanInjector implements Injector {
       case 'slowLink':
         return HAS_PROC ? network.beginSlowLink(fault) : nothing(NEEDS_LINUX);
       case 'weather':
-        return HAS_PROC ? network.beginWeather(fault, programs.ids) : nothing(NEEDS_LINUX);
+        return HAS_PROC ? network.beginNoise(fault, programs.ids) : nothing(NEEDS_LINUX);
       case 'clientCut':
         return this.#cutClient(fault.client, fault.how);
       case 'disk':
-        return this.#troubleDisk(fault.node, fault.how);
+        return this.#injectDiskFault(fault.node, fault.how);
       default:
         return unreachable(fault);
     }
@@ -64,18 +64,18 @@ export class PlanInjector implements Injector {
 
   /** Undoes all active faults, and restarts the programs that are down. */
   heal(): void {
-    const { programs, network, troubles, clients } = this.#parts;
+    const { programs, network, diskFaults, clients } = this.#parts;
     network.healAll();
     for (const { proxies } of clients.callers) proxies.healAll();
     for (const id of programs.ids) {
-      if (troubles.heal(id)) programs.timeline(id).disk(this.#parts.now(), 'ok');
+      if (diskFaults.heal(id)) programs.timeline(id).disk(this.#parts.now(), 'ok');
       programs.endPause(id);
       programs.start(id);
     }
   }
 
   async #crash({ node: id, whilePending, forMs }: CrashFault): Promise<OperatorEffect> {
-    const { programs, troubles, now } = this.#parts;
+    const { programs, diskFaults, now } = this.#parts;
     if (!programs.isRunning(id)) return nothing(`${id} is down`);
     let fromMs = now();
     const kill = (): Promise<void> => {
@@ -87,7 +87,7 @@ export class PlanInjector implements Injector {
       await kill();
       return { targets: [id], fromMs, undo, ...(whilePending && { note: NO_WRITE }) };
     }
-    const isPending = await troubles.whilePending(id, forMs % 2 === 0, kill);
+    const isPending = await diskFaults.whilePending(id, forMs % 2 === 0, kill);
     if (isPending) this.sometimes.met('crashedWhilePending');
     return { targets: [id], fromMs, undo, ...(!isPending && { note: NO_WRITE }) };
   }
@@ -106,12 +106,12 @@ export class PlanInjector implements Injector {
     return { targets: [`client-${number}`], ...client.cut(how) };
   }
 
-  #troubleDisk(id: string, how: Parameters<DiskFaults['begin']>[1]): OperatorEffect {
-    const { programs, troubles, now } = this.#parts;
+  #injectDiskFault(id: string, how: Parameters<DiskFaults['begin']>[1]): OperatorEffect {
+    const { programs, diskFaults, now } = this.#parts;
     if (!programs.isRunning(id)) return nothing(`${id} is down`);
-    if (troubles.whyNot === undefined && !this.#hasShim(id)) return nothing(NO_SHIM);
+    if (diskFaults.skipReason === undefined && !this.#hasShim(id)) return nothing(NO_SHIM);
     const observer = { timeline: () => programs.timeline(id), sometimes: this.sometimes };
-    const effect = troubles.begin(id, how, observer, now);
+    const effect = diskFaults.begin(id, how, observer, now);
     this.#diskFaults.push({ id, evidence: effect.evidence });
     return effect;
   }

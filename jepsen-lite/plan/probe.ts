@@ -61,15 +61,15 @@ async function attempt(caller: Caller, calls: Calls | undefined): Promise<Probed
 export async function firstFault(
   caller: Caller,
   calls: Calls | undefined,
-  patience: ProbeRetries,
+  retries: ProbeRetries,
 ): Promise<string | undefined> {
   let probed: Probed | undefined;
   try {
-    probed = await probe(caller, calls, patience);
+    probed = await probe(caller, calls, retries);
   } catch (error) {
     return `no call succeeded: ${reasonOf(error)}`;
   }
-  if (probed === undefined || patience.isOver()) return undefined;
+  if (probed === undefined || retries.isOver()) return undefined;
   if (caller.proxies.opened === 0) {
     return 'client: its calls succeed, but not at the port that it was given, $PORT';
   }

@@ -76,7 +76,7 @@ class PlanRun {
   readonly #violations = new Violations(() => this.#recorder.now());
   /** The built-in call generator; undefined if the plan has its own workload. */
   readonly #calls: Calls | undefined;
-  readonly #troubles: DiskFaults;
+  readonly #diskFaults: DiskFaults;
   readonly #programs: Programs;
   readonly #clients: Clients;
   readonly #injector: PlanInjector;
@@ -97,11 +97,11 @@ class PlanRun {
     this.#calls = callsOf(plan);
     const now = (): number => this.#recorder.now();
     const shim = options.faults.includes('disk') ? DiskShim.build(directory) : NOT_CHOSEN;
-    this.#troubles = new DiskFaults(directory, shim);
+    this.#diskFaults = new DiskFaults(directory, shim);
     const shared = { plan, nodes, cwd: dirname(resolve(options.file)), guard };
     this.#programs = new Programs({
       ...shared,
-      environmentOf: (id) => this.#troubles.environmentOf(id),
+      environmentOf: (id) => this.#diskFaults.environmentOf(id),
       now,
       isOver: this.#isOver,
       onDeath: (id, how) => this.#died(id, how),
@@ -118,7 +118,7 @@ class PlanRun {
     this.#injector = new PlanInjector({
       programs: this.#programs,
       network,
-      troubles: this.#troubles,
+      diskFaults: this.#diskFaults,
       clients: this.#clients,
       now,
     });
@@ -139,7 +139,7 @@ class PlanRun {
     return this.#violations.first !== undefined || this.#broken !== undefined || signal.aborted;
   };
 
-  get #patience(): ProbeRetries {
+  get #probeRetries(): ProbeRetries {
     const { readyMs: forMs, onProgress } = this.#options;
     const onFailure = (reason: string): void => onProgress(`no call succeeds yet: ${reason}`);
     return { forMs, isOver: this.#isOver, onFailure };
@@ -164,7 +164,7 @@ class PlanRun {
       history: this.#recorder.history(),
       nodes: this.#programs.ids.map((id) => this.#programs.timeline(id).toRecord()),
       sometimes: this.#injector.sometimes,
-      noDisks: this.#troubles.whyNot,
+      noDisks: this.#diskFaults.skipReason,
       outputs: [...this.#outputs.values()],
       durationMs,
       wallMs: performance.now() - begunAt,
@@ -188,7 +188,7 @@ class PlanRun {
     this.#options.onProgress('the first calls');
     const [caller] = this.#clients.callers;
     if (caller === undefined || this.#isOver()) return;
-    const fault = await firstFault(caller, this.#calls, this.#patience);
+    const fault = await firstFault(caller, this.#calls, this.#probeRetries);
     this.#mustRun();
     if (fault === undefined || this.#isOver()) return;
     throw wrong(`${fault}; ${programs.lastWords(caller.node)}`);
@@ -257,7 +257,7 @@ class PlanRun {
     for (const caller of await this.#clients.oneForEachNode()) {
       const { node } = caller;
       try {
-        await probe(caller, this.#calls, this.#patience);
+        await probe(caller, this.#calls, this.#probeRetries);
       } catch (error) {
         const text = `healed ${this.#options.readyMs / 1_000} s ago, ${node} serves no client`;
         const message = `${text}: ${reasonOf(error)}; ${this.#programs.lastWords(node)}`;

@@ -8,7 +8,7 @@ const NS_PER_MS = 1e6;
 /** At most this many of the last calls and faults are shown. */
 const MAX_SHOWN = 12;
 
-interface Moment {
+interface TimedEvent {
   readonly atMs: number;
   readonly text: string;
 }
@@ -25,8 +25,8 @@ export function describeViolation({ violation, history, faults }: RunRecord): re
   const near = faults.filter((one) => {
     return hadEffect(one) && one.fromMs <= toMs && one.toMs >= fromMs;
   });
-  const moments: Moment[] = [...calls.map(momentOf), ...near.map(momentOfFault)];
-  return moments
+  const events: TimedEvent[] = [...calls.map(eventOf), ...near.map(eventOfFault)];
+  return events
     .toSorted((a, b) => a.atMs - b.atMs)
     .slice(-MAX_SHOWN)
     .map(({ atMs, text }) => `${secondsOf(atMs).padStart(11)}  ${text}`);
@@ -48,7 +48,7 @@ function endOf({ call, return: end }: Operation): number {
   return end ?? call;
 }
 
-function momentOf(operation: Operation): Moment {
+function eventOf(operation: Operation): TimedEvent {
   const { call, return: end, node } = operation;
   const until = end === null ? '' : ` (until ${secondsOf(end / NS_PER_MS)})`;
   return { atMs: call / NS_PER_MS, text: `${node}: ${describeBriefly(operation)}${until}` };
@@ -58,7 +58,7 @@ function secondsOf(ms: number): string {
   return `${(ms / 1_000).toFixed(3)} s`;
 }
 
-function momentOfFault({ fault, targets, fromMs, toMs, note }: InjectedFault): Moment {
+function eventOfFault({ fault, targets, fromMs, toMs, note }: InjectedFault): TimedEvent {
   const lasted = toMs > fromMs ? `until ${secondsOf(toMs)}` : '';
   const detail = fault.type === 'crash' ? '' : (note ?? faultDetail(fault));
   const more = [lasted, detail].filter((text) => text !== '').join('; ');

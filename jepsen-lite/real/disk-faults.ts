@@ -16,7 +16,7 @@ import { nothing, type OperatorEffect } from './operator-effect.ts';
 const PENDING_MS = 300;
 const POLL_MS = 2;
 /** Messages with which a node may end because of its disk, also at its start. */
-const DISK_TROUBLE = /\b(disk-failed|disk-full|data-directory)\b/;
+const DISK_ERROR = /\b(disk-failed|disk-full|data-directory)\b/;
 const NO_ACCESS = 'it hit no write or sync that went through the C library';
 const STATES: Readonly<Record<DiskFault['how']['type'], NodeDisk>> = {
   slow: 'slow',
@@ -46,7 +46,7 @@ export class DiskFaults {
   }
 
   /** Why disk faults cannot be injected; undefined if they can. */
-  get whyNot(): string | undefined {
+  get skipReason(): string | undefined {
     return typeof this.#shim === 'string' ? this.#shim : undefined;
   }
 
@@ -105,7 +105,7 @@ export class DiskFaults {
 
   /** Whether disk faults explain the message with which a node ended by itself. */
   excuses(id: string, said: string): boolean {
-    return this.#disk(id).wasTroubled && DISK_TROUBLE.test(said);
+    return this.#disk(id).wasTroubled && DISK_ERROR.test(said);
   }
 
   /**
@@ -116,7 +116,7 @@ export class DiskFaults {
     id: string,
     synced: boolean,
     use: () => Promise<void>,
-    patienceMs: number = PENDING_MS,
+    timeoutMs: number = PENDING_MS,
   ): Promise<boolean> {
     const disk = this.#disk(id);
     const isPossible = typeof this.#shim !== 'string' && disk.trouble === undefined;
@@ -125,7 +125,7 @@ export class DiskFaults {
     const isMet = (): boolean => shimFaultHits(file) > before;
     if (isPossible) {
       this.#set(id, { type: synced ? 'stuckSync' : 'stuck' });
-      const deadline = performance.now() + patienceMs;
+      const deadline = performance.now() + timeoutMs;
       while (!isMet() && performance.now() < deadline) await sleep(POLL_MS);
     }
     const wasMet = isPossible && isMet();

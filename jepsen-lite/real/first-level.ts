@@ -26,13 +26,14 @@ export class FirstLevel {
    * Starts the initial members, waits until they have bootstrapped, and kills them. This fails to
    * hold the level of a single node, which elects itself at once.
    */
-  async bootstrap(lives: ProcessSupervisor, observer: Observer): Promise<void> {
+  async bootstrap(supervisor: ProcessSupervisor, observer: Observer): Promise<void> {
     this.#isBootstrapping = true;
-    for (const id of lives.initialMembers) lives.start(id);
+    for (const id of supervisor.initialMembers) supervisor.start(id);
     const deadline = performance.now() + MAX_WAIT_MS;
     const waits = (id: string): boolean => (observer.status(id)?.role ?? 'joining') === 'joining';
-    while (lives.initialMembers.some(waits) && performance.now() < deadline) await sleep(POLL_MS);
-    await Promise.all(lives.initialMembers.map((id) => lives.kill(id)));
+    while (supervisor.initialMembers.some(waits) && performance.now() < deadline)
+      await sleep(POLL_MS);
+    await Promise.all(supervisor.initialMembers.map((id) => supervisor.kill(id)));
     this.#isBootstrapping = false;
   }
 }

@@ -25,7 +25,7 @@ export interface HealingParts {
   readonly proxies: PeerProxies;
   readonly clients: readonly RealClient[];
   readonly access: NodeAccess;
-  readonly lives: ProcessSupervisor;
+  readonly supervisor: ProcessSupervisor;
   readonly operator: Operator;
   readonly memory: FullMemory;
   readonly violations: Violations;
@@ -46,7 +46,8 @@ export class Healing {
    * succeed.
    */
   async healCore(): Promise<void> {
-    const { proxies, lives, operator, cluster, access, memory, violations, dice } = this.#parts;
+    const { proxies, supervisor, operator, cluster, access, memory, violations, dice } =
+      this.#parts;
     memory.end();
     const { initialMembers, undamaged, isWhole } = operator;
     const core = coreOf(initialMembers, dice.shuffled(undamaged), isWhole);
@@ -60,8 +61,8 @@ export class Healing {
         ]),
       ),
     );
-    lives.leave(rest);
-    for (const id of core) await lives.heal(id);
+    supervisor.leave(rest);
+    for (const id of core) await supervisor.heal(id);
     if (await this.#until(PROGRESS_MS, () => access.serves(core))) return;
     const text = `the healed majority ${core.join(', ')} served no client within ${PROGRESS_MS} ms`;
     violations.report('liveness', text, core);
@@ -69,11 +70,11 @@ export class Healing {
 
   /** Heals everything, and requires that all nodes reach the same state. */
   async healAll(): Promise<void> {
-    const { proxies, clients, lives, operator, memory, violations } = this.#parts;
+    const { proxies, clients, supervisor, operator, memory, violations } = this.#parts;
     proxies.healAll();
     for (const client of clients) client.heal();
-    lives.leave([]);
-    for (const id of operator.initialMembers) await lives.heal(id);
+    supervisor.leave([]);
+    for (const id of operator.initialMembers) await supervisor.heal(id);
     let difference: string | undefined = 'nothing was compared';
     const isEqual = async (): Promise<boolean> => {
       difference = (await operator.restore()) ?? (await this.#difference());
@@ -100,9 +101,9 @@ export class Healing {
     return undefined;
   }
 
-  async #until(patienceMs: number, ask: () => Promise<boolean>): Promise<boolean> {
+  async #until(timeoutMs: number, ask: () => Promise<boolean>): Promise<boolean> {
     const { isOver, violations } = this.#parts;
-    const deadline = performance.now() + patienceMs;
+    const deadline = performance.now() + timeoutMs;
     while (!isOver() && violations.first === undefined) {
       if (await ask()) return true;
       if (performance.now() > deadline) return false;

@@ -38,9 +38,9 @@ export interface InjectorParts {
   readonly proxies: PeerProxies;
   readonly clients: readonly RealClient[];
   readonly observer: Observer;
-  readonly lives: ProcessSupervisor;
+  readonly supervisor: ProcessSupervisor;
   readonly operator: Operator;
-  readonly troubles: DiskFaults;
+  readonly diskFaults: DiskFaults;
   readonly memory: FullMemory;
   readonly now: () => number;
 }
@@ -59,7 +59,7 @@ export class FaultInjector implements Injector {
         if (fault.shape !== 'leader') return this.#partition(fault, later);
         return this.#onceLed(() => this.#partition(fault, later));
       case 'weather':
-        return proxies.beginWeather(fault, operator.initialMembers);
+        return proxies.beginNoise(fault, operator.initialMembers);
       case 'slowLink':
         return proxies.beginSlowLink(fault);
       case 'powerLoss':
@@ -105,7 +105,7 @@ export class FaultInjector implements Injector {
   #onNode(
     fault: Exclude<Extract<Fault, { node: NodeTarget }>, SimulatedFault>,
   ): OperatorEffect | Promise<OperatorEffect> {
-    const { operator, cluster, observer, troubles, now } = this.#parts;
+    const { operator, cluster, observer, diskFaults, now } = this.#parts;
     const id = fault.node === LEADER ? this.#leaderOrOther(fault) : fault.node;
     if (id === undefined) return nothing('no node runs');
     if (fault.type === 'address') return this.#move(id, fault);
@@ -131,7 +131,7 @@ export class FaultInjector implements Injector {
       case 'membership':
         return operator.changeMembership(fault, id);
       case 'disk':
-        return troubles.begin(id, fault.how, observer, now);
+        return diskFaults.begin(id, fault.how, observer, now);
       case 'oldDisk':
         return operator.useOldDisk(id);
       case 'upgrade':
@@ -160,20 +160,20 @@ export class FaultInjector implements Injector {
 
   async #crash(id: string, fault: CrashFault): Promise<OperatorEffect> {
     const { power, whilePending, forMs } = fault;
-    const { lives, troubles, observer, now } = this.#parts;
+    const { supervisor, diskFaults, observer, now } = this.#parts;
     let fromMs = now();
     const kill = (): Promise<void> => {
       fromMs = now();
-      return lives.kill(id, power);
+      return supervisor.kill(id, power);
     };
-    const undo = (): void => lives.start(id);
+    const undo = (): void => supervisor.start(id);
     if (!whilePending) {
       await kill();
       return { targets: [id], fromMs, undo };
     }
     // Half of these crashes interrupt the sync, after the bytes were written; the rest interrupt
     // the write.
-    const isPending = await troubles.whilePending(id, forMs % 2 === 0, kill);
+    const isPending = await diskFaults.whilePending(id, forMs % 2 === 0, kill);
     if (isPending) observer.sometimes.met('crashedWhilePending');
     return {
       targets: [id],
@@ -189,12 +189,12 @@ export class FaultInjector implements Injector {
    * is.
    */
   async #move(id: string, { isNew, peers }: AddressFault): Promise<OperatorEffect> {
-    const { lives, cluster, proxies, clients, observer, access } = this.#parts;
+    const { supervisor, cluster, proxies, clients, observer, access } = this.#parts;
     if (!isNew || peers !== 'today') return nothing(SIMULATED_ONLY);
-    const joining = lives.slots.find((slot) => slot.isInitialMember && slot.isJoining);
+    const joining = supervisor.slots.find((slot) => slot.isInitialMember && slot.isJoining);
     if (joining !== undefined) return nothing(`${joining.id} has no peer list`);
     const from = cluster.endpoint(id);
-    await lives.whileDown(id, () => cluster.move(id));
+    await supervisor.whileDown(id, () => cluster.move(id));
     const to = cluster.endpoint(id);
     if (to === from) return nothing('its files are being changed');
     proxies.moved(id, to);
@@ -208,28 +208,28 @@ export class FaultInjector implements Injector {
       return other !== id && reported !== undefined && reported !== cluster.endpoint(other);
     };
     if (cluster.ids.some(isOnItsWay)) observer.sometimes.met('movedTogether');
-    return { targets: [id], undo: () => lives.start(id), note: `from ${from} to ${to}` };
+    return { targets: [id], undo: () => supervisor.start(id), note: `from ${from} to ${to}` };
   }
 
   async #powerLoss(): Promise<OperatorEffect> {
-    const { lives, operator, cluster } = this.#parts;
+    const { supervisor, operator, cluster } = this.#parts;
     const running = operator.initialMembers.filter((id) => cluster.isRunning(id));
-    await Promise.all(running.map((id) => lives.kill(id, true)));
-    const undo = (): void => running.forEach((id) => lives.start(id));
+    await Promise.all(running.map((id) => supervisor.kill(id, true)));
+    const undo = (): void => running.forEach((id) => supervisor.start(id));
     return { targets: running, undo, note: 'killed: what the system caches is kept' };
   }
 
   async #pause(id: string, { forMs, asleep }: PauseFault): Promise<OperatorEffect> {
-    const { lives, cluster } = this.#parts;
+    const { supervisor, cluster } = this.#parts;
     // Every other short pause blocks the event loop, so that both kinds occur.
     if (forMs < LONGEST_STALL_MS && forMs % 2 === 0) {
       cluster.send(id, { type: 'stall', forMs });
       return { targets: [id], undo: () => undefined, note: 'its event loop is blocked' };
     }
     if (asleep === true) cluster.send(id, { type: 'fallAsleep' });
-    await lives.pause(id);
+    await supervisor.pause(id);
     const note = asleep === true ? 'SIGSTOP, and its monotonic clock stands still' : 'SIGSTOP';
-    return { targets: [id], undo: () => void lives.endPause(id), note };
+    return { targets: [id], undo: () => void supervisor.endPause(id), note };
   }
 
   #onClient(

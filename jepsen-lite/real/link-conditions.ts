@@ -9,7 +9,7 @@ interface NetworkNoise {
   readonly corrupt: number;
 }
 
-const FAIR: NetworkNoise = { delayMs: 0, loss: 0, corrupt: 0 };
+const NO_NOISE: NetworkNoise = { delayMs: 0, loss: 0, corrupt: 0 };
 
 export class LinkConditions {
   /** How often each kind of fault has held back, delayed or corrupted bytes. */
@@ -22,7 +22,7 @@ export class LinkConditions {
   /** The number of active cuts. A cut link holds bytes back, as TCP does while it retransmits. */
   #cuts = 0;
   #slowMs = 0;
-  #weather = FAIR;
+  #noise = NO_NOISE;
   #bytesPerMs = Infinity;
   readonly #listeners = new Set<() => void>();
 
@@ -34,8 +34,8 @@ export class LinkConditions {
     return this.#slowMs;
   }
 
-  get weather(): NetworkNoise {
-    return this.#weather;
+  get noise(): NetworkNoise {
+    return this.#noise;
   }
 
   get bytesPerMs(): number {
@@ -60,14 +60,14 @@ export class LinkConditions {
   }
 
   /** Makes the link unreliable; undefined ends that. */
-  setWeather(weather: NetworkNoise | undefined): void {
-    this.#weather = weather ?? FAIR;
+  setNoise(noise: NetworkNoise | undefined): void {
+    this.#noise = noise ?? NO_NOISE;
     this.#changed();
   }
 
   healAll(): void {
     this.#cuts = 0;
-    this.#weather = FAIR;
+    this.#noise = NO_NOISE;
     this.slow(0);
   }
 

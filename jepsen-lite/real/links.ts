@@ -42,8 +42,8 @@ export class Links {
     this.conditions(from, to).slow(delayMs, delayMs > 0 ? bytesPerMs : Infinity);
   }
 
-  setWeather(weather: WeatherFault | undefined): void {
-    for (const conditions of this.#all()) conditions.setWeather(weather);
+  setNoise(noise: WeatherFault | undefined): void {
+    for (const conditions of this.#all()) conditions.setNoise(noise);
   }
 
   healAll(): void {
@@ -56,10 +56,10 @@ export class Links {
     return { targets: [from, to], undo: () => this.slow(from, to, 0), evidence };
   }
 
-  beginWeather(weather: WeatherFault, targets: readonly string[]): OperatorEffect {
-    this.setWeather(weather);
+  beginNoise(noise: WeatherFault, targets: readonly string[]): OperatorEffect {
+    this.setNoise(noise);
     const evidence = evidenceOn([...this.#all()], 'weather');
-    return { targets, undo: () => this.setWeather(undefined), evidence };
+    return { targets, undo: () => this.setNoise(undefined), evidence };
   }
 
   /** Cuts links; with `flapMs`, alternately cuts and heals them at this interval. */

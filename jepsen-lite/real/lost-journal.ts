@@ -23,10 +23,10 @@ export interface LostJournal {
 export async function loseJournal(kind: StoreKind, directory: string): Promise<LostJournal> {
   // A node that was killed soon after its start has no directory yet.
   if (!existsSync(directory)) return { files: [], unnoticed: undefined };
-  const before = await lookAtCopy(kind, directory);
+  const before = await inspectCopy(kind, directory);
   const files = removeJournal(directory);
   if (files.length === 0 || before === undefined) return { files, unnoticed: undefined };
-  const after = await lookAtCopy(kind, directory);
+  const after = await inspectCopy(kind, directory);
   return { files, unnoticed: after && lackOf(before, after) };
 }
 
@@ -39,7 +39,7 @@ function lackOf(before: RecoveredLog, after: RecoveredLog): string | undefined {
 }
 
 /** Opens a copy as a starting node would; undefined if the store fails to open. */
-async function lookAtCopy(kind: StoreKind, directory: string): Promise<RecoveredLog | undefined> {
+async function inspectCopy(kind: StoreKind, directory: string): Promise<RecoveredLog | undefined> {
   const copy = `${directory}.look`;
   await cp(directory, copy, { recursive: true });
   try {

@@ -18,7 +18,7 @@ import { ProcessCluster } from './process-cluster.ts';
 
 const CONNECT_TIMEOUT_MS = 1_000;
 const RESTORED = 'restored';
-const PATIENCE = '30s';
+const TIMEOUT = '30s';
 
 export class RealNodeConnections implements NodeConnections {
   readonly ids: readonly string[];
@@ -53,7 +53,7 @@ export class RealNodeConnections implements NodeConnections {
     const { guard } = options;
     const file = join(options.directory, 'backup');
     const endpoints = this.ids.map((id) => this.#cluster.endpoint(id));
-    await using old = await connect({ endpoints, clusterName, requestTimeout: PATIENCE });
+    await using old = await connect({ endpoints, clusterName, requestTimeout: TIMEOUT });
     await pipeline(old.backup(), createWriteStream(file));
 
     const directory = join(options.directory, RESTORED);
@@ -69,7 +69,7 @@ export class RealNodeConnections implements NodeConnections {
     const store = await createStore(one.store, cluster.directory(id));
     await restoreBackup({ file, store, id, peers: { [id]: cluster.endpoint(id) } });
     cluster.startNode(id);
-    const patient = { clusterName, requestTimeout: PATIENCE };
+    const patient = { clusterName, requestTimeout: TIMEOUT };
     await using restored = await connect({ endpoints: cluster.endpoints, ...patient });
     await restored.registry.revision();
     return RESTORED;

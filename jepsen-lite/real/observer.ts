@@ -115,7 +115,7 @@ export class Observer {
     // Require a cluster id: without one, a `joining` node has merely not opened its store yet.
     if (role === 'joining' && status.clusterId !== '') seen.timeline.outside(this.#now());
     if (isMemberRole(role)) {
-      seen.timeline.moment(this.#now(), {
+      seen.timeline.sample(this.#now(), {
         role,
         term,
         commit: commitIndex,

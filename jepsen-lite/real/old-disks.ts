@@ -35,10 +35,10 @@ export class OldDisks {
   readonly #rollbacks = new Map<string, number>();
   #kept = 0;
 
-  constructor(kind: StoreKind, nodes: Statuses, patienceMs: number = MAX_WAIT_MS) {
+  constructor(kind: StoreKind, nodes: Statuses, timeoutMs: number = MAX_WAIT_MS) {
     this.#kind = kind;
     this.#nodes = nodes;
-    this.#maxWaitMs = patienceMs;
+    this.#maxWaitMs = timeoutMs;
   }
 
   /** How often a copy has replaced this directory. */
@@ -57,7 +57,7 @@ export class OldDisks {
   /** Puts the copy in place of the directory of a node that is down. */
   async putBack(kept: string, directory: string, others: readonly string[]): Promise<Result> {
     try {
-      const [before, now] = [await this.#look(kept), await this.#look(directory)];
+      const [before, now] = [await this.#inspect(kept), await this.#inspect(directory)];
       const why = difference(before, now) ?? (await this.#lacking(others, now.lastIndex));
       if (why !== undefined) return { type: 'refused', why };
       this.#rollbacks.set(directory, this.rollbacksOf(directory) + 1);
@@ -71,7 +71,7 @@ export class OldDisks {
   }
 
   /** Reads the directory as a starting node would. */
-  async #look(directory: string): Promise<RecoveredLog> {
+  async #inspect(directory: string): Promise<RecoveredLog> {
     const store = await createStore(this.#kind, directory);
     const recovered = await store.open({ newStoreId: 'nothing was stored' });
     await store.close();

@@ -28,14 +28,14 @@ type Change = (admin: MemberChanges) => Promise<void>;
 
 export interface OperatorParts extends SupervisorParts {
   readonly access: NodeAccess;
-  readonly lives: ProcessSupervisor;
+  readonly supervisor: ProcessSupervisor;
   readonly oldDisks: OldDisks;
   readonly store: StoreKind;
 }
 
 export class Operator {
   readonly #parts: OperatorParts;
-  readonly #lives: ProcessSupervisor;
+  readonly #supervisor: ProcessSupervisor;
   readonly #doing = new Set<Promise<void>>();
   /** Whether the membership may differ from the initial one. */
   #mayDiffer = false;
@@ -44,16 +44,16 @@ export class Operator {
 
   constructor(parts: OperatorParts) {
     this.#parts = parts;
-    this.#lives = parts.lives;
+    this.#supervisor = parts.supervisor;
   }
 
   get initialMembers(): string[] {
-    return this.#lives.initialMembers;
+    return this.#supervisor.initialMembers;
   }
 
   /** Initial members with an undamaged disk. */
   get undamaged(): string[] {
-    return this.initialMembers.filter((id) => this.#lives.slot(id).damage === undefined);
+    return this.initialMembers.filter((id) => this.#supervisor.slot(id).damage === undefined);
   }
 
   /**
@@ -61,39 +61,39 @@ export class Operator {
    * disk.
    */
   get isWhole(): boolean {
-    return !this.#mayDiffer && this.#lives.slots.every(({ lost }) => lost === undefined);
+    return !this.#mayDiffer && this.#supervisor.slots.every(({ lost }) => lost === undefined);
   }
 
   /**
    * Returns why this node's disk must not be lost now, such as another disk being bad; undefined if
    * it may.
    */
-  #whyNotLose({ id }: Slot): string | undefined {
+  #lossSkipReason({ id }: Slot): string | undefined {
     if (this.#mayDiffer) return 'the membership may have changed';
     if (this.initialMembers.length < 3) return 'no majority would be left';
-    for (const other of this.#lives.slots) {
+    for (const other of this.#supervisor.slots) {
       if (other.id !== id && (!this.#isFound(other) || other.damage !== undefined)) {
         return `${other.id} has lost its disk already`;
       }
     }
-    if (this.#lives.slot(id).isHeld) return 'its files are being changed';
-    return this.#lives.slot(id).isInitialMember ? undefined : `${id} is no member`;
+    if (this.#supervisor.slot(id).isHeld) return 'its files are being changed';
+    return this.#supervisor.slot(id).isInitialMember ? undefined : `${id} is no member`;
   }
 
   /** Changes the node's files while it is down; the node restarts when the fault ends. */
   async damage(id: string, how: DamageFault['how'], where: number): Promise<OperatorEffect> {
-    const slot = this.#lives.slot(id);
-    const why = this.#whyNotLose(slot);
+    const slot = this.#supervisor.slot(id);
+    const why = this.#lossSkipReason(slot);
     if (why !== undefined) return nothing(why);
     const before = slot.damage;
     slot.damage = how;
     let note: string | undefined;
-    await this.#lives.whileDown(id, async () => {
+    await this.#supervisor.whileDown(id, async () => {
       const directory = this.#parts.cluster.directory(id);
       note = how === 'journal' ? await this.#loseJournal(id) : damage(directory, how, where);
     });
     if (note === undefined) slot.damage = before;
-    const undo = (): void => this.#lives.start(id);
+    const undo = (): void => this.#supervisor.start(id);
     return { targets: [id], undo, note: note ?? 'nothing was stored' };
   }
 
@@ -108,26 +108,26 @@ export class Operator {
   }
 
   async wipe(id: string): Promise<OperatorEffect> {
-    const slot = this.#lives.slot(id);
-    const why = this.#whyNotLose(slot);
+    const slot = this.#supervisor.slot(id);
+    const why = this.#lossSkipReason(slot);
     if (why !== undefined) return nothing(why);
     slot.lost = wholeDiskLost();
-    await this.#lives.whileDown(id, () => this.#lives.empty(id));
-    return { targets: [id], undo: () => this.#lives.start(id) };
+    await this.#supervisor.whileDown(id, () => this.#supervisor.empty(id));
+    return { targets: [id], undo: () => this.#supervisor.start(id) };
   }
 
   /** Copies the disk now, and puts the copy in its place when the fault ends. */
   async useOldDisk(id: string): Promise<OperatorEffect> {
     const { cluster, oldDisks } = this.#parts;
-    const slot = this.#lives.slot(id);
-    const why = this.#whyNotUseOld(slot);
+    const slot = this.#supervisor.slot(id);
+    const why = this.#oldDiskSkipReason(slot);
     if (why !== undefined) return nothing(why);
     let kept: string | undefined;
-    await this.#lives.whileDown(id, async () => {
+    await this.#supervisor.whileDown(id, async () => {
       // A node that was killed soon after its start has no directory yet.
       if (existsSync(cluster.directory(id))) kept = await oldDisks.keep(cluster.directory(id));
     });
-    this.#lives.start(id);
+    this.#supervisor.start(id);
     if (kept === undefined) return nothing('there was nothing to copy');
     const copy = kept;
     const effect = nothing('the round ended before the copy was put back');
@@ -141,9 +141,9 @@ export class Operator {
     return Object.assign(effect, { undo });
   }
 
-  #whyNotUseOld(slot: Slot): string | undefined {
+  #oldDiskSkipReason(slot: Slot): string | undefined {
     if (slot.isEmptied) return 'its disk is empty';
-    return slot.damage === undefined ? this.#whyNotLose(slot) : 'its disk is damaged';
+    return slot.damage === undefined ? this.#lossSkipReason(slot) : 'its disk is damaged';
   }
 
   /** Rolls the node's disk back to the copy `kept`. Returns the reason if that is not safe now. */
@@ -151,18 +151,18 @@ export class Operator {
     const { cluster, oldDisks } = this.#parts;
     const { id } = slot;
     if (!cluster.isRunning(id)) return `${id} is down`;
-    const why = this.#whyNotUseOld(slot);
+    const why = this.#oldDiskSkipReason(slot);
     if (why !== undefined) return why;
     slot.lost = wholeDiskLost();
     const others = this.initialMembers.filter((other) => other !== id);
     let response: Awaited<ReturnType<OldDisks['putBack']>> | undefined;
-    await this.#lives.whileDown(id, async () => {
+    await this.#supervisor.whileDown(id, async () => {
       response = await oldDisks.putBack(kept, cluster.directory(id), others);
       slot.isReverted ||= response.type === 'putBack';
     });
     slot.lost =
       response?.type === 'putBack' ? { steadySinceMs: undefined, ...response } : undefined;
-    this.#lives.start(id);
+    this.#supervisor.start(id);
     return response?.type === 'refused' ? response.why : undefined;
   }
 
@@ -177,7 +177,7 @@ export class Operator {
    * Returns why the membership must not be changed now, such as an initial member not being a
    * voter; undefined if it may.
    */
-  #whyNotChange(): string | undefined {
+  #changeSkipReason(): string | undefined {
     const members = this.#parts.observer.leader()?.members;
     if (members === undefined) return 'there is no leader';
     if (this.#doing.size > 0) return 'another change is in progress';
@@ -189,8 +189,8 @@ export class Operator {
   }
 
   changeMembership({ how }: MembershipFault, id: string): OperatorEffect {
-    const whyNot = this.#whyNotChange();
-    if (whyNot !== undefined) return nothing(whyNot);
+    const skipReason = this.#changeSkipReason();
+    if (skipReason !== undefined) return nothing(skipReason);
     switch (how) {
       case 'demote':
         return Object.assign(
@@ -198,8 +198,8 @@ export class Operator {
           { undo: () => this.#changeMembers((admin) => admin.promote(id)) },
         );
       case 'remove': {
-        const slot = this.#lives.slot(id);
-        const why = this.#whyNotLose(slot);
+        const slot = this.#supervisor.slot(id);
+        const why = this.#lossSkipReason(slot);
         if (why !== undefined) return nothing(why);
         slot.isJoining = true;
         return Object.assign(
@@ -216,19 +216,19 @@ export class Operator {
 
   reinstall(id: string): OperatorEffect {
     const { access } = this.#parts;
-    const slot = this.#lives.slot(id);
-    const whyNot = this.#whyNotChange() ?? this.#whyNotLose(slot);
-    if (whyNot !== undefined) return nothing(whyNot);
+    const slot = this.#supervisor.slot(id);
+    const skipReason = this.#changeSkipReason() ?? this.#lossSkipReason(slot);
+    if (skipReason !== undefined) return nothing(skipReason);
     if (access.reinstall === undefined) return nothing('only the registry can be reinstalled');
     slot.lost = wholeDiskLost();
     return this.#memberFault(id, () => access.reinstall!(id));
   }
 
   #join(): OperatorEffect {
-    const spare = this.#lives.slots.find(({ isInitialMember }) => !isInitialMember);
+    const spare = this.#supervisor.slots.find(({ isInitialMember }) => !isInitialMember);
     if (spare === undefined) return nothing('there is no place for another node');
     const { id } = spare;
-    this.#lives.start(id);
+    this.#supervisor.start(id);
     const address = this.#parts.cluster.endpoint(id);
     return Object.assign(
       this.#memberFault(id, (admin) => admin.addMember({ id, address })),
@@ -242,9 +242,9 @@ export class Operator {
    */
   async #readmit(id: string): Promise<void> {
     if (this.#parts.observer.leader() === undefined || this.#isMember(id)) return;
-    this.#lives.slot(id).isJoining = true;
-    await this.#lives.whileDown(id, () => this.#lives.empty(id));
-    this.#lives.start(id);
+    this.#supervisor.slot(id).isJoining = true;
+    await this.#supervisor.whileDown(id, () => this.#supervisor.empty(id));
+    this.#supervisor.start(id);
     const address = this.#parts.cluster.endpoint(id);
     this.#changeMembers((admin) => admin.addMember({ id, address }));
   }
@@ -298,7 +298,7 @@ export class Operator {
     const leader = observer.leader();
     if (leader === undefined) return 'there is no leader';
     this.#helpRevertedNodes(leader);
-    for (const slot of this.#lives.slots) {
+    for (const slot of this.#supervisor.slots) {
       const { id, isInitialMember } = slot;
       const role = leader.members.find((one) => one.id === id)?.role;
       const isRunning = cluster.isRunning(id);
@@ -314,7 +314,7 @@ export class Operator {
       await this.#take(step, slot);
       return `${id} is not back as a voter`;
     }
-    for (const slot of this.#lives.slots) slot.isJoining = !slot.isInitialMember;
+    for (const slot of this.#supervisor.slots) slot.isJoining = !slot.isInitialMember;
     this.#mayDiffer = false;
     return undefined;
   }
@@ -323,13 +323,13 @@ export class Operator {
     const { id } = slot;
     switch (step) {
       case 'start':
-        this.#lives.start(id);
+        this.#supervisor.start(id);
         return;
       case 'remove':
         this.#changeMembers((admin) => admin.removeMember(id));
         return;
       case 'empty':
-        await this.#lives.whileDown(id, () => this.#lives.empty(id));
+        await this.#supervisor.whileDown(id, () => this.#supervisor.empty(id));
         slot.lost = undefined;
         return;
       case 'readmit':
@@ -375,10 +375,10 @@ export class Operator {
    * Replaces disks whose files were changed, since hidden damage of several disks must not add up.
    */
   async replaceDamaged(): Promise<void> {
-    for (const slot of this.#lives.slots) {
+    for (const slot of this.#supervisor.slots) {
       if (slot.damage === undefined) continue;
-      await this.#lives.whileDown(slot.id, () => this.#lives.empty(slot.id));
-      this.#lives.start(slot.id);
+      await this.#supervisor.whileDown(slot.id, () => this.#supervisor.empty(slot.id));
+      this.#supervisor.start(slot.id);
     }
   }
 
@@ -389,7 +389,7 @@ export class Operator {
    */
   #helpRevertedNodes(leader: SeenStatus): void {
     const { now, observer } = this.#parts;
-    const revertedNodes = this.#lives.slots.filter(({ id, lost }) => {
+    const revertedNodes = this.#supervisor.slots.filter(({ id, lost }) => {
       return (observer.status(id)?.appliedIndex ?? 0) < (lost?.through ?? 0);
     });
     if (revertedNodes.length === 0 || now() - this.#handedOnMs < HAND_ON_MS) return;
@@ -403,7 +403,7 @@ export class Operator {
   /** Closes the client, so that running changes fail, and starts no new ones. */
   async stop(): Promise<void> {
     this.#isOver = true;
-    this.#lives.stop();
+    this.#supervisor.stop();
     await this.#parts.access.close();
     await Promise.all(this.#doing);
   }

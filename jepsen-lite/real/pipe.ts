@@ -5,7 +5,7 @@ import type { LinkConditions } from './link-conditions.ts';
 /** While this many bytes are held back, no more are read from the source. */
 const MAX_HELD_BYTES = 1 << 20;
 
-interface Piece {
+interface Chunk {
   readonly dueMs: number;
   /** The chunk's bytes; undefined marks the end of the stream. */
   readonly bytes: Buffer | undefined;
@@ -29,7 +29,7 @@ export interface PipeParts {
 export class Pipe {
   readonly #parts: PipeParts;
   readonly #forget: () => void;
-  #pieces: Piece[] = [];
+  #chunks: Chunk[] = [];
   #heldBytes = 0;
   #lastDueMs = 0;
   #timer: NodeJS.Timeout | undefined = undefined;
@@ -52,7 +52,7 @@ export class Pipe {
 
   end(): void {
     this.#isOver = true;
-    this.#pieces = [];
+    this.#chunks = [];
     this.#forget();
     clearTimeout(this.#timer);
   }
@@ -60,13 +60,13 @@ export class Pipe {
   #take(bytes: Buffer | undefined): void {
     if (this.#isOver) return;
     const { source, conditions, random } = this.#parts;
-    const { slowMs, weather, bytesPerMs } = conditions;
+    const { slowMs, noise, bytesPerMs } = conditions;
     const length = bytes?.length ?? 0;
-    const delayMs = slowMs + weather.delayMs * random() + length / bytesPerMs;
+    const delayMs = slowMs + noise.delayMs * random() + length / bytesPerMs;
     if (slowMs > 0) conditions.hits.slow += 1;
-    if (weather.delayMs > 0) conditions.hits.weather += 1;
+    if (noise.delayMs > 0) conditions.hits.weather += 1;
     this.#lastDueMs = Math.max(performance.now() + delayMs, this.#lastDueMs);
-    this.#pieces.push({ dueMs: this.#lastDueMs, bytes });
+    this.#chunks.push({ dueMs: this.#lastDueMs, bytes });
     this.#heldBytes += length;
     if (this.#heldBytes > MAX_HELD_BYTES) source.pause();
     this.#pass();
@@ -76,18 +76,18 @@ export class Pipe {
   #pass(): void {
     const { conditions, source } = this.#parts;
     clearTimeout(this.#timer);
-    if (conditions.isCut && this.#pieces.length > 0) conditions.hits.cut += 1;
+    if (conditions.isCut && this.#chunks.length > 0) conditions.hits.cut += 1;
     while (!this.#isOver && !this.#isFull && !conditions.isCut) {
-      const [piece] = this.#pieces;
-      if (piece === undefined) break;
-      const leftMs = piece.dueMs - performance.now();
+      const [chunk] = this.#chunks;
+      if (chunk === undefined) break;
+      const leftMs = chunk.dueMs - performance.now();
       if (leftMs > 0) {
         this.#timer = setTimeout(() => this.#pass(), Math.ceil(leftMs));
         break;
       }
-      this.#pieces.shift();
-      this.#heldBytes -= piece.bytes?.length ?? 0;
-      this.#deliver(piece.bytes);
+      this.#chunks.shift();
+      this.#heldBytes -= chunk.bytes?.length ?? 0;
+      this.#deliver(chunk.bytes);
     }
     if (this.#heldBytes <= MAX_HELD_BYTES / 2) source.resume();
   }
@@ -98,7 +98,7 @@ export class Pipe {
       breakOff();
       return;
     }
-    const { loss, corrupt } = conditions.weather;
+    const { loss, corrupt } = conditions.noise;
     const spoiling = this.spoiling;
     this.spoiling = undefined;
     const cause = spoiling === undefined ? 'weather' : 'spoiled';

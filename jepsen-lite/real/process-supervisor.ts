@@ -50,7 +50,7 @@ export interface SupervisorParts {
   readonly cluster: ProcessCluster;
   readonly initialMembers: number;
   readonly observer: Observer;
-  readonly troubles: DiskFaults;
+  readonly diskFaults: DiskFaults;
   readonly violations: Violations;
   readonly now: () => number;
   readonly random: () => number;
@@ -152,10 +152,10 @@ export class ProcessSupervisor {
   exited(id: string, code: number | null): void {
     const slot = this.slot(id);
     if (slot.isEnded || this.#isOver) return;
-    const { cluster, observer, violations, troubles, now } = this.#parts;
+    const { cluster, observer, violations, diskFaults, now } = this.#parts;
     observer.timeline(id).life(now(), 'down');
     const said = cluster.log(id).slice(-5).join(' | ');
-    const isExpected = slot.isJoining || said.includes(PORT_TAKEN) || troubles.excuses(id, said);
+    const isExpected = slot.isJoining || said.includes(PORT_TAKEN) || diskFaults.excuses(id, said);
     if (reportsDamage(said)) this.#foundDamage(slot, said);
     else if (!isExpected) {
       violations.report('node-died', `${id} stopped by itself (code ${code}): ${said}`, [id]);
@@ -199,16 +199,16 @@ export class ProcessSupervisor {
 
   /** Ends all faults that affect the node, and starts it. */
   async heal(id: string): Promise<void> {
-    const { troubles, observer, cluster, now } = this.#parts;
+    const { diskFaults, observer, cluster, now } = this.#parts;
     const slot = this.slot(id);
     await this.endPause(id);
-    if (troubles.heal(id)) observer.timeline(id).disk(now(), 'ok');
+    if (diskFaults.heal(id)) observer.timeline(id).disk(now(), 'ok');
     cluster.send(id, { type: 'clockRate', rate: 1 });
     if (slot.isInitialMember) this.start(id);
   }
 
   stop(): void {
     this.#isOver = true;
-    for (const { id } of this.slots) this.#parts.troubles.heal(id);
+    for (const { id } of this.slots) this.#parts.diskFaults.heal(id);
   }
 }

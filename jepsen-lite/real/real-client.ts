@@ -87,16 +87,16 @@ export class RealClient implements CallingClient {
     const asGuest: OpenEndpoint = (address, events) => reach(proxies.addressOf(address), events);
     const open: OpenEndpoint = (address, events) =>
       (this.#credentials ? withLogin(asGuest, this.#credentials) : asGuest)(address, events);
-    const patience = { environment, connectTimeoutMs, silenceMs: SILENCE_MS };
+    const options = { environment, connectTimeoutMs, silenceMs: SILENCE_MS };
     const link = new RetryingLink({
-      ...patience,
+      ...options,
       endpoints: parts.endpoints,
       open,
       followLeader: true,
       maxInFlight: settings.maxInFlight,
     });
     const openMember: OpenMember = ({ address }, events) => open(address, events);
-    const members = new MemberCalls(link, { ...patience, open: openMember });
+    const members = new MemberCalls(link, { ...options, open: openMember });
     this.registry = new RegistryClient(link, environment, settings, members);
   }
 

@@ -82,7 +82,7 @@ interface Parts {
   readonly cluster: ProcessCluster;
   readonly proxies: PeerProxies;
   readonly recorder: Recorder;
-  readonly troubles: DiskFaults;
+  readonly diskFaults: DiskFaults;
 }
 
 class RealRun {
@@ -99,8 +99,8 @@ class RealRun {
   readonly #recorder: Recorder;
   readonly #violations: Violations;
   readonly #observer: Observer;
-  readonly #troubles: DiskFaults;
-  readonly #lives: ProcessSupervisor;
+  readonly #diskFaults: DiskFaults;
+  readonly #supervisor: ProcessSupervisor;
   readonly #operator: Operator;
   readonly #memory: FullMemory;
   readonly #connections: RealNodeConnections;
@@ -117,7 +117,7 @@ class RealRun {
   #hasLastCalls = false;
 
   private constructor(options: RealOptions, parts: Parts) {
-    const { cluster, proxies, recorder, troubles } = parts;
+    const { cluster, proxies, recorder, diskFaults } = parts;
     this.#options = options;
     this.#workload = options.workload();
     this.firstLevel = this.#workload.hasLogins && new FirstLevel();
@@ -136,10 +136,16 @@ class RealRun {
     const access = this.own?.access ?? new NetworkAccess(cluster, isUpgraded);
     const observer = new Observer(cluster.ids, access, now);
     const random = randomFor(options.seed, 'operator');
-    const living = { cluster, initialMembers, observer, troubles, violations, now, random };
-    const lives = new ProcessSupervisor(living);
+    const living = { cluster, initialMembers, observer, diskFaults, violations, now, random };
+    const supervisor = new ProcessSupervisor(living);
     const oldDisks = new OldDisks(options.store, observer);
-    const operator = new Operator({ ...living, access, lives, oldDisks, store: options.store });
+    const operator = new Operator({
+      ...living,
+      access,
+      supervisor,
+      oldDisks,
+      store: options.store,
+    });
     const clients = this.#networkClients;
     const memory = new FullMemory({ cluster, observer, violations });
     const shared = {
@@ -148,19 +154,19 @@ class RealRun {
       proxies,
       clients,
       observer,
-      lives,
+      supervisor,
       operator,
-      troubles,
+      diskFaults,
       memory,
     };
-    this.#troubles = troubles;
-    this.#lives = lives;
+    this.#diskFaults = diskFaults;
+    this.#supervisor = supervisor;
     this.#violations = violations;
     this.#observer = observer;
     recorder.onUnknown = () => observer.sometimes.met('unknownOutcome');
     this.#operator = operator;
     this.#memory = memory;
-    this.#connections = new RealNodeConnections(cluster, lives.initialMembers, oldDisks);
+    this.#connections = new RealNodeConnections(cluster, supervisor.initialMembers, oldDisks);
     const failed = (error: unknown): void => {
       violations.report('harness', `a fault could not be carried out: ${String(error)}`);
     };
@@ -169,7 +175,7 @@ class RealRun {
     const dice = new RandomSource(randomFor(options.seed, 'healing'));
     this.#healing = new Healing({ ...shared, violations, dice, isOver: this.#isOver });
     const trailingEntries = TRAILING_ENTRIES;
-    const trials = { lives, observer, dice, trailingEntries, isOver: this.#isOver };
+    const trials = { supervisor, observer, dice, trailingEntries, isOver: this.#isOver };
     this.#snapshotTrials = new SnapshotTrials(trials);
   }
 
@@ -179,7 +185,7 @@ class RealRun {
     await createStore(store, join(directory, 'driver'));
     let proxies: PeerProxies | undefined;
     let run: RealRun | undefined;
-    const troubles = new DiskFaults(directory, DiskShim.build(directory));
+    const diskFaults = new DiskFaults(directory, DiskShim.build(directory));
     const cluster = await ProcessCluster.prepare({
       nodes,
       spares: 1,
@@ -195,7 +201,7 @@ class RealRun {
       lastArguments: () => run?.firstLevel?.arguments ?? [],
       nodeArguments: ['--import', PRELOAD],
       environmentOf: (id) => ({
-        ...troubles.environmentOf(id),
+        ...diskFaults.environmentOf(id),
         [ROUTES_VARIABLE]: JSON.stringify(proxies?.routesOf(id) ?? {}),
       }),
       onExit: (id, code) => run?.exited(id, code),
@@ -203,17 +209,17 @@ class RealRun {
     });
     const endpoints = new Map(cluster.ids.map((id) => [id, cluster.endpoint(id)]));
     proxies = await PeerProxies.open(endpoints, randomFor(seed, 'network'));
-    run = new RealRun(options, { cluster, proxies, recorder: new Recorder(), troubles });
+    run = new RealRun(options, { cluster, proxies, recorder: new Recorder(), diskFaults });
     return run;
   }
 
   startsEarlier(id: string): boolean {
-    return this.#upgrade?.startsNewer(id, this.#lives.slot(id).isJoining) === false;
+    return this.#upgrade?.startsNewer(id, this.#supervisor.slot(id).isJoining) === false;
   }
 
   exited(id: string, code: number | null): void {
     this.own?.exited(id);
-    this.#lives.exited(id, code);
+    this.#supervisor.exited(id, code);
   }
 
   readonly #isOver = (): boolean => {
@@ -228,7 +234,7 @@ class RealRun {
       working.push(...this.#contexts.map((_context, client) => this.#work(client)));
       await this.#rounds();
       await this.#phase('finish', () => this.#finish(working));
-      if (this.#violations.first?.check === 'state-equal') await this.own?.lookAtStates();
+      if (this.#violations.first?.check === 'state-equal') await this.own?.inspectStates();
     } finally {
       await this.#stop();
     }
@@ -249,8 +255,8 @@ class RealRun {
   }
 
   async #setUp(): Promise<void> {
-    await this.firstLevel?.bootstrap(this.#lives, this.#observer);
-    for (const id of this.#lives.initialMembers) this.#lives.start(id);
+    await this.firstLevel?.bootstrap(this.#supervisor, this.#observer);
+    for (const id of this.#supervisor.initialMembers) this.#supervisor.start(id);
     const hasLeader = (): boolean => this.#observer.leader() !== undefined;
     if (!(await this.#until(READY_MS, hasLeader))) {
       this.#violations.report('liveness', 'a cluster without any fault has no leader');
@@ -264,7 +270,7 @@ class RealRun {
 
   async #addClient(requestTimeout = REQUEST_MS): Promise<RecordingContext> {
     const { seed, pace = DEFAULT_PACE } = this.#options;
-    const { initialMembers } = this.#lives;
+    const { initialMembers } = this.#supervisor;
     const number = this.#clients++;
     const home = number % initialMembers.length;
     const names = [...initialMembers.slice(home), ...initialMembers.slice(0, home)];
@@ -286,8 +292,8 @@ class RealRun {
       random: randomFor(seed, `client ${number}`),
     });
     this.#networkClients.push(client);
-    const patience = { timeoutMs: requestTimeout, pause: () => sleep(POLL_MS) };
-    const etcd = this.#workload.speaksEtcd && realEtcd(this.#cluster, names, patience);
+    const retries = { timeoutMs: requestTimeout, pause: () => sleep(POLL_MS) };
+    const etcd = this.#workload.speaksEtcd && realEtcd(this.#cluster, names, retries);
     const actAs = ({ token }: TokenLogin): void => client.useToken(token);
     const logins = { actAs, connections: this.#connections };
     return new RecordingContext({ ...parts, client, etcd, logins });
@@ -341,7 +347,7 @@ class RealRun {
     const { seed, faults = ALL_GROUPS, clients = DEFAULT_CLIENTS } = this.#options;
     const { faultsMs: allMs, roundMs = DEFAULT_ROUND_MS } = this.#options;
     const targets = {
-      nodes: this.#lives.initialMembers,
+      nodes: this.#supervisor.initialMembers,
       clients,
       faultsMs,
       electionTimeoutMs: ELECTION_TIMEOUT_MS,
@@ -378,8 +384,8 @@ class RealRun {
     if (!this.#isOver()) checkNoStuckCalls(this.#recorder.history(), before, this.#violations);
   }
 
-  async #until(patienceMs: number, ask: () => boolean): Promise<boolean> {
-    const deadline = performance.now() + patienceMs;
+  async #until(timeoutMs: number, ask: () => boolean): Promise<boolean> {
+    const deadline = performance.now() + timeoutMs;
     while (!ask()) {
       if (this.#isOver()) return true;
       if (performance.now() > deadline) return false;
@@ -469,11 +475,13 @@ class RealRun {
   }
 
   #notTested(): string[] {
-    const { whyNot } = this.#troubles;
+    const { skipReason } = this.#diskFaults;
     return [
       ...NOT_TESTED,
       ...(this.own === undefined ? [] : NOT_FOR_MACHINES),
-      ...(whyNot === undefined ? [] : [`disks that are slow, stuck, full or fail: ${whyNot}`]),
+      ...(skipReason === undefined
+        ? []
+        : [`disks that are slow, stuck, full or fail: ${skipReason}`]),
     ];
   }
 }

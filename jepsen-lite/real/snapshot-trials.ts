@@ -22,7 +22,7 @@ const MAX_WAIT_MS = 10_000;
 const POLL_MS = 50;
 
 export interface SnapshotTrialsParts {
-  readonly lives: Pick<ProcessSupervisor, 'kill' | 'start'> & {
+  readonly supervisor: Pick<ProcessSupervisor, 'kill' | 'start'> & {
     readonly initialMembers: readonly string[];
   };
   readonly observer: Pick<Observer, 'status' | 'leader'>;
@@ -44,8 +44,8 @@ export class SnapshotTrials {
 
   /** Restarts each node from a snapshot. All nodes must be healed first. */
   async run(): Promise<void> {
-    const { lives, dice } = this.#parts;
-    const nodes: string[] = dice.shuffled(lives.initialMembers);
+    const { supervisor, dice } = this.#parts;
+    const nodes: string[] = dice.shuffled(supervisor.initialMembers);
     // One node is kept down until it falls behind, but only if the rest still form a majority.
     const last = nodes.length >= 3 ? nodes.pop() : undefined;
     for (const id of nodes) await this.#startFromSnapshot(id);
@@ -53,26 +53,26 @@ export class SnapshotTrials {
   }
 
   async #startFromSnapshot(id: string): Promise<void> {
-    const { lives, observer } = this.#parts;
+    const { supervisor, observer } = this.#parts;
     const hasSnapshot = (): boolean => (observer.status(id)?.snapshotIndex ?? 0) > 0;
     // Restart the node even if no snapshot appears in time, since the restart may complete an
     // upgrade.
     await this.#until(hasSnapshot);
     if (this.#parts.isOver()) return;
-    await lives.kill(id);
-    lives.start(id);
+    await supervisor.kill(id);
+    supervisor.start(id);
     await this.#appliesMore(id);
   }
 
   async #fallBehind(id: string): Promise<void> {
-    const { lives, observer, trailingEntries } = this.#parts;
+    const { supervisor, observer, trailingEntries } = this.#parts;
     const last = observer.status(id)?.lastIndex ?? 0;
-    await lives.kill(id);
+    await supervisor.kill(id);
     await this.#until(() => {
       const leader = observer.leader();
       return leader !== undefined && leader.snapshotIndex - trailingEntries > last;
     });
-    lives.start(id);
+    supervisor.start(id);
     await this.#appliesMore(id);
   }
 
@@ -83,8 +83,10 @@ export class SnapshotTrials {
   }
 
   #committed(): number {
-    const { lives, observer } = this.#parts;
-    return Math.max(...lives.initialMembers.map((id) => observer.status(id)?.commitIndex ?? 0));
+    const { supervisor, observer } = this.#parts;
+    return Math.max(
+      ...supervisor.initialMembers.map((id) => observer.status(id)?.commitIndex ?? 0),
+    );
   }
 
   async #until(ask: () => boolean): Promise<boolean> {

@@ -21,7 +21,7 @@ const PACE = 150;
 
 export class Clients {
   readonly #fleet: Fleet;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #recorder: Recorder;
   readonly #workload: Workload;
   readonly #connections = new Set<ClientConnection>();
@@ -30,7 +30,7 @@ export class Clients {
 
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
-    this.#life = new SimulatedProcess(fleet.world, 'clients', { wakes: true });
+    this.#incarnation = new SimulatedProcess(fleet.world, 'clients', { wakes: true });
     this.#recorder = new Recorder(fleet.world, undefined);
     this.#workload = fleet.scenario.workload === 'set' ? setWorkload() : registerWorkload();
     this.#prober = this.#context();
@@ -73,36 +73,38 @@ export class Clients {
 
   /** Ends the clients, and checks what they have seen. */
   end(): void {
-    this.#life.end();
+    this.#incarnation.end();
     for (const connection of this.#connections) connection.close();
     const { broken } = evaluate(this.#workload, this.history());
     if (broken !== undefined) this.#fleet.violations.report(broken.checker, broken.message);
   }
 
   #context(): WorkloadContext {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     const registry = this.#registry();
     const record = new ClientRecord(this.#recorder, 'any');
     return {
       registry,
       machine: (definition) => registry.machine(definition),
       node: 'any',
-      random: () => life.random(),
-      pause: (ms) => new Promise((resolve) => life.setTimer(ms * PACE, resolve)),
-      stopped: () => life.over,
+      random: () => incarnation.random(),
+      pause: (ms) => new Promise((resolve) => incarnation.setTimer(ms * PACE, resolve)),
+      stopped: () => incarnation.over,
       invoke: (f, what, call, output) => record.invoke(f, what, call, output),
       note: (f, what) => record.note(f, what),
     };
   }
 
   #registry(): RegistryClient {
-    const life = this.#life;
+    const incarnation = this.#incarnation;
     const host = this.#host();
-    const endpoints = new Endpoints([], life, () => this.#fleet.discovery.lookUp(life));
+    const endpoints = new Endpoints([], incarnation, () =>
+      this.#fleet.discovery.lookUp(incarnation),
+    );
     return simulatedRegistry({
-      life,
+      incarnation,
       endpoints,
-      open: (address, events) => new ClientConnection(host, life, address, events),
+      open: (address, events) => new ClientConnection(host, incarnation, address, events),
       options: { requestTimeout: '10s', sessionTtl: '30s' },
       connectTimeoutMs: 1_000,
       silenceMs: 2_000,

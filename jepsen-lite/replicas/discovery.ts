@@ -5,7 +5,7 @@ import type { FleetView } from './fleet-view.ts';
 export type DiscoveryFault = 'empty' | 'fails' | 'hangs';
 
 export class Discovery {
-  trouble: DiscoveryFault | undefined = undefined;
+  fault: DiscoveryFault | undefined = undefined;
   readonly #fleet: FleetView;
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
 
@@ -20,12 +20,12 @@ export class Discovery {
 
   lookUp(asker: SimulatedProcess): Promise<readonly string[]> {
     const { world, network } = this.#fleet;
-    const { trouble } = this;
+    const { fault } = this;
     return new Promise((resolve, reject) => {
       const respond = (): void => {
         world.wake();
-        if (trouble === 'fails') reject(new Error('the name service fails'));
-        else if (trouble !== 'hangs') resolve(trouble === 'empty' ? [] : this.#result());
+        if (fault === 'fails') reject(new Error('the name service fails'));
+        else if (fault !== 'hangs') resolve(fault === 'empty' ? [] : this.#result());
       };
       world.after(network.latencyMs(world.random), () => asker.run(respond));
     });

@@ -9,7 +9,7 @@ import type { SimulatedReplica } from './fleet-view.ts';
 type Fault = (victim: SimulatedReplica, forMs: number, pod: Pod) => (() => void) | void;
 
 const SHAPES = ['pair', 'halves', 'oneWay', 'bridge'] as const;
-const DISK_TROUBLES: readonly DiskFailure[] = [
+const DISK_FAILURES: readonly DiskFailure[] = [
   { type: 'slow', latencyMs: 400 },
   { type: 'stuck' },
   { type: 'full' },
@@ -58,16 +58,16 @@ function wideFaultsOf(fleet: Fleet): Record<string, () => () => void> {
     },
     weather: () => {
       const [loss, duplicate] = [dice.between(0, 0.3), dice.between(0, 0.2)];
-      network.weather = { loss, duplicate, delayMs: dice.between(0, 300), corrupt: 0.01 };
-      return () => (network.weather = undefined);
+      network.noise = { loss, duplicate, delayMs: dice.between(0, 300), corrupt: 0.01 };
+      return () => (network.noise = undefined);
     },
     lateResponses: () => {
       fleet.responseDelayMs = 1_200;
       return () => (fleet.responseDelayMs = 0);
     },
     discovery: () => {
-      discovery.trouble = dice.pick(['empty', 'fails', 'hangs']);
-      return () => (discovery.trouble = undefined);
+      discovery.fault = dice.pick(['empty', 'fails', 'hangs']);
+      return () => (discovery.fault = undefined);
     },
   };
 }
@@ -77,14 +77,14 @@ function faultsOf(fleet: Fleet, orchestrator: Orchestrator): Record<string, Faul
   return {
     partition: (victim) => partition(fleet, victim),
     isolation: (victim) => partition(fleet, victim, 'one'),
-    pause: ({ life }, forMs) => life.pause(world.now + forMs, dice.chance(0.2)),
-    clock: ({ life: { clock } }) => {
+    pause: ({ incarnation }, forMs) => incarnation.pause(world.now + forMs, dice.chance(0.2)),
+    clock: ({ incarnation: { clock } }) => {
       if (dice.chance(0.3)) clock.jump(dice.magnitude(100, 20_000));
       clock.rate = dice.between(0.6, 1.6);
       return () => (clock.rate = 1);
     },
     disk: (_victim, _forMs, { disk }) => {
-      disk.set(dice.pick(DISK_TROUBLES));
+      disk.set(dice.pick(DISK_FAILURES));
       return () => disk.set(undefined);
     },
     crash: (victim, _forMs, pod) => {

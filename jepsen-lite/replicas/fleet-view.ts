@@ -23,7 +23,7 @@ export interface SimulatedReplica {
   readonly setup: ProcessSetup;
   readonly id: string;
   readonly address: string;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly view: StoreView;
   readonly startedAtMs: number;
   readonly node: SimulatedNode | undefined;

@@ -105,16 +105,16 @@ export class Fleet implements FleetView {
     };
     const reply = (result: OfferResult): void => {
       const delayMs = network.latencyMs(world.random) + this.responseDelayMs * world.random();
-      world.after(delayMs, () => from.life.run(() => settle(result)));
+      world.after(delayMs, () => from.incarnation.run(() => settle(result)));
     };
     const timeoutMs = this.dark.has(to) ? CONNECT_TIMEOUT_MS : RESPONSE_TIMEOUT_MS;
-    from.life.setTimer(timeoutMs, () => settle({ reason: 'timeout', isRejected: false }));
+    from.incarnation.setTimer(timeoutMs, () => settle({ reason: 'timeout', isRejected: false }));
     world.after(network.latencyMs(world.random), () => {
       const target = this.running.get(to);
       if (target === undefined) {
         if (!this.dark.has(to)) reply({ reason: 'connection refused', isRejected: false });
       } else if (!network.isCut(from.id, target.id)) {
-        target.life.run(() => {
+        target.incarnation.run(() => {
           const response = target.respond(offer);
           if (!network.isCut(target.id, from.id)) reply(response);
         });

@@ -24,7 +24,7 @@ export const HAND_OVER_MS = 20_000;
 export class ReplicaProcess implements SimulatedReplica {
   readonly setup: ProcessSetup;
   readonly address: string;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly view: StoreView = new StoreView();
   readonly startedAtMs: number;
   id: string;
@@ -48,12 +48,17 @@ export class ReplicaProcess implements SimulatedReplica {
     this.id = setup.name;
     this.address = setup.address;
     this.startedAtMs = world.now;
-    const life = new SimulatedProcess(world, setup.name, {
+    const incarnation = new SimulatedProcess(world, setup.name, {
       clock: new Clock(world, 1e6 * dice.random()),
     });
-    this.life = life;
-    const store = simulatedStore(setup.disk, life, world);
-    this.#store = new ObservedStore(store, { world, life, real: undefined, observer: this.view });
+    this.incarnation = incarnation;
+    const store = simulatedStore(setup.disk, incarnation, world);
+    this.#store = new ObservedStore(store, {
+      world,
+      incarnation,
+      real: undefined,
+      observer: this.view,
+    });
     this.#run().then(
       (why) => this.#exit(why, false),
       (error: unknown) => this.#exit(error, false),
@@ -76,9 +81,9 @@ export class ReplicaProcess implements SimulatedReplica {
 
   terminate(): void {
     this.isLeaving = true;
-    this.life.run(() => {
+    this.incarnation.run(() => {
       if (this.#replica === undefined) this.kill(false);
-      this.#leavesAtMs = Math.min(this.#leavesAtMs, this.life.now() + HAND_OVER_MS);
+      this.#leavesAtMs = Math.min(this.#leavesAtMs, this.incarnation.now() + HAND_OVER_MS);
       this.#replica?.leave(HAND_OVER_MS);
     });
   }
@@ -88,10 +93,10 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   #exit(why: unknown, power: boolean): void {
-    if (this.life.over) return;
+    if (this.incarnation.over) return;
     const fleet = this.#fleet;
     fleet.safety.observe(this);
-    this.life.end();
+    this.incarnation.end();
     this.node?.end(power);
     this.setup.disk.crash(power);
     fleet.running.delete(this.address);
@@ -101,11 +106,11 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   async #run(): Promise<HoldfastError | undefined> {
-    const { life, address } = this;
+    const { incarnation, address } = this;
     const fleet = this.#fleet;
     const { zone, newestLevel } = this.setup;
-    const stored = await readStoredMember(this.#store, life);
-    if (life.over) return undefined;
+    const stored = await readStoredMember(this.#store, incarnation);
+    if (incarnation.over) return undefined;
     this.id = stored.id ?? this.id;
     this.hasResumed = stored.clusterId !== '';
     if (this.hasResumed) fleet.met('resumed');
@@ -114,8 +119,8 @@ export class ReplicaProcess implements SimulatedReplica {
     const replica = new Replica(
       { id: this.id, address, zone, versions, storedClusterId: stored.clusterId, ...shared },
       {
-        environment: life,
-        discover: () => fleet.discovery.lookUp(life),
+        environment: incarnation,
+        discover: () => fleet.discovery.lookUp(incarnation),
         send: (to, offer, done) => fleet.send(this, to, offer, done),
         startNode: (start) => this.#startNode(start, replica),
         emptyStore: () => this.#emptyStore(),
@@ -126,7 +131,7 @@ export class ReplicaProcess implements SimulatedReplica {
     replica.start();
     replica.ready.then(() => this.#becameReady(), ignore);
     const why = await replica.ended;
-    const isEarly = why === undefined && !life.over && life.now() < this.#leavesAtMs;
+    const isEarly = why === undefined && !incarnation.over && incarnation.now() < this.#leavesAtMs;
     if (isEarly) fleet.safety.givesUp(this, 'ended');
     return why;
   }
@@ -148,7 +153,7 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   async #emptyStore(): Promise<void> {
-    if (!this.life.over) this.#fleet.safety.givesUp(this, 'emptied');
+    if (!this.incarnation.over) this.#fleet.safety.givesUp(this, 'emptied');
     await this.#store.destroy();
     this.view.emptied();
   }
@@ -159,7 +164,7 @@ export class ReplicaProcess implements SimulatedReplica {
     const failed = (error: unknown): void => void (isStopped || replica.fail(error));
     const create = async (): Promise<void> => {
       if (start.type === 'bootstrap') await this.#writeSeed();
-      if (isStopped || this.life.over) return;
+      if (isStopped || this.incarnation.over) return;
       this.node = node = this.#createNode(start, failed);
     };
     const created = create().catch(failed);
@@ -175,7 +180,7 @@ export class ReplicaProcess implements SimulatedReplica {
         await node?.stop();
         this.#fleet.safety.observe(this);
         this.node = undefined;
-        if (!this.life.over) this.#fleet.onReset(this.address);
+        if (!this.incarnation.over) this.#fleet.onReset(this.address);
       },
     };
   }
@@ -183,12 +188,17 @@ export class ReplicaProcess implements SimulatedReplica {
   async #writeSeed(): Promise<void> {
     this.#fleet.safety.bootstraps(this);
     const state = registryApplication({}).stateMachine.snapshot();
-    await writeEmptySeed(this.#store, { id: this.id, clusterName: CLUSTER_NAME }, state, this.life);
+    await writeEmptySeed(
+      this.#store,
+      { id: this.id, clusterName: CLUSTER_NAME },
+      state,
+      this.incarnation,
+    );
   }
 
   #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {
     const { world, network, scenario, safety } = this.#fleet;
-    const { address, life } = this;
+    const { address, incarnation } = this;
     const id = this.id as NodeId;
     return new SimulatedNode({
       id,
@@ -202,7 +212,7 @@ export class ReplicaProcess implements SimulatedReplica {
       },
       certificate: undefined,
       world,
-      life,
+      incarnation,
       network,
       store: this.#store,
       settings: scenario.settings,

@@ -4,21 +4,21 @@
 import type { RunRecord } from '../simulation/run-record.ts';
 import type { DrawnOrder, PageData } from './encoding.ts';
 
-const MOST_OPERATIONS = 100_000;
+const MAX_OPERATIONS = 100_000;
 
-/** A page with at most `most` operations: those around the violation, or the first ones. */
-export function excerptOf(page: PageData, most: number = MOST_OPERATIONS): PageData {
+/** A page with at most `max` operations: those around the violation, or the first ones. */
+export function excerptOf(page: PageData, max: number = MAX_OPERATIONS): PageData {
   const { record, orders } = page;
   const { history, violation } = record;
-  if (history.length <= most) return page;
+  if (history.length <= max) return page;
   const middle = violation === undefined ? 0 : middleOf(record, violation.operations);
-  const first = Math.min(Math.max(0, middle - Math.floor(most / 2)), history.length - most);
-  const isKept = (position: number): boolean => position >= first && position < first + most;
+  const first = Math.min(Math.max(0, middle - Math.floor(max / 2)), history.length - max);
+  const isKept = (position: number): boolean => position >= first && position < first + max;
   const moved = (positions: readonly number[]): number[] =>
     positions.filter(isKept).map((position) => position - first);
   const excerpt: RunRecord = {
     ...record,
-    history: history.slice(first, first + most),
+    history: history.slice(first, first + max),
     ...(violation !== undefined && {
       violation: { ...violation, operations: moved(violation.operations) },
     }),

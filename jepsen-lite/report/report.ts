@@ -11,7 +11,7 @@ import { excerptOf } from './excerpt.ts';
 import { html, markup, scriptJson, type Html } from './html.ts';
 import { drawnOrders } from './orders.ts';
 import { detailsSection } from './section-details.ts';
-import { momentPanel, timelineSection } from './section-timeline.ts';
+import { cursorPanel, timelineSection } from './section-timeline.ts';
 import { nameOf, verdictOf, verdictSection } from './section-verdict.ts';
 import { BASE_STYLES } from './styles-base.ts';
 import { DETAILS_STYLES } from './styles-details.ts';
@@ -49,7 +49,7 @@ export function reportHtml(record: RunRecord): string {
       <body class="${verdictOf(record).look}">
         <main>
           ${verdictSection(record)}
-          <div class="workbench">${timelineSection(record)} ${momentPanel(record)}</div>
+          <div class="workbench">${timelineSection(record)} ${cursorPanel(record)}</div>
           ${detailsSection(record, page.record)}
         </main>
         ${footer()}

@@ -13,7 +13,7 @@ import { untestedOf } from './untested.ts';
 /** Longer lists are truncated, with a note. */
 const MAX_ROWS = 200;
 /** A list of untested items starts collapsed if it is longer than this. */
-const MOST_OPEN = 5;
+const MAX_OPEN = 5;
 const NS_PER_MS = 1e6;
 
 /**
@@ -125,7 +125,7 @@ function untested(record: RunRecord, shown: number): Html {
     <h2>What was not tested</h2>
     ${groups.map(
       ({ title, items }) =>
-        html`<details class="untested" ${items.length <= MOST_OPEN ? html`open` : NOTHING}>
+        html`<details class="untested" ${items.length <= MAX_OPEN ? html`open` : NOTHING}>
           <summary>${title} <span class="more">${items.length}</span></summary>
           <ul>
             ${items.map((item) => html`<li>${item}</li> `)}
@@ -139,8 +139,8 @@ function untested(record: RunRecord, shown: number): Html {
 function counters({ sometimes }: RunRecord): Html {
   const entries = Object.entries(sometimes).toSorted((a, b) => b[1] - a[1]);
   const met = entries.filter(([, count]) => count > 0);
-  const most = Math.max(1, ...met.map(([, count]) => count));
-  const width = (count: number): string => ((100 * Math.sqrt(count / most)) | 0).toString();
+  const max = Math.max(1, ...met.map(([, count]) => count));
+  const width = (count: number): string => ((100 * Math.sqrt(count / max)) | 0).toString();
   return html`<section>
     <h2>Sometimes</h2>
     <p class="lead">
@@ -221,12 +221,12 @@ function faults(record: RunRecord): Html {
       </table>
     </div>
     ${rest > 0 ? html`<p class="lead">${countText(rest)} more are in the timeline.</p>` : NOTHING}
-    ${leftOut(record)}
+    ${skippedFaults(record)}
   </section>`;
 }
 
 /** Faults that were drawn, but found nothing to hit, or had no effect. */
-function leftOut({ faults: all }: RunRecord): Html {
+function skippedFaults({ faults: all }: RunRecord): Html {
   const reasons = idleReasons(all);
   if (reasons.length === 0) return NOTHING;
   return html`<p class="lead">Drawn, but without effect: ${reasons.join('; ')}.</p>`;

@@ -46,7 +46,7 @@ time; the tables below have the same data"
 }
 
 /** The panel for one moment, which the script fills as the cursor moves. */
-export function momentPanel({ nodes }: RunRecord): Html {
+export function cursorPanel({ nodes }: RunRecord): Html {
   const hidden = nodes.length === 0 ? markup('hidden') : NOTHING;
   return html`<aside class="moment" aria-label="One moment">
     <h2>At <span id="moment"></span></h2>

@@ -33,14 +33,14 @@ export interface Application {
    * Creates the keeper of the notes that a leader adds to log entries, such as its wall-clock time.
    * Absent if the application has none.
    */
-  notes?(life: SimulatedProcess): LogNoteKeeper;
+  notes?(incarnation: SimulatedProcess): LogNoteKeeper;
   /** Hashes the application's state. Two hashes are equal if and only if the states are equal. */
   hash(): Promise<string>;
   /**
    * Starts to serve clients; absent if clients call the node itself.
    * @param restartEmpty ends the node, and starts it with an empty store
    */
-  serve?(node: RaftNode, life: SimulatedProcess, restartEmpty: () => void): Service;
+  serve?(node: RaftNode, incarnation: SimulatedProcess, restartEmpty: () => void): Service;
   /**
    * The contents that a backup taken now would have; undefined while a command is unfinished.
    * Absent without support for backups.
@@ -162,7 +162,7 @@ export function registryApplication(
   });
   return {
     stateMachine: registry,
-    notes: (life) => new WallClock(() => life.date(), registry),
+    notes: (incarnation) => new WallClock(() => incarnation.date(), registry),
     hash: () => {
       const hash = createHash('sha1');
       for (const chunk of registry.snapshotChunks()) hash.update(chunk);
@@ -182,19 +182,19 @@ export function registryApplication(
         return result.type === 'locks' && result.locks.length > 0;
       },
     },
-    serve(node, life, restartEmpty) {
+    serve(node, incarnation, restartEmpty) {
       const service = new RegistryService({
         node,
         registry,
         clusterName: CLUSTER_NAME,
-        environment: life,
+        environment: incarnation,
         maintain: (action, options) => maintenance.maintain(action, options),
       });
-      const endTreeWork = runTreeWork(registry, life);
+      const endTreeWork = runTreeWork(registry, incarnation);
       const maintained = { node, service, registry, stopBackgroundTasks: endTreeWork };
       const maintenance = new Maintenance({
         instance: maintained,
-        environment: life,
+        environment: incarnation,
         restartEmpty,
       });
       maintenance.watch();

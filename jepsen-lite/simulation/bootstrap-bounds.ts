@@ -38,7 +38,7 @@ export class BootstrapBounds {
   }
 
   /** The reason why this node's disk must not be lost now. */
-  whyNotLose({ id }: SimulatedHost): string | undefined {
+  lossSkipReason({ id }: SimulatedHost): string | undefined {
     const initialMembers = this.#initialMembers;
     const others = initialMembers.filter((one) => one.id !== id);
     const lost = others.filter(({ disk, disksLost }) => disksLost > 0 || disk.mayBeDamaged);

@@ -12,7 +12,7 @@ import type { RandomSource } from './random.ts';
 const PREFIX = 'bursts/';
 const KEYS = 8;
 const VALUE = 'x'.repeat(700);
-const MOST_CALLS = 4;
+const MAX_CALLS = 4;
 
 export class BurstClient {
   readonly #cluster: SimulatedCluster;
@@ -38,11 +38,11 @@ export class BurstClient {
     this.#stop.abort();
   }
 
-  async #repeat(mostPauseMs: number, work: () => Promise<void>): Promise<void> {
+  async #repeat(maxPauseMs: number, work: () => Promise<void>): Promise<void> {
     while (!this.#stop.signal.aborted) {
       await work().catch((error: unknown) => this.#failed(error));
-      const pauseMs = mostPauseMs * this.#dice.between(0.1, 1);
-      await new Promise<void>((resolve) => this.#client.life.setTimer(pauseMs, resolve));
+      const pauseMs = maxPauseMs * this.#dice.between(0.1, 1);
+      await new Promise<void>((resolve) => this.#client.incarnation.setTimer(pauseMs, resolve));
     }
   }
 
@@ -52,7 +52,7 @@ export class BurstClient {
   }
 
   async #burst(): Promise<void> {
-    const calls = Array.from({ length: 1 + this.#dice.below(MOST_CALLS) }, () =>
+    const calls = Array.from({ length: 1 + this.#dice.below(MAX_CALLS) }, () =>
       this.#call().catch((error: unknown) => this.#failed(error)),
     );
     await Promise.all(calls);

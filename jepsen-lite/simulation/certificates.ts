@@ -125,7 +125,7 @@ export class CertificateCheck {
     file: CertificateFile,
     handlers: TransportHandlers,
     asking: {
-      readonly life: SimulatedProcess;
+      readonly incarnation: SimulatedProcess;
       readonly retryMs: number;
       readonly reconnect: () => void;
     },
@@ -137,7 +137,7 @@ export class CertificateCheck {
       joinToken: undefined,
       own: () => file.present,
       authorities: () => [],
-      shownBy: ({ shown }) => shown,
+      peerCertificate: ({ shown }) => shown,
       identity: () => handlers.identity(),
       members: () => handlers.members?.() ?? {},
       reliesOnToken: () => undefined,
@@ -145,7 +145,7 @@ export class CertificateCheck {
         if (this.#isAsking) return;
         this.#isAsking = true;
         const delayMs = REJECTIONS_BEFORE_ASKING * asking.retryMs * 2 ** this.#timesAsked;
-        asking.life.setTimer(delayMs, () => {
+        asking.incarnation.setTimer(delayMs, () => {
           this.#isAsking = false;
           this.#timesAsked = Math.min(this.#timesAsked + 1, MAX_DOUBLINGS);
           asking.reconnect();

@@ -65,7 +65,7 @@ function forged(request: Request): Request {
 
 export class ClientConnection implements Channel {
   readonly #host: ConnectionHost;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #events: EndpointEvents;
   readonly #address: string;
   readonly #lateCommands: LateCommands | undefined;
@@ -81,12 +81,12 @@ export class ClientConnection implements Channel {
 
   constructor(
     host: ConnectionHost,
-    life: SimulatedProcess,
+    incarnation: SimulatedProcess,
     address: string,
     events: EndpointEvents,
   ) {
     this.#host = host;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#address = address;
     this.#events = events;
     this.#lateCommands = host.lateCommands?.();
@@ -106,7 +106,7 @@ export class ClientConnection implements Channel {
     }
     this.#node = node;
     this.#host.opened(this);
-    node.life.run(() => this.#accept(node));
+    node.incarnation.run(() => this.#accept(node));
   }
 
   #accept(node: SimulatedNode): void {
@@ -115,20 +115,20 @@ export class ClientConnection implements Channel {
     const common = { world, random, latencyMs, acceptedDamage: () => this.#host.acceptedDamage() };
     this.#toNode = new ClientStream({
       ...common,
-      receiver: node.life,
+      receiver: node.incarnation,
       frame: ({ head }) => this.#channel?.send(decodeRequest(head)),
       broken: (reason) => this.#broken(reason),
     } satisfies StreamOptions);
     this.#toClient = new ClientStream({
       ...common,
-      receiver: this.#life,
+      receiver: this.#incarnation,
       frame: ({ head }) => this.#events.response(decodeResponse(head)),
       broken: (reason) => this.#broken(reason),
     });
     this.silence(this.#silentUntilMs);
     const { leaderAddress = '', clusterId } = node.raft.status();
     world.at(Math.max(this.#silentUntilMs, world.now + latencyMs()), () => {
-      this.#life.run(() => this.#opened(node.id, leaderAddress, clusterId));
+      this.#incarnation.run(() => this.#opened(node.id, leaderAddress, clusterId));
     });
     const events = {
       response: (response: Response) => this.#respond(response),
@@ -153,7 +153,7 @@ export class ClientConnection implements Channel {
 
   send(request: Request): void {
     if (this.#closed || this.#toNode === undefined) return;
-    if (this.#node?.life.over === true) {
+    if (this.#node?.incarnation.over === true) {
       // The machine has restarted, and does not know this connection.
       if (this.#host.nodeAt(this.#address) !== undefined) this.reset('connection reset');
       return;
@@ -199,7 +199,9 @@ export class ClientConnection implements Channel {
     const node = this.#node;
     const channel = this.#channel;
     this.#end();
-    this.#host.world.after(this.#host.latencyMs(), () => node?.life.run(() => channel?.close()));
+    this.#host.world.after(this.#host.latencyMs(), () =>
+      node?.incarnation.run(() => channel?.close()),
+    );
   }
 
   /** Breaks the connection; both sides notice. */
@@ -209,8 +211,8 @@ export class ClientConnection implements Channel {
     const channel = this.#channel;
     const node = this.#node;
     this.#end();
-    node?.life.run(() => channel?.close());
-    world.after(latencyMs(), () => this.#life.run(() => this.#events.closed(reason)));
+    node?.incarnation.run(() => channel?.close());
+    world.after(latencyMs(), () => this.#incarnation.run(() => this.#events.closed(reason)));
   }
 
   #broken(reason: string): void {
@@ -218,9 +220,9 @@ export class ClientConnection implements Channel {
     this.reset(reason);
   }
 
-  damage(trouble: 'frame' | 'corrupt'): void {
+  damage(fault: 'frame' | 'corrupt'): void {
     const stream = this.#host.random() < 0.5 ? this.#toNode : this.#toClient;
-    if (stream !== undefined) stream.trouble = trouble;
+    if (stream !== undefined) stream.fault = fault;
   }
 
   /** Delays all traffic in both directions until `untilMs`. */

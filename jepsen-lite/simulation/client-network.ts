@@ -14,7 +14,7 @@ import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety } from './retry-safety.ts';
 
 interface SimulatedClient {
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
   silentUntilMs: number;
@@ -67,7 +67,7 @@ export class ClientNetwork {
     const { seed, world } = cluster;
     const random = randomByTime(seed, name, () => world.now);
     const clock = new Clock(world, 1_000_000 * random());
-    const life = new SimulatedProcess(world, name, { clock, random, wakes: true });
+    const incarnation = new SimulatedProcess(world, name, { clock, random, wakes: true });
     const connections = new Set<ClientConnection>();
     const host = this.#host(
       connections,
@@ -84,7 +84,7 @@ export class ClientNetwork {
     const open = (address: string, events: EndpointEvents): Channel => {
       const connection = new ClientConnection(
         { ...host, ...retries, login: client.login },
-        life,
+        incarnation,
         address,
         events,
       );
@@ -92,7 +92,7 @@ export class ClientNetwork {
       return connection;
     };
     const registry = simulatedRegistry({
-      life,
+      incarnation,
       endpoints: nodes.map((id) => cluster.at(id).address),
       open,
       options: cluster.configuration.client,
@@ -100,7 +100,7 @@ export class ClientNetwork {
       silenceMs: 2 * electionTimeoutMs,
     });
     const client: SimulatedClient = {
-      life,
+      incarnation,
       registry,
       connections,
       silentUntilMs: 0,
@@ -108,7 +108,12 @@ export class ClientNetwork {
       openTo: (id, events, asProgram) => {
         const login = asProgram ? undefined : GUEST;
         const { address } = cluster.at(id);
-        return new ClientConnection({ ...host, login, namesCluster: true }, life, address, events);
+        return new ClientConnection(
+          { ...host, login, namesCluster: true },
+          incarnation,
+          address,
+          events,
+        );
       },
     };
     return client;
@@ -156,7 +161,7 @@ export class ClientNetwork {
   }
 
   pause(client: number, untilMs: number, asleep: boolean): void {
-    this.#clients[client]?.life.pause(untilMs, asleep);
+    this.#clients[client]?.incarnation.pause(untilMs, asleep);
     if (asleep) this.cut(client, 'silence', untilMs + AFTER_WAKING_MS);
   }
 
@@ -164,8 +169,8 @@ export class ClientNetwork {
     return (this.#clients[client]?.connections.size ?? 0) > 0;
   }
 
-  lifeOf(client: number): SimulatedProcess | undefined {
-    return this.#clients[client]?.life;
+  incarnationOf(client: number): SimulatedProcess | undefined {
+    return this.#clients[client]?.incarnation;
   }
 
   cut(client: number, how: ClientCutFault['how'], untilMs: number): void {

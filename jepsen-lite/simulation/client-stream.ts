@@ -27,7 +27,7 @@ export class ClientStream {
   readonly #decoder = new FrameDecoder({ maxFrameBytes: Number.MAX_SAFE_INTEGER });
   #lastArrivalMs = 0;
   #isOver = false;
-  trouble: FrameFault | undefined = undefined;
+  fault: FrameFault | undefined = undefined;
   /** Nothing arrives before this time. */
   silentUntilMs = 0;
 
@@ -41,12 +41,12 @@ export class ClientStream {
 
   send(bytes: Uint8Array): void {
     const { random } = this.#options;
-    const { trouble } = this;
-    this.trouble = undefined;
-    if (trouble === 'frame') {
+    const { fault } = this;
+    this.fault = undefined;
+    if (fault === 'frame') {
       const part = bytes.subarray(0, 1 + Math.floor(random() * (bytes.length - 1)));
       this.#carry(() => this.#cutAfter(part));
-    } else if (trouble === 'corrupt') {
+    } else if (fault === 'corrupt') {
       const damaged = withFlippedBit(bytes, random());
       this.#carry(() => this.#receive(damaged, true));
     } else {

@@ -9,7 +9,7 @@ import type { RegistryOptions } from '../../src/client/index.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 
 export interface ClientParts {
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   /** The addresses of the nodes. If there is only one, the client expects it to forward calls. */
   readonly endpoints: readonly string[] | Endpoints;
   readonly open: OpenEndpoint;
@@ -21,12 +21,12 @@ export interface ClientParts {
 
 /** Creates a registry client like the one that `connect` returns, over simulated connections. */
 export function simulatedRegistry(parts: ClientParts): RegistryClient {
-  const { life, endpoints, open, connectTimeoutMs, silenceMs } = parts;
+  const { incarnation, endpoints, open, connectTimeoutMs, silenceMs } = parts;
   const settings = registrySettings(parts.options);
   const link = new RetryingLink({
     endpoints,
     open,
-    environment: life,
+    environment: incarnation,
     followLeader: endpoints instanceof Endpoints || endpoints.length > 1,
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs,
@@ -34,9 +34,9 @@ export function simulatedRegistry(parts: ClientParts): RegistryClient {
   });
   const members = new MemberCalls(link, {
     open: ({ address }, events) => open(address, events),
-    environment: life,
+    environment: incarnation,
     connectTimeoutMs,
     silenceMs,
   });
-  return new RegistryClient(link, life, settings, members);
+  return new RegistryClient(link, incarnation, settings, members);
 }

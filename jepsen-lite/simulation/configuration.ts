@@ -159,9 +159,9 @@ function drawLater(
   return dice.chance(share) ? dice.pick(names) : undefined;
 }
 
-export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Configuration {
+export function drawConfiguration(seed: number, overrides: RunOverrides = {}): Configuration {
   const dice = new RandomSource(randomFor(seed, 'configuration'));
-  const nodes = wishes.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
+  const nodes = overrides.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
   const ofLevels = new RandomSource(randomFor(seed, 'levels'));
   const isMixed = ofLevels.chance(MIXED);
   const isOfLevels = ofLevels.chance(isMixed ? OF_LEVELS.mixed : OF_LEVELS.other);
@@ -173,8 +173,8 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
     (isMixed ? undefined : (drawLater(seed, ETCD) ?? drawLater(seed, OUTCOMES)));
   const drawnWorkload = isOfLevels ? LEVELS : (laterWorkload ?? anyWorkload);
   const drawnClients = 2 + dice.below(4);
-  const workload = wishes.workload ?? drawnWorkload;
-  const clients = wishes.clients ?? drawnClients;
+  const workload = overrides.workload ?? drawnWorkload;
+  const clients = overrides.clients ?? drawnClients;
   const trustsClocks = workloads[workload]?.().trustsClocks === true;
   const slowness = dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
   const settings = drawSettings(dice, slowness);
@@ -185,7 +185,7 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
     nodes,
     clients,
     pinnedClients: Array.from({ length: clients }, () => dice.chance(0.4)),
-    faultsMs: wishes.faultsMs ?? DEFAULT_FAULTS_MS,
+    faultsMs: overrides.faultsMs ?? DEFAULT_FAULTS_MS,
     settings,
     limits: drawLimits(dice),
     client: {
@@ -198,9 +198,9 @@ export function drawConfiguration(seed: number, wishes: RunOverrides = {}): Conf
     pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
-  const isOwn = wishes.hasMachines === true;
-  const leftOut = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
-  const extras = wishes.extras ?? drawExtras(seed).filter((extra) => !leftOut.includes(extra));
+  const isOwn = overrides.hasMachines === true;
+  const omitted = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
+  const extras = overrides.extras ?? drawExtras(seed).filter((extra) => !omitted.includes(extra));
   // These extras exclude nodes of the first release, which bootstrap by other rules, and exchange
   // neither their timing settings nor the members that they know.
   const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));

@@ -46,7 +46,7 @@ export class CopiedNodes {
   }
 
   start(host: SimulatedHost): OperatorEffect {
-    const why = this.#whyNot(host);
+    const why = this.#skipReason(host);
     if (why !== undefined) return nothing(why);
     const { id } = host;
     const disk = new SimulatedDisk(host.disk.options, new RandomSource(this.#randomOf(host)));
@@ -68,13 +68,13 @@ export class CopiedNodes {
    * Returns the reason why the node must not be copied now. All other nodes must already be
    * connected to the original, or they could not distinguish it from the copy.
    */
-  #whyNot({ id, node, disk, peerAddress }: SimulatedHost): string | undefined {
+  #skipReason({ id, node, disk, peerAddress }: SimulatedHost): string | undefined {
     if (!this.#cluster.hasSimulatedDisks) return 'the stores are real';
     if (this.#copy !== undefined) return `${this.#copy.of.id} has a copy already`;
     if (node === undefined) return `${id} is down`;
     // If the original cannot respond, its peers would take the copy for a restart of it.
-    const isStalled = node.life.stalledUntil > this.#cluster.world.now;
-    if (isStalled || disk.trouble !== undefined) return `${id} may be paused`;
+    const isStalled = node.incarnation.stalledUntil > this.#cluster.world.now;
+    if (isStalled || disk.fault !== undefined) return `${id} may be paused`;
     if (this.#cluster.network.hasCuts) return 'links are cut';
     for (const other of this.#cluster.hosts.values()) {
       if (other.newestLevel === FIRST_LEVEL) return `${other.id} runs the first release`;
@@ -124,7 +124,7 @@ export class CopiedNodes {
     const { world, network, configuration } = this.#cluster;
     const random = this.#randomOf(host);
     const clock = new Clock(world, 1_000_000 * random());
-    const life = new SimulatedProcess(world, `copy of ${id}`, { clock, random });
+    const incarnation = new SimulatedProcess(world, `copy of ${id}`, { clock, random });
     const observers = this.#unobserved();
     const peers = host.isInitialMember ? this.#cluster.initialMembers : new Map<NodeId, string>();
     const node: SimulatedNode = new SimulatedNode({
@@ -135,11 +135,11 @@ export class CopiedNodes {
       peers: peers.has(id) ? new Map(peers).set(id, address) : peers,
       certificate: host.certificate,
       world,
-      life,
+      incarnation,
       network,
-      store: new ObservedStore(simulatedStore(disk, life, world), {
+      store: new ObservedStore(simulatedStore(disk, incarnation, world), {
         world,
-        life,
+        incarnation,
         real: undefined,
         observer: observers.store,
       }),

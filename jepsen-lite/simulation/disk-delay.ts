@@ -12,15 +12,15 @@ const NO_CHANGE = { records: [], removed: [], added: [] };
 
 export class DiskDelay {
   readonly #disk: SimulatedDisk;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #world: World;
   #last: Promise<unknown> = Promise.resolve();
   /** The error after a failed write; the store then rejects all calls until it is opened again. */
   #poison: HoldfastError | undefined;
 
-  constructor(disk: SimulatedDisk, life: SimulatedProcess, world: World) {
+  constructor(disk: SimulatedDisk, incarnation: SimulatedProcess, world: World) {
     this.#disk = disk;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#world = world;
   }
 
@@ -46,17 +46,17 @@ export class DiskDelay {
     const beforeMs = latencyMs * disk.dice.random();
     disk.pending = { change: NO_CHANGE };
     await this.pass(beforeMs);
-    this.#poison = this.#trouble();
+    this.#poison = this.#faultError();
     if (this.#poison !== undefined) disk.hits += 1;
-    const isWritten = disk.trouble?.type === 'error' && disk.trouble.written;
+    const isWritten = disk.fault?.type === 'error' && disk.fault.written;
     if (this.#poison === undefined || isWritten) await work();
     await this.pass(latencyMs - beforeMs);
     disk.pending = undefined;
     if (this.#poison !== undefined) throw this.#poison;
   }
 
-  #trouble(): HoldfastError | undefined {
-    const type = this.#disk.trouble?.type;
+  #faultError(): HoldfastError | undefined {
+    const type = this.#disk.fault?.type;
     if (type === 'full') return new HoldfastError('disk-full', 'no space left on device');
     return type === 'error' ? new HoldfastError('disk-failed', 'i/o error') : undefined;
   }
@@ -67,14 +67,14 @@ export class DiskDelay {
    */
   pass(ms: number = this.#disk.latencyMs()): Promise<void> {
     return new Promise((resolve) => {
-      const goOn = (): void => {
-        this.#life.run(() => {
+      const resume = (): void => {
+        this.#incarnation.run(() => {
           this.#world.wakeFully();
           resolve();
         });
       };
       this.#world.after(ms, () => {
-        if (!this.#life.over) this.#disk.whenFree(goOn);
+        if (!this.#incarnation.over) this.#disk.whenFree(resume);
       });
     });
   }

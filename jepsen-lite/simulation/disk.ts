@@ -39,7 +39,7 @@ function copyOf({ records, blocks, chunks }: DiskImage): DiskImage {
   return {
     records: new Map(records),
     blocks: new Map(blocks),
-    chunks: new Map([...chunks].map(([id, pieces]) => [id, new Map(pieces)])),
+    chunks: new Map([...chunks].map(([id, parts]) => [id, new Map(parts)])),
   };
 }
 
@@ -81,7 +81,7 @@ export class SimulatedDisk {
   readonly options: DiskOptions;
   readonly dice: RandomSource;
   image: DiskImage = emptyImage();
-  trouble: DiskFailure | undefined = undefined;
+  fault: DiskFailure | undefined = undefined;
   /** The number of calls that a disk fault has delayed or failed. */
   hits = 0;
   pending: PendingCommit | undefined = undefined;
@@ -157,22 +157,22 @@ export class SimulatedDisk {
   }
 
   latencyMs(): number {
-    const { trouble, dice, options } = this;
-    if (trouble?.type !== 'slow') return dice.between(options.minLatencyMs, options.maxLatencyMs);
+    const { fault, dice, options } = this;
+    if (fault?.type !== 'slow') return dice.between(options.minLatencyMs, options.maxLatencyMs);
     this.hits += 1;
-    return trouble.latencyMs * dice.between(0.5, 1.5);
+    return fault.latencyMs * dice.between(0.5, 1.5);
   }
 
   /** Calls back when the disk is not stuck. */
   whenFree(go: () => void): void {
-    if (this.trouble?.type !== 'stuck') return go();
+    if (this.fault?.type !== 'stuck') return go();
     this.hits += 1;
     this.#waiting.push(go);
   }
 
-  set(trouble: DiskFailure | undefined): void {
-    this.trouble = trouble;
-    if (trouble?.type === 'stuck') return;
+  set(fault: DiskFailure | undefined): void {
+    this.fault = fault;
+    if (fault?.type === 'stuck') return;
     const waiting = this.#waiting;
     this.#waiting = [];
     for (const go of waiting) go();
@@ -202,18 +202,18 @@ export class SimulatedDisk {
 
   putChunk(id: number, position: number, bytes: Uint8Array): void {
     const { chunks } = this.image;
-    const pieces = chunks.get(id) ?? new Map<number, Uint8Array>();
-    chunks.set(id, pieces);
-    pieces.set(position, bytes);
-    this.#unsynced.push(() => pieces.delete(position));
+    const parts = chunks.get(id) ?? new Map<number, Uint8Array>();
+    chunks.set(id, parts);
+    parts.set(position, bytes);
+    this.#unsynced.push(() => parts.delete(position));
   }
 
   deleteChunks(id: number): void {
     const { chunks } = this.image;
-    const pieces = chunks.get(id);
-    if (pieces === undefined) return;
+    const parts = chunks.get(id);
+    if (parts === undefined) return;
     chunks.delete(id);
-    this.#unsynced.push(() => chunks.set(id, pieces));
+    this.#unsynced.push(() => chunks.set(id, parts));
   }
 
   /**
@@ -297,11 +297,11 @@ export class SimulatedDisk {
       const put = (flipped: Uint8Array): unknown => blocks.set(first, flipped);
       values.push({ what: `block ${first}`, bytes, get, put });
     }
-    for (const [id, pieces] of chunks) {
-      for (const [position, bytes] of pieces) {
+    for (const [id, parts] of chunks) {
+      for (const [position, bytes] of parts) {
         const get = (image: DiskImage): Uint8Array | undefined =>
           image.chunks.get(id)?.get(position);
-        const put = (flipped: Uint8Array): unknown => pieces.set(position, flipped);
+        const put = (flipped: Uint8Array): unknown => parts.set(position, flipped);
         values.push({ what: `chunk ${position} of snapshot ${id}`, bytes, get, put });
       }
     }

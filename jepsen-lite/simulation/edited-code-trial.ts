@@ -59,14 +59,14 @@ export async function tryEditedCode(
 
 async function brokenPromise(
   code: EditedCode,
-  { registry: atLeader, life }: ReturnType<ClientNetwork['add']>,
+  { registry: atLeader, incarnation }: ReturnType<ClientNetwork['add']>,
   atEdited: RegistryClient,
 ): Promise<string | undefined> {
   for (let i = 0; i < COMMANDS; i++) {
     if ((await codeOf(code.propose(atLeader))) === 'wrong-version') {
       return 'the leader stopped serving the machine';
     }
-    await new Promise<void>((resolve) => life.setTimer(PAUSE_MS, resolve));
+    await new Promise<void>((resolve) => incarnation.setTimer(PAUSE_MS, resolve));
     if ((await codeOf(code.query(atEdited))) !== 'wrong-version') continue;
     if ((await codeOf(atEdited.get(KEY))) === undefined) return undefined;
     if (i === COMMANDS - 1) return 'it stopped serving the registry';

@@ -35,8 +35,8 @@ export function watchOnce(
       send: (response: Response) => {
         if (response.canceled === true || response.watch_id === ALL_WATCHES) end(response);
       },
-      share: (pieces, _own, sent) => {
-        events.push(...codec.decode('WatchResponse', Buffer.concat(pieces)).events);
+      share: (chunks, _own, sent) => {
+        events.push(...codec.decode('WatchResponse', Buffer.concat(chunks)).events);
         sent?.();
       },
       end: ({ code, message }) => end(new StatusError(code, message)),

@@ -31,10 +31,10 @@ export class FrozenOwners {
     const { id, node } = host;
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     if (node?.isStarted !== true) return nothing(`${id} is down`);
-    node.life.freeze();
+    node.incarnation.freeze();
     this.#cluster.world.after(forMs, () => {
       // Something else may have ended or woken the process.
-      if (host.node !== node || !node.life.isFrozen) return;
+      if (host.node !== node || !node.incarnation.isFrozen) return;
       this.#former.add(node);
       this.#cluster.replaceFrozen(host);
       this.#wakeAfter(host, node);
@@ -51,15 +51,15 @@ export class FrozenOwners {
     const { appliedIndex = 0, lastIndex = 0 } = next?.raft.status() ?? {};
     const isReady = next?.isStarted === true && appliedIndex >= lastIndex && appliedIndex > 0;
     const soonMs = this.#timeoutMs / CHECKS_PER_TIMEOUT;
-    if (former.life.over) return;
+    if (former.incarnation.over) return;
     if (!isReady) {
       this.#cluster.world.after(soonMs, () => this.#wakeAfter(host, former));
       return;
     }
     this.#cluster.sometimes.met('frozenOwnerWoke');
-    former.life.endPause();
+    former.incarnation.endPause();
     this.#cluster.world.after(MAX_WAIT_TIMEOUTS * this.#timeoutMs, () => {
-      if (former.life.over || !this.#former.has(former)) return;
+      if (former.incarnation.over || !this.#former.has(former)) return;
       const text = `${host.id} runs on, though another process has its store`;
       this.#cluster.violations.report('one-owner', text, [host.id]);
     });

@@ -46,10 +46,10 @@ export class FullMemory {
     if (this.#step === 'fill') this.#step = 'free';
   }
 
-  async #work({ registry, life }: ReturnType<ClientNetwork['addBeside']>): Promise<void> {
+  async #work({ registry, incarnation }: ReturnType<ClientNetwork['addBeside']>): Promise<void> {
     const pause = (): Promise<void> =>
       new Promise((resolve) => {
-        life.setTimer(PAUSE_MS, resolve);
+        incarnation.setTimer(PAUSE_MS, resolve);
       });
     for (let i = 0; this.#step === 'fill'; i += WIDTH) {
       const keys = Array.from({ length: WIDTH }, (_, at) => `${PREFIX}${i + at}`);

@@ -85,8 +85,8 @@ export class Healing {
    */
   #progressOf(core: readonly string[]): () => boolean {
     let isDone = false;
-    const { life, registry } = this.#clients.add(core);
-    const calls = new NodeCalls(this.#cluster, life);
+    const { incarnation, registry } = this.#clients.add(core);
+    const calls = new NodeCalls(this.#cluster, incarnation);
     const isRegistry = this.#cluster.running().some((node) => node.openChannel !== undefined);
     // No valid command of a user's state machine is known here. A linearizable read shows progress
     // too, since it needs a committed entry of the leader's term.

@@ -31,7 +31,7 @@ import type { Operator } from './operator.ts';
 import type { InjectedFault, NodeDisk } from './run-record.ts';
 
 /** A crash that should hit an unfinished write polls for one this many times. */
-const PENDING_LOOKS = 40;
+const PENDING_POLLS = 40;
 import { startRepeats } from './repeats.ts';
 
 /**
@@ -146,13 +146,13 @@ export class FaultInjector {
       case 'partition':
         return this.#partition(fault);
       case 'weather':
-        return this.#weather(fault);
+        return this.#addNoise(fault);
       case 'slowLink':
         return this.#slowLink(fault);
       case 'powerLoss':
         return this.#powerLoss();
       case 'clientPause':
-        if (this.#clients.lifeOf(fault.client) === undefined) return nothing(NO_CLIENT);
+        if (this.#clients.incarnationOf(fault.client) === undefined) return nothing(NO_CLIENT);
         this.#clients.pause(fault.client, this.#endOf(fault), fault.asleep === true);
         return { targets: [`client-${fault.client}`], undo: () => {} };
       case 'clientCut':
@@ -194,11 +194,11 @@ export class FaultInjector {
     }
   }
 
-  #weather(fault: WeatherFault): Effect {
+  #addNoise(fault: WeatherFault): Effect {
     const { network } = this.#cluster;
-    network.weather = fault;
-    const evidence = rising(NO_MESSAGE_HIT, () => network.weatherHits);
-    return { targets: this.#names(), undo: () => (network.weather = undefined), evidence };
+    network.noise = fault;
+    const evidence = rising(NO_MESSAGE_HIT, () => network.noiseHits);
+    return { targets: this.#names(), undo: () => (network.noise = undefined), evidence };
   }
 
   #cutClient(fault: ClientCutFault): Effect {
@@ -216,10 +216,12 @@ export class FaultInjector {
 
   #leap({ machine, clock, byMs }: ClockLeapFault): Effect {
     const isClient = typeof machine === 'number';
-    const life = isClient ? this.#clients.lifeOf(machine) : this.#resolve(machine)?.node?.life;
-    if (life === undefined) return nothing('there is no such machine');
-    life.leap(clock, byMs);
-    return { targets: [life.name], undo: () => life.leap(clock, -byMs) };
+    const incarnation = isClient
+      ? this.#clients.incarnationOf(machine)
+      : this.#resolve(machine)?.node?.incarnation;
+    if (incarnation === undefined) return nothing('there is no such machine');
+    incarnation.leap(clock, byMs);
+    return { targets: [incarnation.name], undo: () => incarnation.leap(clock, -byMs) };
   }
 
   #onNode(
@@ -349,16 +351,16 @@ export class FaultInjector {
     const { id, disk } = host;
     if (host.node === undefined) return nothing(`${id} is down already`);
     const { node } = host;
-    let looksLeft = whilePending ? PENDING_LOOKS : 0;
+    let pollsLeft = whilePending ? PENDING_POLLS : 0;
     let hasCrashed = false;
     const evidence = new Evidence('the crash still waited for a write', () => hasCrashed);
     const crash = (): void => {
       if (this.#isOver || host.node !== node) return;
       // A power loss spends half of its polls waiting for unsynced data, which is rare, before a
       // pending write suffices.
-      const isSoon = disk.pending !== undefined && (!power || looksLeft <= PENDING_LOOKS / 2);
-      if (looksLeft > 0 && !isSoon && !(power && disk.hasUnsynced)) {
-        looksLeft -= 1;
+      const isSoon = disk.pending !== undefined && (!power || pollsLeft <= PENDING_POLLS / 2);
+      if (pollsLeft > 0 && !isSoon && !(power && disk.hasUnsynced)) {
+        pollsLeft -= 1;
         this.#cluster.world.after(disk.options.maxLatencyMs / 2, crash);
         return;
       }
@@ -379,12 +381,13 @@ export class FaultInjector {
     if (node === undefined) return nothing(`${id} is down`);
     const { world, sometimes } = this.#cluster;
     const untilMs = this.#endOf(fault);
-    node.life.pause(untilMs, fault.asleep === true);
+    node.incarnation.pause(untilMs, fault.asleep === true);
     if (fault.asleep === true) this.#cutWhileAsleep(id, fault.forMs);
     timeline.life(world.now, 'paused');
-    if (untilMs > world.now && node.life.stalledUntil >= untilMs) sometimes.met('processPaused');
+    if (untilMs > world.now && node.incarnation.stalledUntil >= untilMs)
+      sometimes.met('processPaused');
     const undo = (): void => {
-      if (!node.life.over) timeline.life(world.now, 'up');
+      if (!node.incarnation.over) timeline.life(world.now, 'up');
     };
     return { targets: [id], undo };
   }

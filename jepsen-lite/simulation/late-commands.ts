@@ -11,7 +11,7 @@ type Proposal = Extract<Request, { type: 'propose' }>;
 /** The share of the commands that are delivered again. */
 const SHARE = 0.2;
 /** A copy is delayed by between one and this many network latencies. */
-const MOST_LATENCIES = 300;
+const MAX_LATENCIES = 300;
 
 export class LateCommands {
   readonly #cluster: SimulatedCluster;
@@ -38,7 +38,7 @@ export class LateCommands {
     if (request === undefined || !parts.every((part) => this.#safety.isDone(part))) return;
     const { world, network } = this.#cluster;
     const latencyMs = network.latencyMs(this.#random);
-    world.after(latencyMs * MOST_LATENCIES ** this.#random(), () => this.#arrives(request, parts));
+    world.after(latencyMs * MAX_LATENCIES ** this.#random(), () => this.#arrives(request, parts));
   }
 
   #arrives(request: Proposal, parts: readonly SentPart[]): void {
@@ -47,7 +47,7 @@ export class LateCommands {
     const node = nodes[Math.floor(this.#random() * nodes.length)];
     if (node === undefined) return;
     sometimes.met('commandCameAgain');
-    node.life.run(() => {
+    node.incarnation.run(() => {
       const channel = node.openChannel?.({
         response: (response) => {
           if (response.id === request.id) this.#safety.responded(parts, response);
@@ -55,7 +55,7 @@ export class LateCommands {
         closed: () => {},
       });
       channel?.send(request);
-      world.after(request.timeoutMs, () => node.life.run(() => channel?.close()));
+      world.after(request.timeoutMs, () => node.incarnation.run(() => channel?.close()));
     });
   }
 }

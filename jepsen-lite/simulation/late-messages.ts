@@ -41,7 +41,7 @@ interface Routed {
 }
 
 interface Copy<Packet> {
-  readonly parcel: Packet;
+  readonly packet: Packet;
   readonly route: string;
 }
 
@@ -49,7 +49,7 @@ export class LateMessages<Packet extends Routed> {
   readonly #world: World;
   readonly #dice: RandomSource;
   readonly #electionTimeoutMs: number;
-  readonly #deliver: (parcel: Packet) => void;
+  readonly #deliver: (packet: Packet) => void;
   readonly #kept = new Map<string, Copy<Packet>[]>();
   readonly #routes = new WeakMap<Session, string>();
   /**
@@ -66,7 +66,7 @@ export class LateMessages<Packet extends Routed> {
     world: World,
     dice: RandomSource,
     electionTimeoutMs: number,
-    deliver: (parcel: Packet) => void,
+    deliver: (packet: Packet) => void,
   ) {
     this.#world = world;
     this.#dice = dice;
@@ -75,11 +75,11 @@ export class LateMessages<Packet extends Routed> {
   }
 
   /** Called for every message. Returns whether it is held back, so that only copies may arrive. */
-  holdsBack(parcel: Packet): boolean {
+  holdsBack(packet: Packet): boolean {
     const dice = this.#dice;
-    const { to, type } = parcel.sent.message;
-    const copy = { parcel, route: this.#routeOf(parcel.session) };
-    this.#latest.set(copy.route, parcel);
+    const { to, type } = packet.sent.message;
+    const copy = { packet, route: this.#routeOf(packet.session) };
+    this.#latest.set(copy.route, packet);
     this.#repeatFirst(`${to} ${type}`, copy);
     this.#repeatSnapshot(copy);
     const share = FREQUENT.has(type) ? SHARES.frequent : SHARES.rare;
@@ -99,7 +99,7 @@ export class LateMessages<Packet extends Routed> {
    */
   #repeatFirst(key: string, copy: Copy<Packet>): void {
     const first = this.#first.get(key);
-    if (first?.parcel.session.target === copy.parcel.session.target) return;
+    if (first?.packet.session.target === copy.packet.session.target) return;
     this.#first.set(key, copy);
     if (first !== undefined) this.#send(first, 0);
   }
@@ -109,7 +109,7 @@ export class LateMessages<Packet extends Routed> {
    * complete a snapshot.
    */
   #repeatSnapshot(copy: Copy<Packet>): void {
-    const { sent, session } = copy.parcel;
+    const { sent, session } = copy.packet;
     const { message } = sent;
     if (message.type !== 'snapshotChunkRequest') return;
     if (message.offset === 0) this.#chunks.set(session.target, []);
@@ -138,10 +138,10 @@ export class LateMessages<Packet extends Routed> {
     return route;
   }
 
-  #send({ parcel, route }: Copy<Packet>, delayMs: number): void {
+  #send({ packet, route }: Copy<Packet>, delayMs: number): void {
     this.#world.after(delayMs, () => {
       const { link, session } = this.#latest.get(route)!;
-      this.#deliver({ ...parcel, link, session });
+      this.#deliver({ ...packet, link, session });
     });
   }
 }

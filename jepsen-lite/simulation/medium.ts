@@ -20,26 +20,26 @@ export class SimulatedMedium implements BlockMedium {
   readonly copiesChunks = true;
   readonly syncsAtOpen = true;
   readonly #disk: SimulatedDisk;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #world: World;
   #commits = 0;
   #lent = Buffer.alloc(0);
 
-  constructor(disk: SimulatedDisk, life: SimulatedProcess, world: World) {
+  constructor(disk: SimulatedDisk, incarnation: SimulatedProcess, world: World) {
     this.#disk = disk;
-    this.#life = life;
+    this.#incarnation = incarnation;
     this.#world = world;
   }
 
   /** Takes ownership of the disk before reading anything: its former owner may only be frozen. */
   async open(identity: Uint8Array): Promise<readonly string[]> {
     const { owner } = this.#disk;
-    if (owner !== undefined && owner !== this.#life && !owner.over && !owner.isFrozen) {
+    if (owner !== undefined && owner !== this.#incarnation && !owner.over && !owner.isFrozen) {
       throw new HoldfastError('data-in-use', 'another process has the disk');
     }
-    this.#disk.owner = this.#life;
+    this.#disk.owner = this.#incarnation;
     await this.#step(() => {
-      const isBroken = this.#disk.trouble?.type === 'error';
+      const isBroken = this.#disk.fault?.type === 'error';
       if (isBroken) this.#disk.hits += 1;
       if (isBroken) throw new HoldfastError('disk-failed', systemError('EIO').message);
     });
@@ -69,7 +69,7 @@ export class SimulatedMedium implements BlockMedium {
   }
 
   ownershipLost(): HoldfastError | undefined {
-    if (this.#disk.owner === this.#life) return undefined;
+    if (this.#disk.owner === this.#incarnation) return undefined;
     return new HoldfastError('data-in-use', 'another process has the disk');
   }
 
@@ -84,7 +84,7 @@ export class SimulatedMedium implements BlockMedium {
     disk.pending = { change };
     return this.#step(() => {
       // Another process owns the disk now, so the write lands in a file that is no longer read.
-      if (disk.owner !== this.#life) return;
+      if (disk.owner !== this.#incarnation) return;
       disk.pending = undefined;
       this.#failIfTroubled(() => disk.commit(change));
       disk.commit(change);
@@ -98,7 +98,7 @@ export class SimulatedMedium implements BlockMedium {
 
   putChunk(id: number, position: number, bytes: Uint8Array): void | Promise<void> {
     return this.#step(() => {
-      if (this.#disk.owner !== this.#life) return;
+      if (this.#disk.owner !== this.#incarnation) return;
       this.#failIfTroubled(() => {});
       this.#disk.putChunk(id, position, new Uint8Array(bytes));
     });
@@ -117,7 +117,7 @@ export class SimulatedMedium implements BlockMedium {
   }
 
   deleteChunks(id: number): undefined {
-    if (!this.#life.over) this.#disk.deleteChunks(id);
+    if (!this.#incarnation.over) this.#disk.deleteChunks(id);
   }
 
   close(): undefined {}
@@ -127,11 +127,11 @@ export class SimulatedMedium implements BlockMedium {
   }
 
   #failIfTroubled(writeAllTheSame: () => void): void {
-    const { trouble } = this.#disk;
-    if (trouble?.type !== 'full' && trouble?.type !== 'error') return;
+    const { fault } = this.#disk;
+    if (fault?.type !== 'full' && fault?.type !== 'error') return;
     this.#disk.hits += 1;
-    if (trouble.type === 'full') throw systemError('ENOSPC');
-    if (trouble.written) writeAllTheSame();
+    if (fault.type === 'full') throw systemError('ENOSPC');
+    if (fault.written) writeAllTheSame();
     throw systemError('EIO');
   }
 
@@ -142,20 +142,23 @@ export class SimulatedMedium implements BlockMedium {
    */
   #step(work: () => void): void | Promise<void> {
     const disk = this.#disk;
-    if (this.#life.over) return new Promise(() => {});
+    if (this.#incarnation.over) return new Promise(() => {});
     const latencyMs = disk.latencyMs();
-    if (disk.options.isSynchronous && disk.trouble?.type !== 'stuck') {
-      this.#life.stalledUntil = Math.max(this.#life.stalledUntil, this.#world.now + latencyMs);
+    if (disk.options.isSynchronous && disk.fault?.type !== 'stuck') {
+      this.#incarnation.stalledUntil = Math.max(
+        this.#incarnation.stalledUntil,
+        this.#world.now + latencyMs,
+      );
       return work();
     }
     return new Promise((resolve, reject) => {
       const carryOut = (): void => {
-        if (!this.#life.over) disk.whenFree(() => this.#finish(work, resolve, reject));
+        if (!this.#incarnation.over) disk.whenFree(() => this.#finish(work, resolve, reject));
       };
       this.#world.after(latencyMs, () => {
         // The kernel may or may not have received the write before the process was frozen.
-        const isHeldUp = this.#life.isFrozen && disk.dice.chance(0.5);
-        if (isHeldUp) this.#life.run(carryOut);
+        const isHeldUp = this.#incarnation.isFrozen && disk.dice.chance(0.5);
+        if (isHeldUp) this.#incarnation.run(carryOut);
         else carryOut();
       });
     });
@@ -171,7 +174,7 @@ export class SimulatedMedium implements BlockMedium {
     } catch (error) {
       notify = () => reject(error);
     }
-    this.#life.run(() => {
+    this.#incarnation.run(() => {
       this.#world.wake();
       notify();
     });

@@ -18,7 +18,7 @@ export interface DiskKnowledge {
   readonly bootstrap: { readonly isUnderWay: boolean };
   end(id: string, power: boolean): void;
   /** The reason why this node's disk must not be lost now. */
-  whyNotLose(host: SimulatedHost): string | undefined;
+  lossSkipReason(host: SimulatedHost): string | undefined;
   /**
    * Returns a message that names a voter that may lack data that the cluster relies on; undefined
    * if there is none.
@@ -53,7 +53,7 @@ export class MemberOperator {
 
   /** Whether a requested change may still take effect. */
   get isWaiting(): boolean {
-    return [...this.#asked].some(({ node }) => !node.life.over);
+    return [...this.#asked].some(({ node }) => !node.incarnation.over);
   }
 
   /** The newest leader's active membership. */
@@ -127,7 +127,7 @@ export class MemberOperator {
   }
 
   #remove(host: SimulatedHost): OperatorEffect {
-    const why = this.#disks.whyNotLose(host);
+    const why = this.#disks.lossSkipReason(host);
     if (why !== undefined) return nothing(why);
     const { id } = host;
     this.#ask({ type: 'remove', id });

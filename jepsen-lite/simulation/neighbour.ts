@@ -29,7 +29,7 @@ export class Neighbour {
   readonly operator: Operator;
   readonly #main: SimulatedCluster;
   readonly #admit: (host: SimulatedHost) => OperatorEffect;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #registry: Registry;
   readonly #acknowledged: string[] = [];
   #isStopped = false;
@@ -47,8 +47,8 @@ export class Neighbour {
     this.cluster = new SimulatedCluster(seed, own, {}, { near: main, prefix: PREFIX });
     this.clients = new ClientNetwork(this.cluster);
     this.operator = new Operator(this.cluster, this.clients);
-    const { life, registry } = this.clients.add(neighbourNames);
-    this.#life = life;
+    const { incarnation, registry } = this.clients.add(neighbourNames);
+    this.#incarnation = incarnation;
     this.#registry = registry;
   }
 
@@ -64,7 +64,7 @@ export class Neighbour {
    */
   move(id: string): OperatorEffect {
     const host = this.cluster.at(id);
-    const why = this.operator.whyNotLose(host);
+    const why = this.operator.lossSkipReason(host);
     if (why !== undefined) return nothing(why);
     if (this.#main.hosts.size > this.#main.configuration.nodes) {
       return nothing('a node has joined already');
@@ -90,7 +90,7 @@ export class Neighbour {
   #pause(): Promise<void> {
     const { electionTimeoutMs = 1_000 } = this.cluster.configuration.settings;
     return new Promise((resolve) => {
-      this.#life.setTimer(electionTimeoutMs / 4, resolve);
+      this.#incarnation.setTimer(electionTimeoutMs / 4, resolve);
     });
   }
 

@@ -20,7 +20,7 @@ const REPEAT_LATENCIES = 4;
 /** The interval at which a receiver notices that more of a long message has arrived. */
 const PART_MS = 20;
 
-const CALM: NetworkNoise = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
+const NO_NOISE: NetworkNoise = { loss: 0, duplicate: 0, delayMs: 0, corrupt: 0 };
 
 /** Why a message does not arrive. */
 export type Loss = 'cut' | 'lost' | 'gone';
@@ -29,7 +29,7 @@ export type Loss = 'cut' | 'lost' | 'gone';
 export interface NetworkNode {
   readonly network: SimulatedNetwork;
   readonly id: NodeId;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly closed: boolean;
   /** The node's transport handlers; undefined before its start and after its end. */
   readonly handlers: TransportHandlers | undefined;
@@ -122,20 +122,20 @@ export interface NetworkOptions {
 export class SimulatedNetwork {
   readonly world: World;
   readonly options: NetworkOptions;
-  readonly #stations = new Map<string, NetworkNode>();
+  readonly #nodes = new Map<string, NetworkNode>();
   /** By link, the number of faults that cut it now. */
   readonly #cuts = new Map<string, number>();
   readonly #slow = new Map<string, number>();
   /** By link, its bandwidth in bytes per ms, where that is low. */
   readonly #narrow = new Map<string, number>();
-  #weather = CALM;
+  #noise = NO_NOISE;
   /**
    * By link, how many messages and handshakes a cut has stopped, and how many messages were slowed
    * down.
    */
   readonly #hits = { cut: new Map<string, number>(), slow: new Map<string, number>() };
   /** The number of messages that the `weather` fault has lost, delayed, damaged or repeated. */
-  weatherHits = 0;
+  noiseHits = 0;
   #late: LateMessages<Packet> | undefined = undefined;
 
   constructor(world: World, options: NetworkOptions) {
@@ -193,16 +193,16 @@ export class SimulatedNetwork {
     else this.#narrow.delete(linkName(from, to));
   }
 
-  set weather(weather: NetworkNoise | undefined) {
-    this.#weather = weather ?? CALM;
+  set noise(noise: NetworkNoise | undefined) {
+    this.#noise = noise ?? NO_NOISE;
   }
 
   /** From now on, copies of messages arrive late; see `LateMessages`. */
   repeatLate(dice: RandomSource, electionTimeoutMs: number, onCopy: () => void): void {
-    this.#late = new LateMessages(this.world, dice, electionTimeoutMs, (parcel) => {
+    this.#late = new LateMessages(this.world, dice, electionTimeoutMs, (packet) => {
       if (this.#late === undefined) return;
       onCopy();
-      this.#arrive(parcel);
+      this.#arrive(packet);
     });
   }
 
@@ -212,24 +212,24 @@ export class SimulatedNetwork {
     this.#cuts.clear();
     this.#slow.clear();
     this.#narrow.clear();
-    this.#weather = CALM;
+    this.#noise = NO_NOISE;
   }
 
   at(address: string): NetworkNode | undefined {
-    return this.#stations.get(address);
+    return this.#nodes.get(address);
   }
 
-  join(address: string, station: NetworkNode): void {
-    this.#stations.set(address, station);
+  join(address: string, node: NetworkNode): void {
+    this.#nodes.set(address, node);
   }
 
   /**
    * Removes a process from the network. With `silently`, its peers notice only after `noticeMs`.
    */
-  leave(address: string, station: NetworkNode, { silently, reached }: Departure): void {
-    if (this.#stations.get(address) === station) this.#stations.delete(address);
+  leave(address: string, node: NetworkNode, { silently, reached }: Departure): void {
+    if (this.#nodes.get(address) === node) this.#nodes.delete(address);
     const gone = (): void => {
-      for (const other of this.#stations.values()) other.targetGone(station, reached.has(other));
+      for (const other of this.#nodes.values()) other.targetGone(node, reached.has(other));
     };
     if (silently) this.world.after(this.options.noticeMs, gone);
     else gone();
@@ -237,7 +237,7 @@ export class SimulatedNetwork {
 
   /** Whether a node with this id has a connection to `target`. */
   isConnected(id: NodeId, target: NetworkNode): boolean {
-    return [...this.#stations.values()].some((one) => one.id === id && one.linkTo(target));
+    return [...this.#nodes.values()].some((one) => one.id === id && one.linkTo(target));
   }
 
   /**
@@ -245,18 +245,18 @@ export class SimulatedNetwork {
    * `newcomer`.
    */
   rivalOf(newcomer: PeerIdentity, target: NetworkNode): Link | undefined {
-    for (const station of this.#stations.values()) {
-      const link = station.linkTo(target);
+    for (const node of this.#nodes.values()) {
+      const link = node.linkTo(target);
       const sender = link?.session?.sender;
       // A process that is paused only briefly responds in time.
-      const isStalled = station.life.stalledUntil > this.world.now + this.options.retryMs;
+      const isStalled = node.incarnation.stalledUntil > this.world.now + this.options.retryMs;
       if (sender !== undefined && !isStalled && isSameStore(sender, newcomer)) return link;
     }
     return undefined;
   }
 
-  identityChanged(station: NetworkNode): void {
-    for (const other of this.#stations.values()) other.targetChanged(station);
+  identityChanged(node: NetworkNode): void {
+    for (const other of this.#nodes.values()) other.targetChanged(node);
   }
 
   latencyMs(random: () => number): number {
@@ -274,21 +274,21 @@ export class SimulatedNetwork {
       observer.lost(from, to, 'cut');
       return;
     }
-    const { loss, duplicate, delayMs, corrupt } = this.#weather;
+    const { loss, duplicate, delayMs, corrupt } = this.#noise;
     if (loss > 0 && random() < loss) {
-      this.weatherHits += 1;
+      this.noiseHits += 1;
       observer.lost(from, to, 'lost');
       return;
     }
     const isDamaged = corrupt > 0 && random() < corrupt;
-    if (isDamaged || delayMs > 0) this.weatherHits += 1;
+    if (isDamaged || delayMs > 0) this.noiseHits += 1;
     const carried = isDamaged ? withFlippedBit(bytes, random()) : bytes;
-    const parcel = { link, session, sent, bytes: carried, isDamaged };
-    const arrive = (): void => this.#arrive(parcel);
+    const packet = { link, session, sent, bytes: carried, isDamaged };
+    const arrive = (): void => this.#arrive(packet);
     const arrivalMs = this.#arrivalAt(link, from, to, delayMs);
-    this.world.at(this.#narrow.size === 0 ? arrivalMs : this.#passed(parcel, arrivalMs), arrive);
+    this.world.at(this.#narrow.size === 0 ? arrivalMs : this.#passed(packet, arrivalMs), arrive);
     if (duplicate > 0 && random() < duplicate) {
-      this.weatherHits += 1;
+      this.noiseHits += 1;
       observer.repeated();
       this.world.after(this.#repeatMs(link, delayMs), arrive);
     }
@@ -319,8 +319,8 @@ export class SimulatedNetwork {
    * low bandwidth, the messages of one connection queue up, and the receiver is notified as parts
    * arrive.
    */
-  #passed(parcel: Packet, firstMs: number): number {
-    const { link, session, sent, bytes } = parcel;
+  #passed(packet: Packet, firstMs: number): number {
+    const { link, session, sent, bytes } = packet;
     const { target, sender } = session;
     const bytesPerMs = this.#narrow.get(linkName(sender.id, target.id));
     if (bytesPerMs === undefined) return firstMs;
@@ -332,14 +332,14 @@ export class SimulatedNetwork {
     for (let partMs = fromMs + PART_MS; partMs < untilMs; partMs += PART_MS) {
       this.world.at(partMs, () => {
         const isLost = link.session !== session || this.isCut(sender.id, target.id);
-        if (!isLost) target.life.run(() => target.handlers?.arriving?.(sender));
+        if (!isLost) target.incarnation.run(() => target.handlers?.arriving?.(sender));
       });
     }
     return untilMs;
   }
 
-  #arrive(parcel: Packet): void {
-    const { link, session } = parcel;
+  #arrive(packet: Packet): void {
+    const { link, session } = packet;
     const { target, sender } = session;
     const { observer } = link;
     if (link.session !== session) return;
@@ -353,7 +353,7 @@ export class SimulatedNetwork {
       if (this.at(link.address) !== undefined) link.lost();
       return;
     }
-    target.life.run(() => this.#receive(parcel));
+    target.incarnation.run(() => this.#receive(packet));
   }
 
   #receive({ link, session, sent, bytes, isDamaged }: Packet): void {

@@ -64,12 +64,12 @@ interface EtcdRequest {
 
 export class NodeCalls {
   readonly #cluster: CalledCluster;
-  readonly #life: SimulatedProcess;
+  readonly #incarnation: SimulatedProcess;
   readonly #etcdApis = new WeakMap<SimulatedNode, EtcdAtNode>();
 
-  constructor(cluster: CalledCluster, life: SimulatedProcess) {
+  constructor(cluster: CalledCluster, incarnation: SimulatedProcess) {
     this.#cluster = cluster;
-    this.#life = life;
+    this.#incarnation = incarnation;
   }
 
   /** The ids of all nodes. */
@@ -138,7 +138,7 @@ export class NodeCalls {
     const etcd = new EtcdAtNode(
       node.etcd,
       () => this.#cluster.world.wakeFully(),
-      (delayMs, callback) => node.life.setTimer(delayMs, callback),
+      (delayMs, callback) => node.incarnation.setTimer(delayMs, callback),
     );
     this.#etcdApis.set(node, etcd);
     return etcd;
@@ -151,7 +151,7 @@ export class NodeCalls {
     begin: (node: SimulatedNode, done: (result: CallResult) => void) => void,
   ): Promise<Uint8Array> {
     const { world, network, hosts } = this.#cluster;
-    const random = (): number => this.#life.random();
+    const random = (): number => this.#incarnation.random();
     return new Promise((resolve, reject) => {
       const settle = (result: CallResult): void => {
         cancel();
@@ -159,17 +159,19 @@ export class NodeCalls {
         else reject(result.error);
       };
       const back = (result: CallResult): void => {
-        world.after(network.latencyMs(random), () => this.#life.run(() => settle(result)));
+        world.after(network.latencyMs(random), () => this.#incarnation.run(() => settle(result)));
       };
       const fail = (text: string, known: 'unknown' | 'not-applied'): void => {
         const error = new HoldfastError('connection-lost', text, { outcome: known });
         settle({ type: 'error', error });
       };
-      const cancel = this.#life.setTimer(timeoutMs, () => fail(`no answer of ${id}`, outcome));
+      const cancel = this.#incarnation.setTimer(timeoutMs, () =>
+        fail(`no answer of ${id}`, outcome),
+      );
       world.after(network.latencyMs(random), () => {
         const node = hosts.get(id)?.node;
-        if (node?.isStarted === true) node.life.run(() => begin(node, back));
-        else this.#life.run(() => fail(`${id} is away`, 'not-applied'));
+        if (node?.isStarted === true) node.incarnation.run(() => begin(node, back));
+        else this.#incarnation.run(() => fail(`${id} is away`, 'not-applied'));
       });
     });
   }

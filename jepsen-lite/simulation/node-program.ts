@@ -20,26 +20,26 @@ export type NodeProgram = (node: ProgramNode) => void;
 
 interface Host {
   readonly id: string;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly application: Application;
   readonly openChannel: OpenClientChannel | undefined;
 }
 
 export function runProgram(
   program: NodeProgram,
-  { id, life, application: { stateMachine }, openChannel }: Host,
+  { id, incarnation, application: { stateMachine }, openChannel }: Host,
   leaderships: Leaderships,
   world: World,
 ): void {
   if (openChannel === undefined || !(stateMachine instanceof RegistryStateMachine)) {
     throw new TypeError('a program needs a node with the registry');
   }
-  const timers = timersOf(life, world);
+  const timers = timersOf(incarnation, world);
   const { registry } = embeddedRegistry({
     openChannel: (events) => openChannel(events),
     nodeId: id,
     clusterName: CLUSTER_NAME,
-    environment: { now: () => life.now(), random: () => life.random(), ...timers },
+    environment: { now: () => incarnation.now(), random: () => incarnation.random(), ...timers },
     settings: registrySettings({}),
     tls: undefined,
   });
@@ -48,7 +48,7 @@ export function runProgram(
     leaderships: (options) => leaderships.read(options),
     // The hook is never called: simulated nodes crash, and never stop gracefully.
     beforeStop: () => () => {},
-    warn: (text) => life.log('warn', text),
+    warn: (text) => incarnation.log('warn', text),
     isServed: () => stateMachine.serves(name),
     timers,
   });
@@ -63,11 +63,16 @@ export function runProgram(
  * Returns timers that make the simulation run promise callbacks when they fire. Unlike the node
  * itself, a program awaits timers.
  */
-function timersOf(life: SimulatedProcess, world: World): TimerSource {
+function timersOf(incarnation: SimulatedProcess, world: World): TimerSource {
   const waking = (callback: () => void) => (): void => {
     world.wake();
     callback();
   };
-  const setTimer: TimerSource['setTimer'] = (ms, callback) => life.setTimer(ms, waking(callback));
-  return { setTimer, setDeadline: setTimer, defer: (callback) => life.defer(waking(callback)) };
+  const setTimer: TimerSource['setTimer'] = (ms, callback) =>
+    incarnation.setTimer(ms, waking(callback));
+  return {
+    setTimer,
+    setDeadline: setTimer,
+    defer: (callback) => incarnation.defer(waking(callback)),
+  };
 }

@@ -31,7 +31,7 @@ export interface NodeParts {
   /** The node's certificate; undefined if the cluster uses none. */
   readonly certificate: CertificateFile | undefined;
   readonly world: World;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly network: SimulatedNetwork;
   readonly store: LogStore;
   readonly settings: Partial<NodeSettings>;
@@ -55,7 +55,7 @@ export interface NodeParts {
 export class SimulatedNode {
   readonly id: NodeId;
   readonly address: string;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly raft: RaftNode;
   readonly application: Application;
   isStarted = false;
@@ -64,19 +64,19 @@ export class SimulatedNode {
   readonly #leaderships: Leaderships;
 
   constructor(parts: NodeParts) {
-    const { id, address, life, network, application, newestLevel } = parts;
+    const { id, address, incarnation, network, application, newestLevel } = parts;
     this.id = id;
     this.address = address;
-    this.life = life;
+    this.incarnation = incarnation;
     this.application = application;
     this.#leaderships = new Leaderships(id);
-    this.#transport = new SimulatedTransport(network, life, id, address);
+    this.#transport = new SimulatedTransport(network, incarnation, id, address);
     this.#transport.certificate = parts.certificate;
     this.#transport.observer = parts.traffic;
     this.#transport.sendsRelease = newestLevel > FIRST_LEVEL;
     const node = this.#createNode(parts);
     this.raft = parts.watching(node);
-    this.#service = application.serve?.(this.raft, life, parts.restartEmpty);
+    this.#service = application.serve?.(this.raft, incarnation, parts.restartEmpty);
     if (parts.program !== undefined)
       runProgram(parts.program, this, this.#leaderships, parts.world);
     parts.world.wakeFully();
@@ -94,8 +94,8 @@ export class SimulatedNode {
   }
 
   #createNode(parts: NodeParts): RaftNode {
-    const { id, address, peers, life, store, application, newestLevel } = parts;
-    const notes = application.notes?.(life);
+    const { id, address, peers, incarnation, store, application, newestLevel } = parts;
+    const notes = application.notes?.(incarnation);
     return createNode({
       id,
       clusterName: CLUSTER_NAME,
@@ -109,7 +109,7 @@ export class SimulatedNode {
       newestLevel,
       holdLevel: parts.holdsLevel,
       stateBudget: parts.stateBudget,
-      environment: life,
+      environment: incarnation,
       settings: { ...defaultSettings, ...parts.settings },
       onApplied: () => this.#service?.applied(),
       isObserved: () => this.#service?.isObserved() ?? true,
@@ -159,7 +159,7 @@ export class SimulatedNode {
 
   /** Ends the process. With `silently`, its peers are not notified. */
   end(silently: boolean): void {
-    this.life.end();
+    this.incarnation.end();
     this.#service?.end();
     this.#transport.end(silently);
   }

@@ -25,7 +25,7 @@ export interface StoreObserver {
 
 export interface ObservedStoreParts {
   readonly world: World;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   /**
    * Adds simulated latency before and after the work of a real store, during which virtual time
    * stands still. Undefined for a simulated store.
@@ -51,16 +51,17 @@ export class ObservedStore implements LogStore {
 
   /** Observes a call, and suppresses its result after the process has ended. */
   #seen<T>(call: () => Promise<T>): Promise<T> {
-    const { real, life, world } = this.#parts;
-    if (life.over) return new Promise(() => {});
+    const { real, incarnation, world } = this.#parts;
+    if (incarnation.over) return new Promise(() => {});
     world.wake();
     if (real === undefined) return call();
     // Results come in the order of the calls, whichever ends first.
     const result = world.inOrder(call());
     return new Promise((resolve, reject) => {
       result.then(
-        (value) => life.over || resolve(value),
-        (error: unknown) => life.over || reject(error instanceof Error ? error : new Error()),
+        (value) => incarnation.over || resolve(value),
+        (error: unknown) =>
+          incarnation.over || reject(error instanceof Error ? error : new Error()),
       );
     });
   }
@@ -128,11 +129,11 @@ export class ObservedStore implements LogStore {
 
   async saveSnapshot(meta: SnapshotMeta, chunks: AsyncIterable<Uint8Array>): Promise<void> {
     this.#world.wakeFully();
-    const { real, life } = this.#parts;
+    const { real, incarnation } = this.#parts;
     if (real !== undefined) await this.#saveHolding(meta, chunks, real);
     else await this.#inner.saveSnapshot(meta, chunks);
     // The process may have crashed just as the snapshot was completed.
-    if (life.over) return new Promise(() => {});
+    if (incarnation.over) return new Promise(() => {});
     this.#observer.saved(meta);
   }
 

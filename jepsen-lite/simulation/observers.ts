@@ -167,7 +167,7 @@ export class ClusterObservers {
   machine(host: SimulatedHost): MachineObserver {
     const { id, number } = host;
     return {
-      isSlow: () => host.node?.life.appliesSlowly === true,
+      isSlow: () => host.node?.incarnation.appliesSlowly === true,
       applying: () => {
         checkMemory(host, this.#cluster.configuration);
         if (host.applying !== 'fails') return;

@@ -66,7 +66,7 @@ export class OldDisks {
    * Returns the reason why the copy must not replace the node's disk now. `isKnown` says that a
    * leader would detect the rollback and reject the node.
    */
-  whyNot(host: SimulatedHost, old: OldDisk, isKnown: boolean): string | undefined {
+  skipReason(host: SimulatedHost, old: OldDisk, isKnown: boolean): string | undefined {
     const { image, through, membership } = old;
     // With an outdated membership, the node could be elected by former voters, or by itself alone.
     if (host.membershipIndex > through || membershipOf(host) !== membership) {

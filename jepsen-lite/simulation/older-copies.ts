@@ -80,7 +80,7 @@ export class OlderCopies {
     // A later leader has reached the node first, and replicates the missing entries to it.
     if ((node?.raft.status().term ?? 0) > term) return false;
     const isCut = network.isCut(id, leader.id) || network.isCut(leader.id, id);
-    return !isCut && leader.life.stalledUntil <= world.now + network.options.retryMs;
+    return !isCut && leader.incarnation.stalledUntil <= world.now + network.options.retryMs;
   }
 
   /**
@@ -92,7 +92,7 @@ export class OlderCopies {
     const { world, violations, configuration } = this.#cluster;
     const { electionTimeoutMs = 1_000 } = configuration.settings;
     let startedMs = Infinity;
-    const look = (): void => {
+    const check = (): void => {
       if (!this.#watched.has(id)) return;
       const { leader } = witness;
       if (host.node === node && node?.isConnectedTo(leader.id) === true) {
@@ -107,10 +107,10 @@ export class OlderCopies {
         this.#replaceDisk(host);
         return;
       }
-      world.after(electionTimeoutMs / CHECKS_PER_TIMEOUT, look);
+      world.after(electionTimeoutMs / CHECKS_PER_TIMEOUT, check);
     };
     this.#watched.add(id);
-    look();
+    check();
   }
 
   /** Records that the node was rejected. */

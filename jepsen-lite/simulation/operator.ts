@@ -22,7 +22,7 @@ import { ReleaseOperator } from './release-operator.ts';
 import { Restores } from './restores.ts';
 
 /** How many times the operator polls for a safe time to roll back a disk. */
-const MOMENT_LOOKS = 60;
+const MAX_ROLLBACK_POLLS = 60;
 const CHECKS_PER_TIMEOUT = 20;
 /** A reinstallation may take this many election timeouts until the node is empty. */
 const MAX_WAIT_TIMEOUTS = 20;
@@ -122,10 +122,10 @@ export class Operator implements DiskKnowledge {
    * The reason why this node's disk must not be lost now. All other disks must be intact, and
    * belong to voters that the cluster knows with these disks.
    */
-  whyNotLose(host: SimulatedHost): string | undefined {
+  lossSkipReason(host: SimulatedHost): string | undefined {
     const { original } = this.copies;
     if (original !== undefined) return `a copy of ${original} is running`;
-    if (this.bootstrap.isUnderWay) return this.bootstrap.whyNotLose(host);
+    if (this.bootstrap.isUnderWay) return this.bootstrap.lossSkipReason(host);
     const { id } = host;
     const membership = this.members.active();
     if (membership === undefined) return 'there is no leader';
@@ -156,7 +156,7 @@ export class Operator implements DiskKnowledge {
   }
 
   damage(host: SimulatedHost, how: DamageFault['how'], where: number): OperatorEffect {
-    const why = this.whyNotLose(host);
+    const why = this.lossSkipReason(host);
     if (why !== undefined) return nothing(why);
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     if (how === 'journal') return this.#loseJournal(host);
@@ -186,7 +186,7 @@ export class Operator implements DiskKnowledge {
   }
 
   wipe(host: SimulatedHost): OperatorEffect {
-    const why = this.whyNotLose(host);
+    const why = this.lossSkipReason(host);
     if (why !== undefined) return nothing(why);
     this.end(host.id, true);
     this.#cluster.empty(host.id);
@@ -195,7 +195,7 @@ export class Operator implements DiskKnowledge {
   }
 
   reinstall(host: SimulatedHost): OperatorEffect {
-    const why = this.whyNotLose(host);
+    const why = this.lossSkipReason(host);
     if (why !== undefined) return nothing(why);
     const { id, node } = host;
     const done = node?.reinstall(MAX_WAIT_TIMEOUTS * this.#timeoutMs);
@@ -278,22 +278,22 @@ export class Operator implements DiskKnowledge {
   useOldDisk(host: SimulatedHost): OperatorEffect {
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     const old = this.oldDisks.keep(host);
-    return { targets: [host.id], undo: () => this.#putBack(host, old, MOMENT_LOOKS) };
+    return { targets: [host.id], undo: () => this.#putBack(host, old, MAX_ROLLBACK_POLLS) };
   }
 
   /**
    * Rolls the disk back to the copy once nothing depends on the lost data, or a leader can detect
-   * the loss. Gives up after `looksLeft` polls.
+   * the loss. Gives up after `pollsLeft` polls.
    */
-  #putBack(host: SimulatedHost, old: OldDisk, looksLeft: number): void {
-    if (this.members.mayOnlyHeal || looksLeft === 0) return;
+  #putBack(host: SimulatedHost, old: OldDisk, pollsLeft: number): void {
+    if (this.members.mayOnlyHeal || pollsLeft === 0) return;
     const witness = this.#olderCopies.witnessOf(host, old.reached);
     const why = this.bootstrap.isUnderWay
       ? 'not all nodes know their cluster yet'
-      : (this.whyNotLose(host) ?? this.oldDisks.whyNot(host, old, witness !== undefined));
+      : (this.lossSkipReason(host) ?? this.oldDisks.skipReason(host, old, witness !== undefined));
     if (why !== undefined || host.node === undefined) {
       const soonMs = this.#timeoutMs / CHECKS_PER_TIMEOUT;
-      this.#cluster.world.after(soonMs, () => this.#putBack(host, old, looksLeft - 1));
+      this.#cluster.world.after(soonMs, () => this.#putBack(host, old, pollsLeft - 1));
       return;
     }
     this.end(host.id, false);
@@ -336,7 +336,7 @@ export class Operator implements DiskKnowledge {
     // one.
     this.#certify(host);
     if (node === undefined) this.#cluster.start(id);
-    else node.life.endPause();
+    else node.incarnation.endPause();
     timeline.life(this.#cluster.world.now, 'up');
   }
 }

@@ -39,7 +39,7 @@ export class PeerLink implements Link {
     this.#network = owner.network;
     this.#handlers = handlers;
     this.random = owner.network.options.randomOf(`${owner.id}>${id}`);
-    owner.life.setTimer(this.#network.latencyMs(this.random), this.#attemptNow());
+    owner.incarnation.setTimer(this.#network.latencyMs(this.random), this.#attemptNow());
   }
 
   get session(): LinkSession | undefined {
@@ -69,7 +69,7 @@ export class PeerLink implements Link {
   lost(): void {
     if (this.session === undefined) return;
     this.#leave();
-    this.#owner.life.run(() => {
+    this.#owner.incarnation.run(() => {
       if (this.#closed) return;
       this.#handlers.peerLost(this.id);
       this.#retry();
@@ -81,7 +81,7 @@ export class PeerLink implements Link {
     this.#before ??= this.session;
     this.#leave();
     this.#attempt++;
-    this.#owner.life.setTimer(this.#network.latencyMs(this.random), this.#attemptNow());
+    this.#owner.incarnation.setTimer(this.#network.latencyMs(this.random), this.#attemptNow());
   }
 
   /**
@@ -123,12 +123,12 @@ export class PeerLink implements Link {
   }
 
   #retry(): void {
-    this.#owner.life.setTimer(this.#network.options.retryMs, this.#attemptNow());
+    this.#owner.incarnation.setTimer(this.#network.options.retryMs, this.#attemptNow());
   }
 
   #connect(): void {
     if (this.#closed) return;
-    const reason = this.#shakeHands();
+    const reason = this.#handshake();
     if (reason !== undefined) {
       this.#leave();
       this.#retry();
@@ -147,7 +147,7 @@ export class PeerLink implements Link {
     if (before === undefined) return;
     this.#handlers.peerLost(this.id);
     const { target } = before;
-    target.life.run(() => target.dialerGone(this.#owner.id));
+    target.incarnation.run(() => target.dialerGone(this.#owner.id));
   }
 
   /**
@@ -172,7 +172,7 @@ export class PeerLink implements Link {
   }
 
   /** Returns the reason if the handshake failed, else undefined. */
-  #shakeHands(): string | undefined {
+  #handshake(): string | undefined {
     const target = this.#network.at(this.address);
     const [theirs, peer] = [target?.handlers, target?.identity(this.#owner.id)];
     if (target === undefined || theirs === undefined || peer === undefined) {
@@ -180,7 +180,7 @@ export class PeerLink implements Link {
     }
     const own = this.#owner.identity(this.id) ?? this.#handlers.identity(this.id);
     const isCut = this.#network.stops(own.id, target.id) || this.#network.stops(target.id, own.id);
-    if (isCut || target.life.standsStill) return 'no answer';
+    if (isCut || target.incarnation.standsStill) return 'no answer';
     const untrusted = this.#checkCertificates(target, peer, own);
     if (untrusted !== undefined) return untrusted;
     const theirView = { own: peer, peer: own, expected: undefined };

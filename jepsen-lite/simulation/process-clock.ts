@@ -144,7 +144,7 @@ export class SimulatedProcess implements Environment {
   }
 
   leaptAt(): number {
-    return this.#machine.leaptAtMs;
+    return this.#machine.jumpedAtMs;
   }
 
   date(): number {

@@ -34,8 +34,8 @@ function stateFor(seed: number, purpose: string): number {
   return hash ^ Math.imul(seed + 1, 0x9e3779b1) ^ Math.floor(seed / 2 ** 32);
 }
 
-const moment = new Float64Array(1);
-const momentBits = new Uint32Array(moment.buffer);
+const time = new Float64Array(1);
+const timeBits = new Uint32Array(time.buffer);
 
 /**
  * A generator whose numbers depend on the current time (`now`, in any unit), not on how many were
@@ -50,8 +50,8 @@ export function randomByTime(seed: number, purpose: string, now: () => number): 
     const at = now();
     if (at !== drawnAt) {
       drawnAt = at;
-      moment[0] = at;
-      state = mixed(mixed(begin ^ momentBits[0]!) ^ momentBits[1]!);
+      time[0] = at;
+      state = mixed(mixed(begin ^ timeBits[0]!) ^ timeBits[1]!);
     }
     state = (state + STEP) >>> 0;
     return numberOf(state);

@@ -25,7 +25,7 @@ const NODES_IN_TIMEOUT = 4;
  * The most calls that a client may make without simulated time passing. More indicate an endless
  * loop.
  */
-const MOST_CALLS_AT_ONCE = 10_000;
+const MAX_CALLS_AT_ONCE = 10_000;
 
 /** A call of a client. It is recorded so that a run can be repeated with fewer calls. */
 export interface ScheduledOperation {
@@ -78,7 +78,7 @@ export interface ContextParts {
   readonly recorder: Recorder;
   readonly registry: RegistryClient;
   readonly calls: NodeCalls;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly client: number;
   readonly node: string;
   /** Random numbers for the workload. They depend on the number of the client's calls so far. */
@@ -147,7 +147,7 @@ export class RecordingContext implements LoginContext {
 
   #pause(ms: number): Promise<void> {
     return new Promise((resolve) => {
-      this.#parts.life.setTimer(ms, resolve);
+      this.#parts.incarnation.setTimer(ms, resolve);
     });
   }
 
@@ -178,8 +178,8 @@ export class RecordingContext implements LoginContext {
     const { now } = this.#parts.recorder.world;
     this.#callsAtOnce = now === this.#calledAt ? this.#callsAtOnce + 1 : 0;
     this.#calledAt = now;
-    if (this.#callsAtOnce < MOST_CALLS_AT_ONCE) return;
-    throw new Error(`${MOST_CALLS_AT_ONCE} calls at one moment: let time pass with pause()`);
+    if (this.#callsAtOnce < MAX_CALLS_AT_ONCE) return;
+    throw new Error(`${MAX_CALLS_AT_ONCE} calls at one moment: let time pass with pause()`);
   }
 
   note(f: string, what: Invocation & Partial<OperationResult>): void {

@@ -10,28 +10,28 @@ import type { SimulatedHost } from './host.ts';
 import type { MemberOperator } from './member-operator.ts';
 import { nothing, type OperatorEffect } from './operator-effect.ts';
 
-interface Hands {
+interface Operators {
   readonly members: MemberOperator;
   end(id: string, power: boolean): void;
 }
 
 export class ReleaseOperator {
   readonly #cluster: SimulatedCluster;
-  readonly #hands: Hands;
+  readonly #operators: Operators;
   /** Nodes that were downgraded to an older release, which other nodes may not know yet. */
   readonly #wentBack = new Set<string>();
 
-  constructor(cluster: SimulatedCluster, hands: Hands) {
+  constructor(cluster: SimulatedCluster, operators: Operators) {
     this.#cluster = cluster;
-    this.#hands = hands;
+    this.#operators = operators;
   }
 
   change(host: SimulatedHost, { newestLevel, holdsLevel, power }: UpgradeFault): OperatorEffect {
     const { id } = host;
     const isBack = newestLevel < host.newestLevel;
-    const why = isBack ? this.#whyNotBack(host, newestLevel) : undefined;
+    const why = isBack ? this.#downgradeSkipReason(host, newestLevel) : undefined;
     if (why !== undefined) return nothing(why);
-    this.#hands.end(id, power);
+    this.#operators.end(id, power);
     host.newestLevel = newestLevel;
     host.holdsLevel = holdsLevel;
     if (isBack) this.#wentBack.add(id);
@@ -44,14 +44,14 @@ export class ReleaseOperator {
    * Returns the reason why the node must not be downgraded now: an older release cannot take part
    * once the cluster level has risen.
    */
-  #whyNotBack({ id, holdsLevel }: SimulatedHost, newestLevel: number): string | undefined {
+  #downgradeSkipReason({ id, holdsLevel }: SimulatedHost, newestLevel: number): string | undefined {
     if (this.#cluster.levels.highest > newestLevel) return 'the level has risen';
     if (!holdsLevel) return `the level could rise while ${id} is away`;
-    return this.#hands.members.isWaiting ? 'the level may be about to rise' : undefined;
+    return this.#operators.members.isWaiting ? 'the level may be about to rise' : undefined;
   }
 
   raiseLevel(): OperatorEffect {
-    const { members } = this.#hands;
+    const { members } = this.#operators;
     const membership = members.active();
     if (membership === undefined) return nothing('there is no leader');
     if (levelOf(membership) === NEWEST_LEVEL) return nothing('the level has risen already');

@@ -52,7 +52,7 @@ function readAfterStarts(cluster: SimulatedCluster, pollMs: number, signal: Abor
     for (const node of cluster.running()) {
       if (!node.isStarted || known.has(node)) continue;
       known.add(node);
-      node.life.run(() => node.raft.readBarrier('linearizable', () => {}));
+      node.incarnation.run(() => node.raft.readBarrier('linearizable', () => {}));
     }
     cluster.world.after(pollMs, poll);
   };

@@ -44,7 +44,7 @@ const timed = { atMs: ms, forMs: ms };
 const asleep = z.boolean().optional();
 const onNode = { ...timed, node: z.string() };
 
-const diskTrouble = z.discriminatedUnion('type', [
+const diskFault = z.discriminatedUnion('type', [
   z.object({ type: z.literal('slow'), latencyMs: ms }),
   z.object({ type: z.literal('stuck') }),
   z.object({ type: z.literal('error'), written: z.boolean() }),
@@ -94,7 +94,7 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
     clock: z.enum(['uptime', 'wall']),
     byMs: ms,
   }),
-  z.object({ type: z.literal('disk'), ...onNode, how: diskTrouble }),
+  z.object({ type: z.literal('disk'), ...onNode, how: diskFault }),
   z.object({
     type: z.literal('damage'),
     ...onNode,

@@ -11,10 +11,10 @@ import { runSimulation, type SimulationResult } from './run.ts';
  */
 export async function rerun(
   first: SimulationResult,
-  wishes: RunOverrides,
+  overrides: RunOverrides,
 ): Promise<SimulationResult> {
   if (first.record.violation !== undefined) return first;
-  const { record } = await runSimulation({ seed: first.schedule.seed, wishes });
+  const { record } = await runSimulation({ seed: first.schedule.seed, overrides });
   const difference = differenceOf(first.record, record);
   if (difference === undefined) return first;
   const violation = {

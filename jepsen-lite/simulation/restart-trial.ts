@@ -92,7 +92,7 @@ export class RestartTrial {
     this.#cluster.end(id, false);
     this.#cluster.start(id);
     const again = this.#cluster.at(id).node!;
-    again.life.applySlowly(stepMs, APPLYING_TIMEOUTS * this.#timeoutMs);
+    again.incarnation.applySlowly(stepMs, APPLYING_TIMEOUTS * this.#timeoutMs);
     await this.#passes(MAX_WAIT_TIMEOUTS, () => again.raft.appliedIndex > snapshotIndex + 1);
     // Wait until the other nodes have learned that the restarted node is behind.
     await this.#passes(3, this.#isOver);

@@ -57,14 +57,14 @@ export class Restores {
     const origin = { clusterName: CLUSTER_NAME, clusterId, node: id, savedAt: world.now };
     const { revision, time, rights } = captured;
     const index = node!.raft.appliedIndex;
-    const pieces: Uint8Array[] = [];
-    for await (const piece of encodeBackup(
+    const chunks: Uint8Array[] = [];
+    for await (const chunk of encodeBackup(
       { ...origin, revision, time, index },
       asAsync(captured.chunks()),
     )) {
-      pieces.push(piece);
+      chunks.push(chunk);
     }
-    this.#backup = Buffer.concat(pieces);
+    this.#backup = Buffer.concat(chunks);
     this.#rights = rights;
   }
 
@@ -149,7 +149,7 @@ export class Restores {
   async #giveOut(cluster: SimulatedCluster, name: string, given: UniqueTokens): Promise<void> {
     const { world, violations, configuration } = cluster;
     const { electionTimeoutMs = 1_000 } = configuration.settings;
-    const { life, registry } = new ClientNetwork(cluster).add([...cluster.hosts.keys()]);
+    const { incarnation, registry } = new ClientNetwork(cluster).add([...cluster.hosts.keys()]);
     let locks = 0;
     const work = async (): Promise<void> => {
       while (locks < LOCKS && !violations.isOver) {
@@ -159,7 +159,7 @@ export class Restores {
           locks += 1;
         }
         await new Promise<void>((resolve) => {
-          life.setTimer(electionTimeoutMs / 10, resolve);
+          incarnation.setTimer(electionTimeoutMs / 10, resolve);
         });
       }
     };

@@ -38,7 +38,7 @@ export type WholeSchedule = Required<Schedule>;
 
 export interface SimulationOptions extends Schedule {
   /** Configuration values that override what the seed would draw. */
-  readonly wishes?: RunOverrides;
+  readonly overrides?: RunOverrides;
   /** The run ends, without a verdict, at this simulated time. */
   readonly endsAtMs?: number;
   /** Replaces the workload that the configuration names. */
@@ -66,7 +66,7 @@ const SETUP_TIMEOUTS = 100;
  */
 const ALONE_MS = 120_000;
 /** How many times per election timeout the nodes' states are sampled. */
-const LOOKS = 10;
+const SAMPLES_PER_TIMEOUT = 10;
 
 /** Runs a simulation. Violations are returned in the record, and do not reject the promise. */
 export async function runSimulation(options: SimulationOptions): Promise<SimulationResult> {
@@ -89,7 +89,7 @@ class SimulationRun {
 
   constructor(options: SimulationOptions) {
     const { seed } = options;
-    const configuration = options.configuration ?? drawConfiguration(seed, options.wishes);
+    const configuration = options.configuration ?? drawConfiguration(seed, options.overrides);
     const create = options.workload ?? simulatedWorkloads[configuration.workload];
     if (create === undefined) throw new RangeError(`no workload ${configuration.workload}`);
     this.#workload = create();
@@ -192,7 +192,7 @@ class SimulationRun {
     this.#neighbour?.cluster.recordNodes();
     // Run any promise callbacks left pending by an event that did not call `wake`.
     this.#cluster.world.wakeFully();
-    this.#cluster.world.after(this.#timeoutMs / LOOKS, () => this.#recordNodes());
+    this.#cluster.world.after(this.#timeoutMs / SAMPLES_PER_TIMEOUT, () => this.#recordNodes());
   }
 
   #startAll(): void {
@@ -239,12 +239,12 @@ class SimulationRun {
     const node = names[number % names.length]!;
     const isPinned = configuration.pinnedClients[number] === true;
     const client = this.#clients.add(isPinned ? [node] : names);
-    const { life, registry } = client;
+    const { incarnation, registry } = client;
     return new RecordingContext({
       recorder: this.#recorder,
       registry,
-      calls: new NodeCalls(this.#cluster, life),
-      life,
+      calls: new NodeCalls(this.#cluster, incarnation),
+      incarnation,
       client: number,
       node,
       randomBy: (calls) => randomByTime(seed, `workload of client ${number}`, calls),
@@ -258,7 +258,7 @@ class SimulationRun {
       },
       connections: {
         ids: names,
-        environment: life,
+        environment: incarnation,
         hasPrograms: true,
         hasTrueDates: !this.#schedule.faults.some(falsifiesDate),
         open: client.openTo,

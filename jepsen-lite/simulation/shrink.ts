@@ -38,7 +38,7 @@ export interface ShrinkOptions {
   /**
    * Called before each run. If it returns false, the shrinking ends with the smallest run so far.
    */
-  readonly mayGoOn?: () => boolean;
+  readonly mayContinue?: () => boolean;
   readonly onProgress?: (reached: ShrinkRun, runs: number) => void;
 }
 
@@ -56,7 +56,7 @@ const MAX_RUNS = 3_000;
  * more seeds it gets, since the gain is larger and the timing shifts more.
  */
 const FEWEST_SEEDS = 2;
-const MOST_SEEDS = 12;
+const MAX_SEEDS = 12;
 /** How many idle gaps between events the shrinker tries to shorten, the longest first. */
 const GAPS_TRIED = 6;
 /**
@@ -76,7 +76,7 @@ interface Stage {
   /** The largest number of seeds to try. */
   readonly seeds: number;
   /** The most chunks that the lists of faults and operations are split into. */
-  readonly pieces: number;
+  readonly parts: number;
 }
 
 /**
@@ -85,10 +85,10 @@ interface Stage {
  */
 const COARSE = 8;
 const STAGES: readonly Stage[] = [
-  { seeds: 1, pieces: COARSE },
-  { seeds: MOST_SEEDS, pieces: COARSE },
-  { seeds: 1, pieces: Infinity },
-  { seeds: MOST_SEEDS, pieces: Infinity },
+  { seeds: 1, parts: COARSE },
+  { seeds: MAX_SEEDS, parts: COARSE },
+  { seeds: 1, parts: Infinity },
+  { seeds: MAX_SEEDS, parts: Infinity },
 ];
 
 /**
@@ -122,8 +122,8 @@ class Shrinking {
   }
 
   readonly isOver = (): boolean => {
-    const { maxRuns = MAX_RUNS, mayGoOn } = this.#options;
-    return this.runs >= maxRuns || mayGoOn?.() === false;
+    const { maxRuns = MAX_RUNS, mayContinue } = this.#options;
+    return this.runs >= maxRuns || mayContinue?.() === false;
   };
 
   get #schedule(): WholeSchedule {
@@ -152,8 +152,8 @@ class Shrinking {
       await this.#faults();
       await this.#operations();
       await this.#nodes();
-      if (this.#stage.pieces === COARSE) continue;
-      await this.#calm();
+      if (this.#stage.parts === COARSE) continue;
+      await this.#weakenFaults();
       await this.#time();
     }
   }
@@ -196,7 +196,7 @@ class Shrinking {
       shareGone(faults.length, this.#schedule.faults.length),
       shareGone(operations.length, this.#schedule.operations.length),
     );
-    const seeds = FEWEST_SEEDS + Math.round(gone * (MOST_SEEDS - FEWEST_SEEDS));
+    const seeds = FEWEST_SEEDS + Math.round(gone * (MAX_SEEDS - FEWEST_SEEDS));
     return Math.min(seeds, this.#stage.seeds);
   }
 
@@ -269,7 +269,7 @@ class Shrinking {
         await shows(this.#schedule.faults.filter(({ type }) => type !== kind));
       }
     }
-    await shrinkList(this.#schedule.faults, shows, this.#stage.pieces);
+    await shrinkList(this.#schedule.faults, shows, this.#stage.parts);
   }
 
   async #operations(): Promise<void> {
@@ -281,7 +281,7 @@ class Shrinking {
     await shrinkList(
       this.#schedule.operations,
       (operations) => this.#shows({ ...this.#schedule, operations }),
-      this.#stage.pieces,
+      this.#stage.parts,
     );
     const fewer = fewerClients(this.#schedule);
     if (fewer !== undefined) await this.#shows(fewer);
@@ -293,16 +293,16 @@ class Shrinking {
     }
   }
 
-  async #calm(): Promise<void> {
+  async #weakenFaults(): Promise<void> {
     for (let at = 0; at < this.#schedule.faults.length; at++) {
-      while (await this.#calmer(at));
+      while (await this.#weakenFault(at));
     }
   }
 
   /** Whether one of the fault's weaker forms still shows the violation. */
-  async #calmer(at: number): Promise<boolean> {
-    for (const calmer of weakerFaults(this.#schedule.faults[at]!)) {
-      const faults = this.#schedule.faults.with(at, calmer);
+  async #weakenFault(at: number): Promise<boolean> {
+    for (const weaker of weakerFaults(this.#schedule.faults[at]!)) {
+      const faults = this.#schedule.faults.with(at, weaker);
       if (await this.#shows({ ...this.#schedule, faults })) return true;
     }
     return false;

@@ -33,14 +33,14 @@ export async function trySlowRead(cluster: SimulatedCluster): Promise<void> {
     network.slow(other, far.id, DELAY_TIMEOUTS * timeoutMs);
   }
   await world.runUntil(world.now + SETTLE_TIMEOUTS * timeoutMs, () => violations.isOver);
-  const patienceMs = MAX_WAIT_TIMEOUTS * timeoutMs;
+  const maxWaitMs = MAX_WAIT_TIMEOUTS * timeoutMs;
   let result: string | undefined;
   const done = (error: Error | undefined): void => void (result = error?.message ?? 'ok');
-  far.life.run(() => far.raft.readBarrier('linearizable', done, { timeoutMs: patienceMs }));
-  await world.runUntil(world.now + patienceMs, () => result !== undefined || violations.isOver);
+  far.incarnation.run(() => far.raft.readBarrier('linearizable', done, { timeoutMs: maxWaitMs }));
+  await world.runUntil(world.now + maxWaitMs, () => result !== undefined || violations.isOver);
   network.healAll();
   // A fault that was still pending may have ended the node.
-  if (violations.isOver || far.life.over) return;
+  if (violations.isOver || far.incarnation.over) return;
   sometimes.met('readOverSlowLink');
   if (result === 'ok') return;
   const link = `a round trip of ${2 * DELAY_TIMEOUTS} election timeouts`;

@@ -22,8 +22,8 @@ export interface RealStores {
 /** A store over a simulated disk. */
 export function simulatedStore(
   disk: SimulatedDisk,
-  life: SimulatedProcess,
+  incarnation: SimulatedProcess,
   world: World,
 ): LogStore {
-  return new BackedLogStore(new BlockBackend(new SimulatedMedium(disk, life, world)));
+  return new BackedLogStore(new BlockBackend(new SimulatedMedium(disk, incarnation, world)));
 }

@@ -36,11 +36,11 @@ export function countsOf(record: RunRecord): RunCounts {
 }
 
 /** At most this many situations that never occurred are named. */
-const MOST_NAMED = 6;
+const MAX_NAMED = 6;
 
 function neverLines(names: readonly string[], where: string): readonly string[] {
   if (names.length === 0) return [];
-  const summary = names.slice(0, MOST_NAMED).map(situationText);
+  const summary = names.slice(0, MAX_NAMED).map(situationText);
   const more = names.length - summary.length;
   if (more > 0) summary.push(`and ${more} more; more seeds reach more of them${where}`);
   return [`not tested, because it never happened: ${summary.join('; ')}`];

@@ -66,13 +66,13 @@ export class Timeline {
     this.#role.note(atMs, 'outside');
   }
 
-  moment(atMs: number, moment: NodeSample): void {
-    this.#role.note(atMs, moment.role);
-    this.#term.note(atMs, moment.term);
-    this.#commit.note(atMs, moment.commit);
-    this.#applied.note(atMs, moment.applied);
-    this.#lastIndex.note(atMs, moment.lastIndex);
-    this.#snapshot.note(atMs, moment.snapshot);
+  sample(atMs: number, sample: NodeSample): void {
+    this.#role.note(atMs, sample.role);
+    this.#term.note(atMs, sample.term);
+    this.#commit.note(atMs, sample.commit);
+    this.#applied.note(atMs, sample.applied);
+    this.#lastIndex.note(atMs, sample.lastIndex);
+    this.#snapshot.note(atMs, sample.snapshot);
   }
 
   toRecord(): NodeTimeline {

@@ -52,7 +52,7 @@ export class TransferSafety {
    * The time until which messages are checked. The check is costly, so it runs only during and
    * shortly after a requested transfer.
    */
-  #looksUntilMs = -Infinity;
+  #checksUntilMs = -Infinity;
 
   constructor(violations: Violations, electionTimeoutMs: number) {
     this.#violations = violations;
@@ -61,7 +61,7 @@ export class TransferSafety {
 
   /** Records a requested transfer, which ends by `untilMs`. */
   asked(untilMs: number): void {
-    this.#looksUntilMs = untilMs;
+    this.#checksUntilMs = untilMs;
   }
 
   /**
@@ -82,7 +82,7 @@ export class TransferSafety {
     if (!isLeaders(message)) return;
     const { from, to, term } = message;
     if (term > this.#term) this.#term = term;
-    if (nowMs > this.#looksUntilMs) return;
+    if (nowMs > this.#checksUntilMs) return;
     const view = viewOf(from);
     // Check only requested transfers. A leader that hands over for another reason has already
     // stepped down.

@@ -14,7 +14,7 @@ import { PeerLink } from './peer-link.ts';
 
 export class SimulatedTransport implements Transport, NetworkNode {
   readonly network: SimulatedNetwork;
-  readonly life: SimulatedProcess;
+  readonly incarnation: SimulatedProcess;
   readonly id: NodeId;
   readonly #address: string;
   readonly #links = new Map<NodeId, PeerLink>();
@@ -34,9 +34,14 @@ export class SimulatedTransport implements Transport, NetworkNode {
   /** Observes the messages that it sends. */
   observer: NetworkObserver;
 
-  constructor(network: SimulatedNetwork, life: SimulatedProcess, id: NodeId, address: string) {
+  constructor(
+    network: SimulatedNetwork,
+    incarnation: SimulatedProcess,
+    id: NodeId,
+    address: string,
+  ) {
     this.network = network;
-    this.life = life;
+    this.incarnation = incarnation;
     this.id = id;
     this.#address = address;
     this.observer = network.options.observer;
@@ -62,11 +67,12 @@ export class SimulatedTransport implements Transport, NetworkNode {
   start(handlers: TransportHandlers): Promise<void> {
     if (this.#closed) return Promise.reject(new HoldfastError('closed', 'it is closed'));
     this.network.join(this.#address, this);
-    const { life, certificate } = this;
+    const { incarnation, certificate } = this;
     const { retryMs } = this.network.options;
     const reconnect = (): void => this.#reconnect();
     this.check =
-      certificate && new CertificateCheck(certificate, handlers, { life, retryMs, reconnect });
+      certificate &&
+      new CertificateCheck(certificate, handlers, { incarnation, retryMs, reconnect });
     this.#handlers = this.check?.handlers ?? handlers;
     this.setPeers(this.#peers);
     return Promise.resolve();
@@ -111,7 +117,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
   }
 
   send(message: PeerMessage): void {
-    if (this.life.over) return;
+    if (this.incarnation.over) return;
     const link = this.#links.get(message.to);
     if (link?.session !== undefined) this.network.carry(link, link.session, message);
   }
@@ -128,7 +134,7 @@ export class SimulatedTransport implements Transport, NetworkNode {
    * has not noticed its end yet.
    */
   isConnectedTo(id: NodeId): boolean {
-    return this.#links.get(id)?.session?.target.life.over === false;
+    return this.#links.get(id)?.session?.target.incarnation.over === false;
   }
 
   close(): Promise<void> {
@@ -155,6 +161,6 @@ export class SimulatedTransport implements Transport, NetworkNode {
   targetGone(target: NetworkNode, wasConnected: boolean): void {
     const link = this.linkTo(target);
     if (link !== undefined) link.lost();
-    else if (wasConnected) this.life.run(() => this.dialerGone(target.id));
+    else if (wasConnected) this.incarnation.run(() => this.dialerGone(target.id));
   }
 }

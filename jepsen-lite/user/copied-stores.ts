@@ -14,7 +14,7 @@ const STORE_METHODS = ['open', 'write', 'saveSnapshot', 'close'];
 export type CreateStore = (directory: string) => LogStore;
 
 /** A directory that still changes is copied at most this many times. */
-const MOST_COPIES = 20;
+const MAX_COPIES = 20;
 
 interface Node {
   directory: string;
@@ -134,8 +134,8 @@ async function* untilStopped(
  * same instant.
  */
 function copyAsItIs(from: string, to: string): void {
-  for (let copies = 0; copies < MOST_COPIES; copies++) {
-    const before = looksOf(from);
+  for (let copies = 0; copies < MAX_COPIES; copies++) {
+    const before = directoryFingerprint(from);
     rmSync(to, { recursive: true, force: true });
     try {
       cpSync(from, to, { recursive: true, preserveTimestamps: true });
@@ -144,12 +144,12 @@ function copyAsItIs(from: string, to: string): void {
       if (error instanceof Error && 'code' in error && error.code === 'ENOENT') continue;
       throw error;
     }
-    if (looksOf(from) === before) return;
+    if (directoryFingerprint(from) === before) return;
   }
   throw new Error(`${from} changes all the time, so it cannot be copied as of one moment`);
 }
 
-function looksOf(directory: string): string {
+function directoryFingerprint(directory: string): string {
   return readdirSync(directory, { recursive: true, encoding: 'utf8' })
     .toSorted()
     .map((name) => {

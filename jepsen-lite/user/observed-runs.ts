@@ -46,7 +46,7 @@ class Upgrade<Code> {
 
   constructor(test: Code & { readonly earlier?: Code }, simulation: SimulationOptions) {
     const { nodes } =
-      simulation.configuration ?? drawConfiguration(simulation.seed, simulation.wishes);
+      simulation.configuration ?? drawConfiguration(simulation.seed, simulation.overrides);
     this.#test = test;
     this.#unstarted = new Set(Array.from({ length: nodes }, (_, i) => nodeName(i)));
   }

@@ -7,9 +7,9 @@ export function callable(rule: string): z.ZodType {
   return z.custom((value) => typeof value === 'function', rule);
 }
 
-export function upTo(most: number): z.ZodType {
-  const rule = `a whole number from 1 to ${most}`;
-  return z.int(rule).min(1, rule).max(most, rule).optional();
+export function upTo(max: number): z.ZodType {
+  const rule = `a whole number from 1 to ${max}`;
+  return z.int(rule).min(1, rule).max(max, rule).optional();
 }
 
 export function isCheck(value: unknown): boolean {

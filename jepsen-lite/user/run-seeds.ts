@@ -124,14 +124,14 @@ function* optionsOf(choice: RunChoice, caller: RunCaller): Iterable<ChosenRun> {
     return;
   }
   const { from, to } = parseSeeds(String(choice.seeds ?? DEFAULT_SEEDS));
-  const wishes: RunOverrides = {
+  const overrides: RunOverrides = {
     workload: caller.workload,
     hasMachines: caller.hasMachines,
     faultsMs: parseDuration(choice.time ?? DEFAULT_TIME),
     nodes: choice.nodes,
     clients: choice.clients,
   };
-  for (let seed = from; seed <= to; seed++) yield { seed, wishes };
+  for (let seed = from; seed <= to; seed++) yield { seed, overrides };
 }
 
 /** @throws HoldfastError `invalid-argument`, also for a run that another function saved */
@@ -220,5 +220,5 @@ async function madeSmall(
 ): Promise<ShrinkRun> {
   if (Number(time) === 0) return result;
   const endAt = performance.now() + parseDuration(time);
-  return await shrink(result, { run, mayGoOn: () => performance.now() < endAt });
+  return await shrink(result, { run, mayContinue: () => performance.now() < endAt });
 }

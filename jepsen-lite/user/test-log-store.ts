@@ -85,8 +85,8 @@ async function runOnStores(
   simulation: Parameters<RunOne>[0],
 ): ReturnType<RunOne> {
   const stores = new CopiedStores(create);
-  const { seed, wishes } = simulation;
-  const drawn = simulation.configuration ?? drawConfiguration(seed, wishes);
+  const { seed, overrides } = simulation;
+  const drawn = simulation.configuration ?? drawConfiguration(seed, overrides);
   const configuration = { ...drawn, pace: Math.max(drawn.pace, LEAST_PACE) };
   try {
     return await runSimulation({ ...simulation, configuration, parts: { stores } });

@@ -20,7 +20,7 @@ export const electionWorkload: CreateWorkload = () => {
     async run(context, client) {
       const observer = inBackground(context, (signal) => observe(context, `${client}`, signal));
       while (!context.stopped()) {
-        if (context.random() < 0.4) await look(context);
+        if (context.random() < 0.4) await readLeader(context);
         else await campaign(context, () => `said ${said++}`);
         await context.pause(context.random() * MAX_PAUSE_MS);
       }
@@ -28,12 +28,12 @@ export const electionWorkload: CreateWorkload = () => {
     },
     async finish(context) {
       await campaign(context, () => `said ${said++}`);
-      await look(context);
+      await readLeader(context);
     },
   };
 };
 
-async function look(context: WorkloadContext): Promise<void> {
+async function readLeader(context: WorkloadContext): Promise<void> {
   await context.invoke(
     'leader',
     { key: KEY },

@@ -32,8 +32,8 @@ export const etcdWatchWorkload: CreateWorkload = () => {
     speaksEtcd: true,
     checkers: [etcdWatch],
     async run(context) {
-      const goesOn = (): boolean => !context.stopped();
-      const watches = [BUSY, QUIET].map((prefix) => follow(context, prefix, goesOn));
+      const shouldContinue = (): boolean => !context.stopped();
+      const watches = [BUSY, QUIET].map((prefix) => follow(context, prefix, shouldContinue));
       await Promise.all([...watches, writeAll(context, next)]);
     },
     async finish(context) {
@@ -121,11 +121,11 @@ async function write(context: WorkloadContext, number: number, lease: number): P
 async function follow(
   context: WorkloadContext,
   prefix: string,
-  goesOn: () => boolean,
+  shouldContinue: () => boolean,
 ): Promise<void> {
   const range = { key: bytesOf(prefix), range_end: bytesOf(`${prefix.slice(0, -1)}0`) };
   const awayMs = prefix === QUIET ? MAX_AWAY_MS : MAX_PAUSE_MS;
-  for (let from = 1; goesOn(); await context.pause(context.random() * awayMs)) {
+  for (let from = 1; shouldContinue(); await context.pause(context.random() * awayMs)) {
     const request = { ...range, start_revision: from };
     const response = await context.invoke(
       'watch',

@@ -219,8 +219,8 @@ async function outliveHolder(context: WorkloadContext, plan: LockPlan, key: stri
 async function inherit(context: WorkloadContext, plan: LockPlan, key: string): Promise<void> {
   const heir = await openSession(context, { keepAlive: true });
   if (heir === undefined) return;
-  const patience = { wait: TTL_MS + SETTLE_MS + PATIENT_MS };
-  const lock = await take(context, key, heir, plan.alone, patience);
+  const options = { wait: TTL_MS + SETTLE_MS + PATIENT_MS };
+  const lock = await take(context, key, heir, plan.alone, options);
   if (lock !== undefined) {
     await plan.use?.(context, lock, () => context.pause(0));
     const value = { session: heir.id };

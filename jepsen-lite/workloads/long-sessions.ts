@@ -9,7 +9,7 @@ import { openSession } from './session-use.ts';
 import type { WorkloadContext } from './workload.ts';
 
 const POLL_INTERVAL_MS = 100;
-const LOOKS = 200;
+const MAX_POLLS = 200;
 
 export class SessionKeeper {
   readonly session: Session;
@@ -63,7 +63,7 @@ export class SessionKeeper {
       return true;
     });
     if (stored === undefined || connection === undefined || erased === undefined) return false;
-    for (let look = 0; look < LOOKS && !this.isOver; look++) {
+    for (let poll = 0; poll < MAX_POLLS && !this.isOver; poll++) {
       if (this.#reported.has(connection.id)) return true;
       await context.pause(POLL_INTERVAL_MS);
     }

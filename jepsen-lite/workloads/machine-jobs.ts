@@ -17,8 +17,8 @@ import type { CreateWorkload, WorkloadContext } from './workload.ts';
 const MAX_DELAY_MS = 600;
 const MAX_PAUSE_MS = 100;
 const MAX_SCHEDULES = 2;
-const TIMER_TROUBLES = ['fragile', 'fragile', 'chained', 'chained', 'large'] as const;
-const EFFECT_TROUBLES = ['fragile', 'flaky', 'hangs'] as const;
+const TIMER_FAULTS = ['fragile', 'fragile', 'chained', 'chained', 'large'] as const;
+const EFFECT_FAULTS = ['fragile', 'flaky', 'hangs'] as const;
 /**
  * How often, and at what interval, the end of a run polls until the watch has delivered the last
  * event.
@@ -115,7 +115,7 @@ class JobClients {
     const job = {
       ...this.#newJob(context, pick(context, ['after', 'at'] as const)),
       ...(context.random() < 0.5 && { key: pick(context, KEYS) }),
-      ...(context.random() < 0.4 && { trouble: pick(context, TIMER_TROUBLES) }),
+      ...(context.random() < 0.4 && { trouble: pick(context, TIMER_FAULTS) }),
       ...(context.random() < 0.1 && { delayMs: -MAX_DELAY_MS }),
     };
     const id = (await add(context, job))?.value;
@@ -128,7 +128,7 @@ class JobClients {
     await add(context, {
       ...this.#newJob(context, 'effect'),
       ...(context.random() < 0.3 && { key: pick(context, KEYS) }),
-      ...(context.random() < 0.5 && { trouble: pick(context, EFFECT_TROUBLES) }),
+      ...(context.random() < 0.5 && { trouble: pick(context, EFFECT_FAULTS) }),
     });
   }
 

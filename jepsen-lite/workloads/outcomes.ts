@@ -15,7 +15,7 @@ const PREFIX = 'outcomes/';
 const MAX_STEPS = 12;
 const MAX_PAUSE_MS = 400;
 /** Signals and timeouts end a write after at most this time, often while it is in flight. */
-const MAX_PATIENCE_MS = 40;
+const MAX_TIMEOUT_MS = 40;
 
 /** Returns an element that was never added. */
 type NextElement = () => number;
@@ -77,17 +77,17 @@ async function addTogether(
   next: NextElement,
 ): Promise<void> {
   const impatient = new AbortController();
-  const patienceMs = 1 + below(context, MAX_PATIENCE_MS);
+  const timeoutMs = 1 + below(context, MAX_TIMEOUT_MS);
   const choices: WriteOptions[] = [
     { session },
-    { timeout: patienceMs },
+    { timeout: timeoutMs },
     { signal: impatient.signal },
     ...signals.flatMap((signal) => [{ signal }, { signal, session }]),
   ];
   const adds = Array.from({ length: 1 + below(context, 5) }, () =>
     add(context, next(), choices[below(context, choices.length)]!),
   );
-  await Promise.all([...adds, context.pause(patienceMs).then(() => impatient.abort())]);
+  await Promise.all([...adds, context.pause(timeoutMs).then(() => impatient.abort())]);
 }
 
 async function add(context: WorkloadContext, element: number, options: WriteOptions) {

@@ -12,7 +12,7 @@ const MAX_PAUSE_MS = 25;
 const KEYS_PER_AREA = 2;
 const LOCK_WAIT_MS = 60;
 /** Clients reopen a watch after this many events. */
-const MOST_EVENTS = 80;
+const MAX_EVENTS = 80;
 
 export function anyKey(context: WorkloadContext, area: string): string {
   return `${area}${below(context, KEYS_PER_AREA)}`;
@@ -133,7 +133,7 @@ export class RightsUser {
     const area = pick(this.#context, AREAS);
     const value = this.#needing(`read ${area}`);
     await this.#context.invoke('watch', { key: area, value }, async () => {
-      let left = MOST_EVENTS;
+      let left = MAX_EVENTS;
       for await (const event of this.#context.registry.watch({ prefix: area, signal })) {
         const { key, type, revision } = event;
         this.#context.note('event', { key, value, output: { type }, revision });

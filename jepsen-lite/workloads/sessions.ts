@@ -49,7 +49,7 @@ export const sessionsWorkload: CreateWorkload = () => {
         await context.pause(context.random() * MAX_PAUSE_MS);
       }
     },
-    finish: (context) => lookAtTheEnd(context, shared),
+    finish: (context) => finalRead(context, shared),
   };
 };
 
@@ -164,7 +164,7 @@ async function act(
 ): Promise<void> {
   const chance = context.random();
   if (chance < 0.3) {
-    await lookAtEphemeral(context, shared);
+    await readEphemeral(context, shared);
   } else if (chance < 0.4) {
     await listEntries(context, table);
   } else if (shared.keys.length > 0) {
@@ -199,17 +199,17 @@ async function connect(
  * Reads a random ephemeral key. No client deletes these keys, so a missing one shows that its
  * session has ended.
  */
-async function lookAtEphemeral(context: WorkloadContext, shared: Shared): Promise<void> {
+async function readEphemeral(context: WorkloadContext, shared: Shared): Promise<void> {
   const known = [...shared.ephemerals];
   if (known.length === 0) return;
   const [session, key] = pick(context, known);
-  const looked = await context.invoke(
+  const read = await context.invoke(
     'ephemeral',
     { key },
     async () => ({ record: await context.registry.get(key) }),
     ({ record }) => ({ output: record === undefined ? null : { session: record.session } }),
   );
-  if (looked === undefined || looked.record !== undefined) return;
+  if (read === undefined || read.record !== undefined) return;
   context.note('session-gone', { value: { session } });
   shared.ephemerals.delete(session);
 }
@@ -236,7 +236,7 @@ async function listSessions(context: WorkloadContext): Promise<void> {
  * Records the final state: ended entries and sessions must be gone, and long-lived sessions must
  * have received their notices.
  */
-async function lookAtTheEnd(context: WorkloadContext, shared: Shared): Promise<void> {
+async function finalRead(context: WorkloadContext, shared: Shared): Promise<void> {
   context.note('healed', {});
   const table = await openTable(context);
   if (table === undefined) return;

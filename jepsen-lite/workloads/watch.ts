@@ -25,8 +25,8 @@ const KEY_TTL_MS = 1_500;
 /** A compaction by a client keeps this many revisions. */
 const HISTORY_LEFT = 60;
 const LAG_MS = 700;
-const CATCH_UP_LOOK_MS = 100;
-const LAST_LOOK_ATTEMPTS = 20;
+const CATCH_UP_POLL_MS = 100;
+const FINAL_READ_ATTEMPTS = 20;
 
 export const watchWorkload: CreateWorkload = () => {
   let written = 0;
@@ -56,7 +56,7 @@ export const watchWorkload: CreateWorkload = () => {
       await caughtUp(context, () => follower);
       await watching.stop();
     },
-    finish: lastLook,
+    finish: finalRead,
   };
 };
 
@@ -131,7 +131,7 @@ async function caughtUp(
   });
   if (deleted === undefined) return;
   while ((follower()?.from ?? 0) < last.modRevision) {
-    await context.pause(CATCH_UP_LOOK_MS);
+    await context.pause(CATCH_UP_POLL_MS);
     if (await isClosed(context)) return;
   }
 }
@@ -147,7 +147,7 @@ async function isClosed({ registry }: WorkloadContext): Promise<boolean> {
 }
 
 /** Watches the prefix from the oldest remaining revision up to a final write. */
-async function lastLook(context: WorkloadContext): Promise<void> {
+async function finalRead(context: WorkloadContext): Promise<void> {
   const latest = await context.invoke('revision', {}, () => context.registry.revision());
   if (latest === undefined) return;
   // The latest revision may belong to a key outside the prefix. So make a write that the watch must
@@ -162,7 +162,7 @@ async function lastLook(context: WorkloadContext): Promise<void> {
   if (last === undefined) return;
   const follower = new WatchFollower(context, 'last look', { prefix: PREFIX }, 1);
   const { signal } = new AbortController();
-  for (let attempt = 0; attempt < LAST_LOOK_ATTEMPTS; attempt++) {
+  for (let attempt = 0; attempt < FINAL_READ_ATTEMPTS; attempt++) {
     await follower.follow(signal, ({ revision }) => revision >= last.modRevision);
     if ((follower.from ?? 0) > last.modRevision) return;
   }

@@ -96,13 +96,13 @@ const PLACEHOLDERS: Readonly<Record<string, string>> = {
  * Matches the optional prefix that the registry adds to the message of an error that a state
  * machine did not catch.
  */
-const OF_MACHINE = '(?:machine "[\\w.-]+": )?';
+const MACHINE_PREFIX = '(?:machine "[\\w.-]+": )?';
 
 function patternOf(template: string): RegExp {
   const source = template
     .replaceAll(/[()]/g, '\\$&')
     .replaceAll(/\{(\w+)\}/g, (_, name: string) => PLACEHOLDERS[name] ?? `(?<${name}>\\d+)`);
-  return new RegExp(`^${OF_MACHINE}${source}$`, 's');
+  return new RegExp(`^${MACHINE_PREFIX}${source}$`, 's');
 }
 
 const patterns = new Map<string, readonly (readonly [RegExp, ErrorFields])[]>(

@@ -6,11 +6,11 @@ import { errorCodeJson, errorLine, EXIT } from './exit.ts';
 const logs = new WeakSet<Writable>();
 
 /** Streams whose output is useless if incomplete. For these, a closed pipe is a failure. */
-const wholes = new WeakSet<NodeJS.WriteStream>();
+const mustComplete = new WeakSet<NodeJS.WriteStream>();
 
 /** Makes a closed pipe a failure, for output that is useless if incomplete. */
 export function failOnClosedPipe(stream: NodeJS.WriteStream): void {
-  wholes.add(stream);
+  mustComplete.add(stream);
 }
 
 /** The most bytes buffered for a slow reader of the log. Further lines are dropped. */
@@ -33,7 +33,7 @@ export function watchOutput(program: string, printsJson: () => boolean): void {
     watched.add(stream);
     stream.on('error', (error: NodeJS.ErrnoException) => {
       if (logs.has(stream)) return;
-      if (error.code === 'EPIPE' && !wholes.has(stream)) process.exit(EXIT.ok);
+      if (error.code === 'EPIPE' && !mustComplete.has(stream)) process.exit(EXIT.ok);
       // Without stderr, only the exit code can report the failure.
       if (stream === process.stdout) complain(error);
       process.exit(EXIT.rejected);

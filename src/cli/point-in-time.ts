@@ -88,10 +88,10 @@ export async function findPointInTime(
   text: string | undefined,
 ): Promise<PointInTime | undefined> {
   if (text === undefined) return undefined;
-  const moment = parseTimeSpan(text, new Date());
+  const time = parseTimeSpan(text, new Date());
   const timeline = await registry.timeline();
   try {
-    return { ...moment, timeline, revision: await timeline.revisionAt(moment.to) };
+    return { ...time, timeline, revision: await timeline.revisionAt(time.to) };
   } catch (error) {
     if (!(error instanceof HoldfastError) || error.code !== 'compacted') throw error;
     const { date, revision } = timeline.oldest;
@@ -99,7 +99,7 @@ export async function findPointInTime(
     const remedy =
       '`holdfast limits set historyMs=N` keeps more from now on, as far as historyRevisions and ' +
       'historyBytes allow';
-    throw rejected('compacted', `${reach}, not to ${dateText(moment.to)}; ${remedy}`);
+    throw rejected('compacted', `${reach}, not to ${dateText(time.to)}; ${remedy}`);
   }
 }
 
@@ -107,9 +107,9 @@ export async function findPointInTime(
  * Warns on stderr if the responding node started after the time of `--at`, since a node does not
  * know the clients of sessions that ended before its start.
  */
-export function noteUnknown(moment: PointInTime | undefined): void {
-  if (moment === undefined || moment.revision > moment.timeline.knownAfter) return;
-  const { knownAfter } = moment.timeline;
+export function noteUnknown(date: PointInTime | undefined): void {
+  if (date === undefined || date.revision > date.timeline.knownAfter) return;
+  const { knownAfter } = date.timeline;
   const rule = `The node that answered started later, at revision ${knownAfter}`;
   process.stderr.write(`${rule}: it does not know the clients of sessions that ended before.\n`);
 }

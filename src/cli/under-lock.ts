@@ -181,13 +181,13 @@ function forwardSignals(
     signalCommand('SIGSTOP');
     process.kill(process.pid, 'SIGSTOP');
   };
-  const goOn = (): void => signalCommand(guard.isHeld ? 'SIGCONT' : 'SIGKILL');
+  const resume = (): void => signalCommand(guard.isHeld ? 'SIGCONT' : 'SIGKILL');
   held.signal.addEventListener('abort', kill, { once: true });
   const handlers = new Map<NodeJS.Signals, (signal: NodeJS.Signals) => void>([
     ['SIGHUP', ignoreSignal],
     ...stopSignals().map((signal) => [signal, forward] as const),
     ['SIGTSTP', stop],
-    ['SIGCONT', goOn],
+    ['SIGCONT', resume],
   ]);
   for (const [signal, handler] of handlers) process.on(signal, handler);
   process.once('exit', kill);

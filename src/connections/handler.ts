@@ -42,7 +42,8 @@ export interface Activity {
  * Why the node closed a connection by force: a missed deadline, a lack of capacity, a protocol
  * violation, or a certificate that is no longer trusted.
  */
-export type CutCause = Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
+export type DisconnectCause =
+  Exclude<Phase, 'busy'> | 'memory' | 'capacity' | 'protocol' | 'certificate';
 
 /**
  * Reports a connection's phase and memory use. The tracker polls these instead of being notified,
@@ -71,5 +72,5 @@ export interface ProtocolHandler {
    * Called before the socket is closed by force. Must free the handler's memory, and should send
    * the client the reason if the protocol allows.
    */
-  onCut(cause: CutCause, reason: string): void;
+  onForcedClose(cause: DisconnectCause, reason: string): void;
 }

@@ -8,7 +8,7 @@
  */
 import { machineClock, setImmediate } from '../system/index.ts';
 
-const REQUESTS_PER_TURN = 1024;
+const REQUESTS_PER_ITERATION = 1024;
 /** A millisecond of measured work counts as this many requests. */
 const REQUESTS_PER_MS = 100;
 /**
@@ -18,17 +18,17 @@ const REQUESTS_PER_MS = 100;
 export const GROUP_SIZE = 32;
 
 /** The budget for query results in one event loop turn, for all clients. */
-const RESULT_BYTES_PER_TURN = 4 * 1024 * 1024;
+const RESULT_BYTES_PER_ITERATION = 4 * 1024 * 1024;
 /**
- * The size from which a query result counts against `RESULT_BYTES_PER_TURN`. Smaller results need
- * no budget: the limit on the number of pending reads bounds their total size.
+ * The size from which a query result counts against `RESULT_BYTES_PER_ITERATION`. Smaller results
+ * need no budget: the limit on the number of pending reads bounds their total size.
  */
 const LARGE_RESULT_BYTES = 4096;
 /**
  * The time budget for queries in one event loop turn. Queries faster than `SLOW_QUERY_MS` are not
  * charged: the limit on the number of pending reads bounds their total time.
  */
-const QUERY_MS_PER_TURN = 10;
+const QUERY_MS_PER_ITERATION = 10;
 const SLOW_QUERY_MS = 0.02;
 
 type Resume = () => void;
@@ -41,7 +41,7 @@ export class PacedRequests {
   #waiting: Resume[] = [];
   #isScheduled = false;
   /** The number of event loop turns in which any work was counted. */
-  turn = 0;
+  iteration = 0;
 
   /** @param defer runs a callback in a later turn of the event loop */
   constructor(defer: (callback: () => void) => unknown = setImmediate) {
@@ -92,11 +92,11 @@ export class PacedRequests {
   }
 
   get takesResults(): boolean {
-    return this.#resultBytes < RESULT_BYTES_PER_TURN && this.#queryMs < QUERY_MS_PER_TURN;
+    return this.#resultBytes < RESULT_BYTES_PER_ITERATION && this.#queryMs < QUERY_MS_PER_ITERATION;
   }
 
   get hasCapacity(): boolean {
-    return this.#handled < REQUESTS_PER_TURN && this.takesResults;
+    return this.#handled < REQUESTS_PER_ITERATION && this.takesResults;
   }
 
   /** Calls `resume` later, after the callbacks that already wait and once a turn has capacity. */
@@ -108,15 +108,15 @@ export class PacedRequests {
   #schedule(): void {
     if (this.#isScheduled) return;
     this.#isScheduled = true;
-    this.#defer(this.#nextTurn);
+    this.#defer(this.#nextIteration);
   }
 
-  readonly #nextTurn = (): void => {
+  readonly #nextIteration = (): void => {
     this.#isScheduled = false;
     this.#handled = 0;
     this.#resultBytes = 0;
     this.#queryMs = 0;
-    this.turn += 1;
+    this.iteration += 1;
     let done = 0;
     try {
       // A callback that calls `wait` again joins the end of the queue, and may run again in this

@@ -25,7 +25,7 @@ export class PacedWork {
    * The last event loop turn in which this connection ran a small message although the turn's
    * budget was spent.
    */
-  #aheadInTurn = -1;
+  #aheadInIteration = -1;
   /** The total size of the messages that wait to be parsed. */
   waitingBytes = 0;
 
@@ -61,8 +61,9 @@ export class PacedWork {
    */
   #mayRunNow(bytes: number): boolean {
     if (this.#pace.hasCapacity) return true;
-    if (bytes >= SMALL_MESSAGE_BYTES || this.#aheadInTurn === this.#pace.turn) return false;
-    this.#aheadInTurn = this.#pace.turn;
+    if (bytes >= SMALL_MESSAGE_BYTES || this.#aheadInIteration === this.#pace.iteration)
+      return false;
+    this.#aheadInIteration = this.#pace.iteration;
     return true;
   }
 

@@ -5,7 +5,7 @@ import type { ConnectionBudget } from './connection-budget.ts';
  * The bytes that one large response reserves of `maxBacklogBytes`: enough for the largest value in
  * base64.
  */
-const PIECE_BYTES = 2 * MIB;
+const CHUNK_BYTES = 2 * MIB;
 /**
  * The share of each memory budget (backlog and heap) that all large responses together may reserve.
  */
@@ -106,7 +106,7 @@ export class ResponseScheduler {
 
   #fits({ count, heapBytes }: Reserved, response: LargeResponse, share: number): boolean {
     if (count === 0) return true;
-    if ((count + 1) * PIECE_BYTES > share * this.#backlog.maxBytes) return false;
+    if ((count + 1) * CHUNK_BYTES > share * this.#backlog.maxBytes) return false;
     return heapBytes + response.heapBytes <= share * this.#heap.maxBytes;
   }
 

@@ -3,7 +3,7 @@ import { InvariantError } from '../base/index.ts';
 import { queueMicrotask } from '../system/index.ts';
 import { MAX_HELLO_BYTES } from '../wire/index.ts';
 import { deadlineMs, timeoutReason, WaitClock } from './deadlines.ts';
-import type { Activity, CutCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
+import type { Activity, DisconnectCause, Phase, Protocol, ProtocolHandler } from './handler.ts';
 import type { ConnectionLimits } from './limits.ts';
 import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
@@ -38,7 +38,7 @@ export interface ConnectionOwner {
   /** Closes connections if a budget is exceeded. */
   enforceBudgets(): void;
   rejected(connection: TrackedConnection, line: string): void;
-  wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void;
+  wasForcedToClose(connection: TrackedConnection, cause: DisconnectCause, reason: string): void;
   closed(connection: TrackedConnection): void;
 }
 
@@ -191,11 +191,11 @@ export class TrackedConnection {
   }
 
   /** Logs the reason and closes the connection at once. */
-  cut(cause: CutCause, reason: string): void {
+  cut(cause: DisconnectCause, reason: string): void {
     if (this.#isClosed) return;
-    this.#owner.wasCut(this, cause, reason);
+    this.#owner.wasForcedToClose(this, cause, reason);
     this.#release();
-    this.#handler?.onCut(cause, reason);
+    this.#handler?.onForcedClose(cause, reason);
     this.#socket.destroy();
   }
 

@@ -14,7 +14,7 @@ import { gauge, type Metric, type Sample } from '../metrics/index.ts';
 import { clearTimeout, machineClock, setTimeout } from '../system/index.ts';
 import { AddressGroups } from './address-groups.ts';
 import { DisconnectLog, type Log } from './disconnect-log.ts';
-import type { CutCause } from './handler.ts';
+import type { DisconnectCause } from './handler.ts';
 import { withDefaults, type ConnectionLimits } from './limits.ts';
 import { ConnectionBudget } from './connection-budget.ts';
 import { PacedRequests } from './paced-requests.ts';
@@ -45,7 +45,7 @@ export class ConnectionTracker implements ConnectionOwner {
   /** The clients that were stalled in the middle of a request or response at the last check. */
   readonly #hanging = new Set<TrackedConnection>();
   /** Counts of forced closes, keyed by protocol and cause with a space between them. */
-  readonly #cuts = new Map<string, number>();
+  readonly #disconnects = new Map<string, number>();
   readonly #intervalMs: number;
   #timer: NodeJS.Timeout | undefined = undefined;
   #isEnforcing = false;
@@ -115,8 +115,8 @@ export class ConnectionTracker implements ConnectionOwner {
       return `this node has ${maxClients} clients, the limit (maxClients): use another node`;
     }
     if (this.#clients.of(host).size < maxClientsPerAddress) return undefined;
-    const most = `${maxClientsPerAddress} clients from ${host}`;
-    return `this node has ${most}, the limit (maxClientsPerAddress): close some, or share one`;
+    const limitText = `${maxClientsPerAddress} clients from ${host}`;
+    return `this node has ${limitText}, the limit (maxClientsPerAddress): close some, or share one`;
   }
 
   /** Closes one hung client, if that frees a slot for a new client from `host`. */
@@ -155,10 +155,10 @@ export class ConnectionTracker implements ConnectionOwner {
     this.#log.write({ level: 'warn', kind: kindOf(host, line), line, burst: 1 });
   }
 
-  wasCut(connection: TrackedConnection, cause: CutCause, reason: string): void {
+  wasForcedToClose(connection: TrackedConnection, cause: DisconnectCause, reason: string): void {
     const { host, protocol, description, socket } = connection;
     const key = `${protocol} ${cause}`;
-    this.#cuts.set(key, (this.#cuts.get(key) ?? 0) + 1);
+    this.#disconnects.set(key, (this.#disconnects.get(key) ?? 0) + 1);
     const over = protocol === 'unknown' ? '' : ` (${protocol})`;
     const line =
       description === undefined
@@ -205,7 +205,7 @@ export class ConnectionTracker implements ConnectionOwner {
         name: 'holdfast_connections_cut_total',
         help: 'Connections that the node closed by force, by the deadline or limit exceeded.',
         type: 'counter',
-        samples: samplesOf(this.#cuts, 'cause'),
+        samples: samplesOf(this.#disconnects, 'cause'),
       },
       gauge(
         'holdfast_connection_memory_bytes',

@@ -100,7 +100,7 @@ interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStartin
   readonly onLeadership: (term: number | undefined) => void;
   readonly metrics: () => readonly Metric[];
   /** Aborted when a stopping node must not wait for its final snapshot. */
-  readonly hurry: AbortSignal;
+  readonly skipSnapshot: AbortSignal;
 }
 
 export interface ServedRegistry {
@@ -166,7 +166,7 @@ export async function serveRegistry(
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
   const around = { leaderships, tls, log, connections };
-  const node = new RegistryNode(server, parts, around, etcd, ofReplica?.hurry);
+  const node = new RegistryNode(server, parts, around, etcd, ofReplica?.skipSnapshot);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
   });
@@ -207,18 +207,18 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
   readonly #etcd: EtcdApiServer | undefined;
-  readonly #hurry: AbortSignal | undefined;
+  readonly #skipSnapshot: AbortSignal | undefined;
 
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
     around: NodeContext,
     etcd: EtcdApiServer | undefined,
-    hurry: AbortSignal | undefined,
+    skipSnapshot: AbortSignal | undefined,
   ) {
     super(() => server.node, around);
     this.#etcd = etcd;
-    this.#hurry = hurry;
+    this.#skipSnapshot = skipSnapshot;
     this.registry = parts.registry;
     this.address = server.address;
     this.#server = server;
@@ -268,7 +268,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     if (finishing !== undefined) await finishing;
     await this.registry.close();
     await recordDigests(this.#server);
-    await this.#server.node.saveForRestart(this.#hurry);
+    await this.#server.node.saveForRestart(this.#skipSnapshot);
     await this.stopServing();
   }
 

@@ -139,7 +139,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
   readonly #node: RaftNode;
   readonly stateMachine: StateMachine;
   readonly #environment: Environment;
-  readonly #pace: SlowMachineMonitor;
+  readonly #slowMonitor: SlowMachineMonitor;
   #over: (why: HoldfastError | undefined) => void = () => {};
 
   constructor(
@@ -159,7 +159,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     this.#node = node;
     this.stateMachine = options.stateMachine;
     this.#environment = environment;
-    this.#pace = new SlowMachineMonitor({ environment, settings: resolved.settings });
+    this.#slowMonitor = new SlowMachineMonitor({ environment, settings: resolved.settings });
     this.address = resolved.address;
     this.stopped = new Promise((resolve) => {
       this.#over = resolve;
@@ -210,7 +210,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     try {
       return machine.queryAsync?.(request) ?? machine.query(request);
     } finally {
-      this.#pace.took('answer a query', this.#environment.now() - begunAt);
+      this.#slowMonitor.took('answer a query', this.#environment.now() - begunAt);
     }
   }
 

@@ -265,15 +265,15 @@ export class BlockBackend implements LogBackend {
       change.compactThrough === undefined &&
       bounds.first === this.#log.bounds.first;
     const { detectsLostTail, headMayWait } = this.#medium;
-    const headWaits = onlyAppends && (detectsLostTail ?? headMayWait) === true;
-    if (!headWaits) records.push(this.#head(bounds));
+    const defersHead = onlyAppends && (detectsLostTail ?? headMayWait) === true;
+    if (!defersHead) records.push(this.#head(bounds));
     // Clear the flag until the commit succeeds. After a failure the stored `head` record is
     // unknown, and `close` must not overwrite it.
     this.#isHeadStale = false;
     const held = this.#held(bounds.last);
     this.#mark?.lower(held, change.truncateFrom !== undefined);
     const over = (): void => {
-      this.#isHeadStale = headWaits;
+      this.#isHeadStale = defersHead;
       this.#log.settle(plan);
       this.#mark?.write(held);
     };

@@ -238,17 +238,17 @@ export class BlockLog {
   }
 
   /**
-   * Returns the keys of the oldest compacted blocks, up to `mostBytes` and `mostBlocks`. The first
+   * Returns the keys of the oldest compacted blocks, up to `maxBytes` and `maxBlocks`. The first
    * `keptFrom` blocks of the log are included, since the planned change compacts them.
    */
-  #oldestCompacted(keptFrom: number, mostBytes: number, mostBlocks: number): readonly number[] {
+  #oldestCompacted(keptFrom: number, maxBytes: number, maxBlocks: number): readonly number[] {
     const keys: number[] = [];
     // Most writes have nothing to remove.
     if (this.#compacted.length === 0 && keptFrom === 0) return keys;
-    let left = mostBytes;
+    let left = maxBytes;
     for (const blocks of [this.#compacted, this.#blocks.slice(0, keptFrom)]) {
       for (const { first, size } of blocks) {
-        if (left <= 0 || keys.length >= mostBlocks) return keys;
+        if (left <= 0 || keys.length >= maxBlocks) return keys;
         keys.push(first);
         left -= size;
       }

@@ -3,7 +3,7 @@ import { HoldfastError } from '../base/index.ts';
 import type { LogIndex, LogStore, RecoveredLog } from './contract.ts';
 import { contentOf } from './snapshot-content.ts';
 
-const PIECE_BYTES = 1024 * 1024;
+const CHUNK_BYTES = 1024 * 1024;
 /**
  * The `newStoreId` for opening the source store. If `open` returns it, the source did not exist.
  */
@@ -67,7 +67,7 @@ async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore): Prom
   if (snapshot !== undefined) await to.saveSnapshot(snapshot.meta, contentOf(snapshot));
   let next = Math.max(firstIndex, (snapshot?.meta.index ?? 0) + 1);
   while (next <= lastIndex) {
-    const entries = await from.slice(next as LogIndex, lastIndex, PIECE_BYTES);
+    const entries = await from.slice(next as LogIndex, lastIndex, CHUNK_BYTES);
     await to.write({ entries });
     next += entries.length;
   }

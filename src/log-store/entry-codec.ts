@@ -168,13 +168,13 @@ export function joinRecords(
   if (runs.length === 1) return runs[0]!;
   let total = 0;
   for (const run of runs) total += run.length;
-  const joined = new Uint8Array(total);
+  const combined = new Uint8Array(total);
   let at = 0;
   for (const run of runs) {
-    joined.set(run, at);
+    combined.set(run, at);
     at += run.length;
   }
-  return joined;
+  return combined;
 }
 
 function checkedLength(bytes: Uint8Array, view: DataView, offset: number): number {

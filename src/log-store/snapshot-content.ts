@@ -1,6 +1,6 @@
 import type { SnapshotReader } from './contract.ts';
 
-const PIECE_BYTES = 256 * 1024;
+const CHUNK_BYTES = 256 * 1024;
 
 /**
  * Yields a snapshot's bytes in chunks, as `saveSnapshot` takes them, and then closes the reader.
@@ -8,9 +8,9 @@ const PIECE_BYTES = 256 * 1024;
 export async function* contentOf(reader: SnapshotReader): AsyncGenerator<Uint8Array> {
   try {
     for (let offset = 0; offset < reader.size;) {
-      const piece = await reader.read(offset, PIECE_BYTES);
-      offset += piece.length;
-      yield piece;
+      const chunk = await reader.read(offset, CHUNK_BYTES);
+      offset += chunk.length;
+      yield chunk;
     }
   } finally {
     await reader.close();

@@ -16,14 +16,14 @@ export function requestOf<S extends object, I, C, R, Q, A, E, V>(
 ): RawMachineCommand | Promise<RawMachineCommand> {
   const encoded = (value: C): RawMachineCommand => {
     const body = encodeCommand(value, codec);
-    return { body, needs: checkNeeds(unawaited('`needs`', needs?.(value)) ?? 1, version) };
+    return { body, needs: checkMinVersion(unawaited('`needs`', needs?.(value)) ?? 1, version) };
   };
   // Without a schema, a command is proposed unchanged.
   const checked = schema === undefined ? (command as unknown as C) : checkedBy(schema, command);
   return isPromise(checked) ? checked.then(encoded) : encoded(checked);
 }
 
-function checkNeeds(needs: number, version: number): number {
+function checkMinVersion(needs: number, version: number): number {
   if (Number.isSafeInteger(needs) && needs >= 1 && needs <= version) return needs;
   const rule = `it is a whole number from 1 to the definition's version, which is ${version}`;
   throw new HoldfastError('invalid-argument', `needs returned ${String(needs)}: ${rule}`);

@@ -287,7 +287,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   reader(): MachineReader {
     let reader: StateReader | undefined;
     return {
-      push: (piece) => (reader ??= this.#state.reader()).push(piece),
+      push: (chunk) => (reader ??= this.#state.reader()).push(chunk),
       finish: () => {
         const replace = reader?.finish() ?? this.#state.first();
         return () => {

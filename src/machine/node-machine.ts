@@ -23,7 +23,7 @@ export interface NodeMachine<I, R, Q, A, E, V = never>
 /**
  * The minimum machine version for acknowledgements and failure reports: every version applies them.
  */
-const NEEDS = 1;
+const MIN_VERSION = 1;
 
 export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   extends MachineCalls<S, I, C, R, Q, A, E, V>
@@ -51,7 +51,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
 
   async acknowledge(ids: readonly string[]): Promise<void> {
     const body = encodeMessage(CommandKind.acknowledgement, ids);
-    await this.#machine.propose({ body, needs: NEEDS });
+    await this.#machine.propose({ body, needs: MIN_VERSION });
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
@@ -87,7 +87,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
 
   async #reportFailures(failures: readonly EffectFailure[]): Promise<void> {
     const body = encodeMessage(CommandKind.failures, failures);
-    await this.#machine.propose({ body, needs: NEEDS });
+    await this.#machine.propose({ body, needs: MIN_VERSION });
   }
 
   #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {

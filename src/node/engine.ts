@@ -143,9 +143,9 @@ export class Engine {
     this.autopilot = this.#createAutopilot(stamp);
     const spares = this.autopilot?.spares.bind(this.autopilot);
     this.level = new ClusterLevel(runtime, raft, peers, { stamp, isNew: context.isNew, spares });
-    const lacksDrop = (): boolean => this.saver.lacksDrop;
+    const hasUnsavedDrop = (): boolean => this.saver.hasUnsavedDrop;
     this.machines = this.#part(
-      new MachineVersions(runtime, options.stateMachine, this.level, lacksDrop),
+      new MachineVersions(runtime, options.stateMachine, this.level, hasUnsavedDrop),
     );
     this.#part(this.level);
     this.changes = this.#part(

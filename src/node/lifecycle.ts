@@ -60,7 +60,7 @@ export class Lifecycle {
   #bootstrap: Bootstrap | undefined;
   #bootstrapRecord: SnapshotMeta | undefined;
   /** The id of the cluster this node has decided to join, while it knows nothing else of it. */
-  #joined = '';
+  #joinedClusterId = '';
   #abortStart: ((error: HoldfastError) => void) | undefined;
   #hasRestored = false;
   #storeId = '';
@@ -258,7 +258,7 @@ export class Lifecycle {
     environment.log('info', outcome.how);
     if (outcome.from !== undefined) this.#peers!.joins(outcome.from);
     if (outcome.type === 'join') {
-      this.#joined = outcome.from.clusterId;
+      this.#joinedClusterId = outcome.from.clusterId;
       return seed === undefined ? recovered : withoutSeed(recovered);
     }
     return initializeCluster(this.#options, recovered, seed, outcome.record);
@@ -331,7 +331,7 @@ export class Lifecycle {
         this.#engine.raft.snapshotIndex === this.#bootstrapRecord?.index
           ? this.#bootstrapRecord
           : undefined,
-      joined: () => this.#joined,
+      joined: () => this.#joinedClusterId,
       agreement: () => this.#bootstrap?.agreement ?? '',
       position: () => this.#position(recovered),
       pendingSkips: () => this.#engine?.skipSnapshot.pending,

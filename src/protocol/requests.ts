@@ -4,7 +4,7 @@
  */
 
 import type { Consistency, ErrorFields, LogLevel, ReplicaStatus } from '../base/index.ts';
-import type { KeyEvent, LockPlaceRef } from '../registry/schema/index.ts';
+import type { KeyEvent, QueueEntryRef } from '../registry/schema/index.ts';
 import type { LoginStep } from './login-codec.ts';
 
 /** Which events of its range a watch gets, and whether they include the previous versions. */
@@ -100,7 +100,7 @@ export type Request =
    * registry's result for the query `lockPlace`. Any node serves it, once it has applied the log
    * entry that created the queue entry. It counts towards the client's limit on watches.
    */
-  | ({ readonly type: 'awaitGrant'; readonly id: number } & LockPlaceRef)
+  | ({ readonly type: 'awaitGrant'; readonly id: number } & QueueEntryRef)
   /**
    * Requests a progress mark on this watch once everything up to `revision` was sent. One mark
    * satisfies all requests that wait for it. There is no response.

@@ -5,7 +5,7 @@ export {
   emptyMembership,
   initialMembership,
   bootstrapSnapshot,
-  givenUp,
+  abandonedStoreId,
   hasStore,
   isJoint,
   isMember,

@@ -84,14 +84,14 @@ export function memberOf(membership: Pick<Membership, 'members'>, id: NodeId): M
   return Object.hasOwn(membership.members, id) ? membership.members[id] : undefined;
 }
 
-const GIVEN_UP = 'given-up:';
+const ABANDONED_PREFIX = 'given-up:';
 
 /**
  * Returns the store id to record for a learner whose store was abandoned. It contains the old id,
  * so that a node that still runs on the old store is not mistaken for one with a new store.
  */
-export function givenUp(storeId: string): string {
-  return GIVEN_UP + storeId;
+export function abandonedStoreId(storeId: string): string {
+  return ABANDONED_PREFIX + storeId;
 }
 
 /**
@@ -99,7 +99,7 @@ export function givenUp(storeId: string): string {
  * store was abandoned until it has a new one.
  */
 export function hasStore({ storeId }: Member): boolean {
-  return storeId !== '' && !storeId.startsWith(GIVEN_UP);
+  return storeId !== '' && !storeId.startsWith(ABANDONED_PREFIX);
 }
 
 function sorted(ids: readonly NodeId[]): NodeId[] {

@@ -148,7 +148,7 @@ export interface HostedMachine {
 /** Reads a machine's part of a snapshot, without changing the machine's current state. */
 export interface MachineReader {
   /** Reads the next chunk, exactly as `capture` yielded it. The caller may reuse its bytes. */
-  push(piece: Uint8Array): void;
+  push(chunk: Uint8Array): void;
   /**
    * Throws if anything is missing. The returned function installs the state that was read, or the
    * initial state if no chunk was pushed.

@@ -2,7 +2,7 @@
 import { FIRST_LEVEL } from '../base/index.ts';
 import { storeEndDates } from './commands/login-expiry.ts';
 import { LOGIN_TERMS_LEVEL } from './schema/codec/rights.ts';
-import { placeInKey, placeKey } from './schema/lock-queue-keys.ts';
+import { parseQueueKey, queueEntryKey } from './schema/lock-queue-keys.ts';
 import { LEVEL_KEY } from './schema/reserved-keys.ts';
 import type { RegistryState } from './state.ts';
 import { NO_SESSION, type Revision } from './schema/basics.ts';
@@ -12,7 +12,7 @@ import { NO_SESSION, type Revision } from './schema/basics.ts';
  * once: the conversion of level N runs if the state was below N.
  */
 export function raiseLevel(state: RegistryState, level: number): void {
-  if (state.level === FIRST_LEVEL) movePlaces(state);
+  if (state.level === FIRST_LEVEL) moveQueueKeys(state);
   if (state.level < LOGIN_TERMS_LEVEL && level >= LOGIN_TERMS_LEVEL) storeEndDates(state);
   state.setLevel(level);
   recordLevel(state);
@@ -33,13 +33,13 @@ export function recordLevel(state: RegistryState): Revision {
  * Moves lock queue entries from client keys to reserved keys. Holders, waiters and tokens stay the
  * same.
  */
-function movePlaces({ store }: RegistryState): void {
-  const entries = Array.from(store.locks.places(), ({ entry }) => entry);
+function moveQueueKeys({ store }: RegistryState): void {
+  const entries = Array.from(store.locks.queueEntries(), ({ entry }) => entry);
   entries.sort((a, b) => (a.key < b.key ? -1 : 1));
   store.locks.movedAt = store.nextRevision;
   for (const entry of entries) {
-    const { name, session } = placeInKey(entry.key)!;
-    store.move(entry, placeKey(name, session));
+    const { name, session } = parseQueueKey(entry.key)!;
+    store.move(entry, queueEntryKey(name, session));
   }
   store.locks.restoreOrder();
 }

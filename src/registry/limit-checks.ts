@@ -160,15 +160,15 @@ export function checkSessionTtl(
   longest: 'maxSessionTtlMs' | 'maxTtlMs',
 ): RegistryError | undefined {
   const { minSessionTtlMs } = limits;
-  const most = limits[longest];
-  if (Number.isInteger(ttlMs) && ttlMs >= minSessionTtlMs && ttlMs <= most) return undefined;
+  const max = limits[longest];
+  if (Number.isInteger(ttlMs) && ttlMs >= minSessionTtlMs && ttlMs <= max) return undefined;
   return registryError(
     'invalid-argument',
     'session ttl must be a whole number of ms from ' +
-      `${minSessionTtlMs} (minSessionTtlMs) to ${most} (${longest}), not ${ttlMs}`,
+      `${minSessionTtlMs} (minSessionTtlMs) to ${max} (${longest}), not ${ttlMs}`,
     ttlMs < minSessionTtlMs
       ? limitFields('minSessionTtlMs', minSessionTtlMs)
-      : limitFields(longest, most),
+      : limitFields(longest, max),
   );
 }
 

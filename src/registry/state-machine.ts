@@ -16,7 +16,7 @@ import type { Session, SessionTable } from './store/session-table.ts';
 import { RegistryLeaderSide } from './leader/leader-side.ts';
 import { standingOf } from './queries/locks.ts';
 import { RangeReader } from './queries/range-reader.ts';
-import { placeInKey } from './schema/lock-queue-keys.ts';
+import { parseQueueKey } from './schema/lock-queue-keys.ts';
 import { INITIAL_LIMITS, type RegistryLimits } from './schema/cluster-limits.ts';
 import { limitsAt, limitsText, resolveLimits } from './schema/limits.ts';
 import { runQuery } from './query.ts';
@@ -38,7 +38,7 @@ import type { QueryResponse } from './schema/query-types.ts';
 import type {
   FencingToken,
   KeyRange,
-  LockPlaceRef,
+  QueueEntryRef,
   LockStanding,
   RegistryError,
   RevisionEvents,
@@ -73,7 +73,7 @@ export class RegistryStateMachine {
   readonly #pool = new ResultPool();
   readonly #snapshots = new OpenSnapshots();
   #treeListener: (() => void) | undefined;
-  #placeListener: (token: FencingToken | undefined) => void = () => undefined;
+  #decisionListener: (token: FencingToken | undefined) => void = () => undefined;
   /** The last revision that was handed to watches by `takeEvents` or `takeLarge`, or skipped. */
   #taken: Revision;
   #entries: EntryApplier;
@@ -222,8 +222,8 @@ export class RegistryStateMachine {
   }
 
   /** The wall-clock dates at which logins expire. */
-  get loginEnds(): Pick<LoginExpiryDates, 'dateOf' | 'sorted'> {
-    return this.#state.loginEnds;
+  get loginExpiry(): Pick<LoginExpiryDates, 'dateOf' | 'sorted'> {
+    return this.#state.loginExpiry;
   }
 
   /** The current usage of quotas, and each user's session count. */
@@ -332,12 +332,12 @@ export class RegistryStateMachine {
    * revision `from`. History from before level 2 moved the entries to reserved keys still has the
    * old key.
    */
-  keyOfPlace(name: ByteString, from: number): ByteString {
-    const place = placeInKey(name);
+  keyOfQueueEntry(name: ByteString, from: number): ByteString {
+    const queueEntry = parseQueueKey(name);
     const isBefore = from > 0 && from <= this.#state.store.locks.movedAt;
-    return place === undefined || isBefore
+    return queueEntry === undefined || isBefore
       ? name
-      : this.#state.store.locks.keyOf(place.name, place.session);
+      : this.#state.store.locks.keyOf(queueEntry.name, queueEntry.session);
   }
 
   /** Rejects a watch whose bounds are too long, or that watches a diverged machine's events. */
@@ -362,16 +362,16 @@ export class RegistryStateMachine {
    * Whether a lock queue entry waits, holds the lock or is gone on this replica. It is also `gone`
    * if this replica has not yet applied the command that created it.
    */
-  standingOf(place: LockPlaceRef): LockStanding {
-    return standingOf(this.#state, place);
+  standingOf(queueEntry: QueueEntryRef): LockStanding {
+    return standingOf(this.#state, queueEntry);
   }
 
   /**
    * Calls `listener` with the token of each lock queue entry that is granted or removed, possibly
    * during an unfinished command, and with undefined after a snapshot restore.
    */
-  onPlaceDecided(listener: (token: FencingToken | undefined) => void): void {
-    this.#placeListener = listener;
+  onQueueEntryDecided(listener: (token: FencingToken | undefined) => void): void {
+    this.#decisionListener = listener;
     this.#state.store.locks.onDecided = ({ token }) => listener(token);
   }
 
@@ -484,7 +484,7 @@ export class RegistryStateMachine {
 
   #replaceState(state: RegistryState): void {
     state.clock = this.#state.clock;
-    state.loginEnds.inherit(this.#state.loginEnds);
+    state.loginExpiry.inherit(this.#state.loginExpiry);
     state.machines.observer = this.#state.machines.observer;
     state.ended.knownAfter = state.store.revision;
     state.machines.reportRestored();
@@ -494,7 +494,7 @@ export class RegistryStateMachine {
     this.#taken = state.store.revision;
     this.#pinUnreadEvents(state);
     this.leaderSide.deposed();
-    this.onPlaceDecided(this.#placeListener);
-    this.#placeListener(undefined);
+    this.onQueueEntryDecided(this.#decisionListener);
+    this.#decisionListener(undefined);
   }
 }

@@ -50,7 +50,7 @@ export class RegistryState {
   readonly tree: HashTree;
   /** Recently ended sessions, as this replica saw them. Not part of the replicated state. */
   readonly ended: EndedSessions = new EndedSessions();
-  readonly loginEnds: LoginExpiryDates = new LoginExpiryDates(this);
+  readonly loginExpiry: LoginExpiryDates = new LoginExpiryDates(this);
   clock: WallClock = UNDATED;
   /** The user-defined state machines that share the registry's log. */
   readonly machines: HostedMachines;

@@ -10,7 +10,7 @@ import {
   type Environment,
   type NodeId,
 } from '../node/index.ts';
-import { decodeMembership, givenUp, type Membership } from '../raft/index.ts';
+import { decodeMembership, abandonedStoreId, type Membership } from '../raft/index.ts';
 
 /**
  * The placeholder address in a seed (a new cluster's initial state) that a replica writes for its
@@ -40,7 +40,7 @@ export async function readStoredMember(
   const memberships = membershipsOf(recovered);
   const newest = memberships.at(-1);
   if (newest !== undefined && !isSeed(newest)) {
-    const storeIds = [recovered.storeId, givenUp(recovered.storeId)];
+    const storeIds = [recovered.storeId, abandonedStoreId(recovered.storeId)];
     const members = memberships.flatMap((one) => Object.entries(one.members));
     const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
     return { clusterId: newest.clusterId, id: own?.[0] };

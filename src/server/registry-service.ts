@@ -349,10 +349,10 @@ export class RegistryService {
       for (const client of this.#clients) client.handler.claims.claim();
     }
     if (level !== this.#level) {
-      const hadPlacesMoved = this.#level > FIRST_LEVEL;
+      const hadQueueKeysMoved = this.#level > FIRST_LEVEL;
       this.#level = level;
       for (const client of this.#clients) {
-        if (!hadPlacesMoved) client.handler.placesMoved();
+        if (!hadQueueKeysMoved) client.handler.queueKeysMoved();
         client.notify(this.#leaderNotice());
       }
     }

@@ -19,7 +19,7 @@ interface Alarm {
  * s left when the machine was suspended fires 5 s after waking.
  */
 export class Alarms {
-  readonly #clock: Pick<MachineClock, 'now' | 'leaptAtMs'>;
+  readonly #clock: Pick<MachineClock, 'now' | 'jumpedAtMs'>;
   readonly #pending = new Set<Alarm>();
   readonly #listeners = new Set<() => void>();
   #pollTimer: NodeJS.Timeout | undefined = undefined;
@@ -30,7 +30,7 @@ export class Alarms {
    */
   #stall = { endMs: -Infinity, lengthMs: 0 };
 
-  constructor(clock: Pick<MachineClock, 'now' | 'leaptAtMs'>) {
+  constructor(clock: Pick<MachineClock, 'now' | 'jumpedAtMs'>) {
     this.#clock = clock;
   }
 
@@ -62,7 +62,7 @@ export class Alarms {
   };
 
   /**
-   * Calls `listener` each time the machine has been suspended, or may have been: see `leaptAtMs`.
+   * Calls `listener` each time the machine has been suspended, or may have been: see `jumpedAtMs`.
    * Returns a function that unsubscribes.
    */
   readonly onWake = (listener: () => void): (() => void) => {
@@ -102,7 +102,7 @@ export class Alarms {
       clearInterval(this.#pollTimer);
       this.#pollTimer = undefined;
     }
-    const wasPaused = nowMs - lastMs > LONG_GAP_MS || this.#clock.leaptAtMs > lastMs;
+    const wasPaused = nowMs - lastMs > LONG_GAP_MS || this.#clock.jumpedAtMs > lastMs;
     if (!wasPaused) return;
     for (const alarm of this.#pending) {
       if (alarm.dueMs > nowMs) continue;

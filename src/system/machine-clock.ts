@@ -26,7 +26,7 @@ const UPTIME_MS = 100;
 const MIN_SLEEP_MS = 50;
 /** A wall clock jump above this triggers a reading of the uptime, which takes 30 µs. */
 const SUSPICIOUS_MS = 20;
-/** The smallest jump of only the wall clock or only the uptime that sets `leaptAtMs`. */
+/** The smallest jump of only the wall clock or only the uptime that sets `jumpedAtMs`. */
 const MIN_JUMP_MS = 1_000;
 /** Readings of several clocks count as simultaneous if they are at most this far apart. */
 const SIMULTANEOUS_MS = 1;
@@ -51,7 +51,8 @@ const ATTEMPTS = 5;
  * the processes first and wakes them last. So the first reading after waking compares the clocks.
  *
  * In a virtual machine that was paused or restored, all clocks may have stopped. Then only the wall
- * clock jumps ahead, once it is set. Such a leap is no proof that time has passed: see `leaptAtMs`.
+ * clock jumps ahead, once it is set. Such a leap is no proof that time has passed: see
+ * `jumpedAtMs`.
  */
 export class MachineClock {
   readonly #sources: ClockSources;
@@ -67,7 +68,7 @@ export class MachineClock {
    * The value of `now()` when only the wall clock or only the uptime last jumped ahead. The machine
    * may have been paused, so a lease from before that time must be confirmed again.
    */
-  leaptAtMs: number = -Infinity;
+  jumpedAtMs: number = -Infinity;
 
   constructor(sources: ClockSources) {
     this.#sources = sources;
@@ -93,7 +94,7 @@ export class MachineClock {
     const hasSlept = sleptMs >= MIN_SLEEP_MS;
     if (hasSlept) this.#asleepMs += sleptMs;
     const aloneMs = Math.max(uptimeStepMs, wallStepMs) - (hasSlept ? sleptMs : 0);
-    if (aloneMs >= MIN_JUMP_MS) this.leaptAtMs = awakeMs + this.#asleepMs;
+    if (aloneMs >= MIN_JUMP_MS) this.jumpedAtMs = awakeMs + this.#asleepMs;
     // If the uptime's offset from the monotonic clock barely changed, keep the old offset, so that
     // rounding errors do not accumulate.
     const isSameUptime = Math.abs(uptimeStepMs) < MIN_SLEEP_MS;

@@ -74,10 +74,10 @@ export class FrameDecoder {
     const chunk = new Uint8Array(bytes.buffer, bytes.byteOffset, bytes.byteLength);
     const rest = this.#chunk.length - this.#offset;
     if (rest > 0) {
-      const joined = new Uint8Array(rest + chunk.length);
-      joined.set(this.#chunk.subarray(this.#offset));
-      joined.set(chunk, rest);
-      this.#chunk = joined;
+      const combined = new Uint8Array(rest + chunk.length);
+      combined.set(this.#chunk.subarray(this.#offset));
+      combined.set(chunk, rest);
+      this.#chunk = combined;
     } else {
       this.#chunk = chunk;
     }

@@ -28,7 +28,7 @@ const HEADER_SPACE = new Uint8Array(FRAME_HEADER_BYTES);
 const BATCHED_HEADER_SPACE = new Uint8Array(BATCHED_HEADER_BYTES);
 
 /** A part of the batch's own buffer, or bytes of the caller that are sent without a copy. */
-type Piece =
+type Part =
   | { readonly type: 'own'; readonly from: number; readonly to: number }
   | { readonly type: 'borrowed'; readonly bytes: Uint8Array };
 
@@ -49,12 +49,12 @@ export type FrameTarget = Pick<OutgoingBatch, 'begin' | 'end'>;
 export class OutgoingBatch {
   readonly #maxFrameBytes: number;
   #writer: ByteWriter = new ByteWriter(MIN_CAPACITY);
-  #pieces: Piece[] = [];
+  #parts: Part[] = [];
   /**
    * The buffer offset at which this batch begins. Earlier bytes belong to batches already taken.
    */
   #batchFrom = 0;
-  /** The buffer offset from which bytes are not yet covered by an entry of `#pieces`. */
+  /** The buffer offset from which bytes are not yet covered by an entry of `#parts`. */
   #runFrom = 0;
   /** The buffer offset at which the current frame's fields begin. */
   #fieldsFrom = 0;
@@ -113,11 +113,11 @@ export class OutgoingBatch {
   /** Returns the batch's bytes as chunks to write in order, and empties the batch. */
   take(): Uint8Array[] {
     this.#endSeries();
-    if (this.#pieces.length === 0) return this.#takeRun();
+    if (this.#parts.length === 0) return this.#takeRun();
     this.#closeRun(this.#writer.length);
     const own = this.#writer.finish();
-    const chunks = this.#pieces.map((piece) =>
-      piece.type === 'own' ? own.subarray(piece.from, piece.to) : piece.bytes,
+    const chunks = this.#parts.map((part) =>
+      part.type === 'own' ? own.subarray(part.from, part.to) : part.bytes,
     );
     this.clear();
     return chunks;
@@ -139,7 +139,7 @@ export class OutgoingBatch {
       const capacity = Math.min(Math.max(used * BATCHES_PER_BUFFER, MIN_CAPACITY), MAX_CAPACITY);
       this.#writer = new ByteWriter(capacity);
     }
-    this.#pieces = [];
+    this.#parts = [];
     this.#batchFrom = this.#writer.length;
     this.#runFrom = this.#writer.length;
     this.#byteLength = 0;
@@ -183,7 +183,7 @@ export class OutgoingBatch {
   ): number {
     this.#detachFrame();
     let size = headSize;
-    for (const piece of tail) size += piece.length;
+    for (const part of tail) size += part.length;
     if (size + FRAME_HEADER_BYTES > this.#maxFrameBytes) return this.#leaveOutFrame();
     const own = this.#writer.memory;
     const from = this.#fieldsFrom;
@@ -192,7 +192,7 @@ export class OutgoingBatch {
     const header = { kind, size, headSize, headChecksum, isSeries: false };
     writeFrameHeader(own, from - FRAME_HEADER_BYTES, header);
     this.#append(payload);
-    for (const piece of tail) this.#append(piece);
+    for (const part of tail) this.#append(part);
     this.#byteLength += FRAME_HEADER_BYTES + size;
     return FRAME_HEADER_BYTES + size;
   }
@@ -203,11 +203,11 @@ export class OutgoingBatch {
       return;
     }
     this.#closeRun(this.#writer.length);
-    this.#pieces.push({ type: 'borrowed', bytes });
+    this.#parts.push({ type: 'borrowed', bytes });
   }
 
   #closeRun(to: number): void {
-    if (to > this.#runFrom) this.#pieces.push({ type: 'own', from: this.#runFrom, to });
+    if (to > this.#runFrom) this.#parts.push({ type: 'own', from: this.#runFrom, to });
     this.#runFrom = to;
   }
 

@@ -8,7 +8,7 @@ import type {
   ClusterView,
   LockView,
   NodeView,
-  PlaceView,
+  QueueEntryView,
   PulsePoint,
   SessionView,
 } from '../../src/gateways/http/page/data.ts';
@@ -172,7 +172,7 @@ export function put(
   return revision;
 }
 
-function place(session: number, at: number, who: ClientView, ttlMs = JOB_TTL_MS): PlaceView {
+function place(session: number, at: number, who: ClientView, ttlMs = JOB_TTL_MS): QueueEntryView {
   return { session, client: who, label: '', token: session * 10, since: at, ttlMs, delayed: false };
 }
 
@@ -205,7 +205,7 @@ function addLocks(mock: Mock, now: number): void {
   const earlier = client('import.js', 'db-1', 512);
   openSession(mock, 70, now - 20 * MINUTE_MS, earlier);
   const base = { name: 'nightly-report', mode: 'exclusive' as const };
-  const held = (holder: PlaceView, queue: readonly PlaceView[]): LockView => ({
+  const held = (holder: QueueEntryView, queue: readonly QueueEntryView[]): LockView => ({
     ...base,
     holders: [holder],
     waiting: queue,
@@ -241,7 +241,7 @@ function addLocks(mock: Mock, now: number): void {
 
 /** One lock shared by readers, and one with permits. */
 function addSharedLocks(mock: Mock, now: number): void {
-  const reader = (i: number): PlaceView => place(200 + i, now - i * MINUTE_MS, DEPLOY, 30_000);
+  const reader = (i: number): QueueEntryView => place(200 + i, now - i * MINUTE_MS, DEPLOY, 30_000);
   mock.locks.set('schema', [
     {
       at: now - 20 * MINUTE_MS,
@@ -274,7 +274,7 @@ function addSharedLocks(mock: Mock, now: number): void {
 }
 
 /** The dead host's session runs out and begins again, so that a test always finds it late. */
-export function remainingOf({ session, ttlMs = JOB_TTL_MS }: PlaceView, now: number): number {
+export function remainingOf({ session, ttlMs = JOB_TTL_MS }: QueueEntryView, now: number): number {
   return session === 81 ? 1000 + (JOB_TTL_MS - (now % 6000)) / 3 : ttlMs - (now % (ttlMs / 3));
 }
 

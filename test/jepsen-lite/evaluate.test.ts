@@ -64,7 +64,7 @@ test('[JEPSEN-18] only the positive control may break its promise, and only that
 });
 
 test('[JEPSEN-18] without faults, the end of the run makes the positive control pass', async () => {
-  const wishes = { workload: 'lock-unfenced', faultsMs: 200, nodes: 1, clients: 2 };
-  const { record } = await runSimulation({ seed: 1, wishes, faults: [] });
+  const overrides = { workload: 'lock-unfenced', faultsMs: 200, nodes: 1, clients: 2 };
+  const { record } = await runSimulation({ seed: 1, overrides, faults: [] });
   assert.equal(outcomeOf(record), 'passed', JSON.stringify(record.results));
 });

@@ -23,7 +23,7 @@ for (const crashes of [false, true]) {
     };
     const store = new ObservedStore(new MemoryLogStore(), {
       world,
-      life,
+      incarnation: life,
       real: undefined,
       observer,
     });

@@ -194,7 +194,7 @@ test('[REAL-5] the library records the same calls as strace', (t) => {
 
 test('[REAL-7] without the library no disk fault happens, and the reason is reported', () => {
   const troubles = new DiskFaults('/nowhere', 'no C compiler works here');
-  assert.equal(troubles.whyNot, 'no C compiler works here');
+  assert.equal(troubles.skipReason, 'no C compiler works here');
   assert.deepEqual(troubles.environmentOf('a'), {});
   assert.equal(troubles.excuses('a', 'disk-failed: ...'), false, 'its end is its own fault');
 });

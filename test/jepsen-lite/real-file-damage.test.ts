@@ -41,7 +41,7 @@ test('[REAL-6] a fault that finds nothing to damage does not undo earlier damage
   const operator = new Operator({
     cluster: { directory: (id: string) => join(tmpdir(), 'holdfast-surgery-absent', id) },
     observer: { leader: () => undefined, status: () => undefined },
-    lives: {
+    supervisor: {
       initialMembers: ids,
       slots,
       slot: (id: string) => slots.find((one) => one.id === id),

@@ -123,12 +123,12 @@ test('[REAL-1] a slow link delivers after its delay', async () => {
 test('[REAL-1] bad weather breaks connections in the middle, or flips bits', async () => {
   const broken = await pair();
   const closed = once(broken.far, 'close');
-  broken.proxy.forth.setWeather({ delayMs: 0, loss: 1, corrupt: 0 });
+  broken.proxy.forth.setNoise({ delayMs: 0, loss: 1, corrupt: 0 });
   broken.near.write('abcdefgh');
   await closed;
   assert.equal(broken.heard.far, 'abcd');
   const spoiled = await pair();
-  spoiled.proxy.forth.setWeather({ delayMs: 0, loss: 0, corrupt: 1 });
+  spoiled.proxy.forth.setNoise({ delayMs: 0, loss: 0, corrupt: 1 });
   spoiled.near.write('aaaa');
   await until(() => spoiled.heard.far.length === 4);
   assert.notEqual(spoiled.heard.far, 'aaaa');

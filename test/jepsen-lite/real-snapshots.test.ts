@@ -52,7 +52,7 @@ class GrowingCluster {
 async function trialsOf(initialMembers: readonly string[]): Promise<readonly string[]> {
   const cluster = new GrowingCluster(initialMembers);
   const dice = new RandomSource(() => 0.99);
-  const parts = { lives: cluster, observer: cluster, trailingEntries: TRAILING, dice };
+  const parts = { supervisor: cluster, observer: cluster, trailingEntries: TRAILING, dice };
   await new SnapshotTrials({ ...parts, pollMs: 0, isOver: () => false }).run();
   return cluster.events;
 }

@@ -10,10 +10,10 @@ function names(list: readonly ScheduledOperation[]): string[] {
   return list.map(({ client, number }) => `${client}/${number}`).toSorted();
 }
 
-const wishes = { nodes: 3, faultsMs: 4_000, workload: 'register' };
+const overrides = { nodes: 3, faultsMs: 4_000, workload: 'register' };
 
 test('[KIT-3] a saved run replays from its file with the same steps', async () => {
-  const first = await runSimulation({ seed: 11, wishes });
+  const first = await runSimulation({ seed: 11, overrides });
   assert.ok(first.schedule.faults.length > 3, 'faults to save');
   assert.ok(first.schedule.operations.length > 10, 'operations to save');
   const found = { check: 'register', message: 'as it was', traceHash: first.record.traceHash };
@@ -28,7 +28,7 @@ test('[KIT-3] a saved run replays from its file with the same steps', async () =
 
 test('[KIT-3] operations left out of a file are not called, and the others are', async () => {
   // No faults, since a delayed client makes fewer calls.
-  const first = await runSimulation({ seed: 11, wishes, faults: [] });
+  const first = await runSimulation({ seed: 11, overrides, faults: [] });
   const kept = first.schedule.operations.filter((_, i) => i % 5 === 0);
   // Each call may take some ms longer beside fewer others, so the last ones need more time.
   const { faultsMs, ...others } = first.schedule.configuration;
@@ -40,7 +40,10 @@ test('[KIT-3] operations left out of a file are not called, and the others are',
 });
 
 test('[KIT-3] a file that breaks a rule is rejected with the location and the rule', async () => {
-  const { schedule } = await runSimulation({ seed: 11, wishes: { ...wishes, faultsMs: 500 } });
+  const { schedule } = await runSimulation({
+    seed: 11,
+    overrides: { ...overrides, faultsMs: 500 },
+  });
   const text = formatReplay({ ...schedule, faults: [{ type: 'powerLoss', atMs: 5, forMs: 5 }] });
   assert.equal(parseReplay(text).faults.length, 1);
   const rejected: readonly (readonly [string, string, RegExp])[] = [
@@ -59,7 +62,10 @@ test('[KIT-3] a file that breaks a rule is rejected with the location and the ru
 });
 
 test('[KIT-3] a file that names nodes or clients it does not have is rejected', async () => {
-  const { schedule } = await runSimulation({ seed: 11, wishes: { ...wishes, faultsMs: 200 } });
+  const { schedule } = await runSimulation({
+    seed: 11,
+    overrides: { ...overrides, faultsMs: 200 },
+  });
   const timed = { atMs: 5, forMs: 5 };
   const { clients } = schedule.configuration;
   const join: Fault = { type: 'membership', ...timed, node: 'leader', how: 'join' };

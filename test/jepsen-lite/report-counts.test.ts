@@ -62,7 +62,7 @@ const observer = { leader: () => ({ id: 'a', members }) };
 function operatorOf(transfer: () => Promise<void>): Operator {
   const parts = {
     observer,
-    lives: { initialMembers: ['a', 'b', 'c'], stop: () => undefined },
+    supervisor: { initialMembers: ['a', 'b', 'c'], stop: () => undefined },
     access: { members: () => Promise.resolve({ transfer }), close: () => Promise.resolve() },
   };
   return new Operator(parts as unknown as OperatorParts);

@@ -6,8 +6,8 @@ import type { SeedOrder, SeedReport } from '../../jepsen-lite/cli/seed-report.ts
 import { rerun } from '../../jepsen-lite/simulation/rerun.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-const WISHES = { faultsMs: 300, nodes: 1, clients: 2, workload: 'register' };
-const ORDER: SeedOrder = { wishes: WISHES, twice: 0, whole: false };
+const OVERRIDES = { faultsMs: 300, nodes: 1, clients: 2, workload: 'register' };
+const ORDER: SeedOrder = { overrides: OVERRIDES, twice: 0, whole: false };
 
 async function reports(jobs: number, order: SeedOrder): Promise<SeedReport[]> {
   const all: SeedReport[] = [];
@@ -37,13 +37,13 @@ test('[KIT-9] ending the iteration ends the threads; an error in a run is thrown
   for await (const { seed } of seedRuns({ from: 1, to: 1_000_000 }, 2, ORDER)) {
     if (seed === 2) break;
   }
-  const order = { ...ORDER, wishes: { ...WISHES, workload: 'none such' } };
+  const order = { ...ORDER, overrides: { ...OVERRIDES, workload: 'none such' } };
   await assert.rejects(reports(2, order), /no workload none such/);
 });
 
 test('[KIT-9] a repeated run finds influences besides the seed', async () => {
-  const first = await runSimulation({ seed: 1, wishes: WISHES });
-  assert.equal((await rerun(first, WISHES)).record.violation, undefined);
-  const otherwise = await runSimulation({ seed: 1, wishes: { ...WISHES, clients: 3 } });
-  assert.equal((await rerun(otherwise, WISHES)).record.violation?.check, 'determinism');
+  const first = await runSimulation({ seed: 1, overrides: OVERRIDES });
+  assert.equal((await rerun(first, OVERRIDES)).record.violation, undefined);
+  const otherwise = await runSimulation({ seed: 1, overrides: { ...OVERRIDES, clients: 3 } });
+  assert.equal((await rerun(otherwise, OVERRIDES)).record.violation?.check, 'determinism');
 });

@@ -29,8 +29,8 @@ function largeSchedule(): WholeSchedule {
     number: Math.floor(i / 4),
     atMs: SAFETY_FROM_MS + 25 * i,
   }));
-  const wishes = { nodes: 5, clients: 4, faultsMs: 10_000, workload: 'register' };
-  return { seed: 1, configuration: drawConfiguration(1, wishes), faults, operations };
+  const overrides = { nodes: 5, clients: 4, faultsMs: 10_000, workload: 'register' };
+  return { seed: 1, configuration: drawConfiguration(1, overrides), faults, operations };
 }
 
 /** A run that violates `check` at that time, or a run that passes. */
@@ -164,7 +164,11 @@ test('[KIT-2] smaller runs end soon after the time of the known violation', asyn
 });
 
 test('[KIT-2] a run ends at the given time, without a verdict', async () => {
-  const { record } = await runSimulation({ seed: 5, wishes: { faultsMs: 60_000 }, endsAtMs: 400 });
+  const { record } = await runSimulation({
+    seed: 5,
+    overrides: { faultsMs: 60_000 },
+    endsAtMs: 400,
+  });
   assert.equal(record.violation, undefined);
   assert.deepEqual(record.results, []);
   assert.ok(record.durationMs < 1_000, `${record.durationMs} ms`);

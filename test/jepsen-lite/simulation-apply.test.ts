@@ -9,8 +9,8 @@ import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 
 test('[JEPSEN-30] the replica stops, is started again, and is like the others', async () => {
   const faults: Fault[] = [{ type: 'apply', atMs: 300, forMs: 0, node: 'n2' }];
-  const wishes = { workload: 'register', nodes: 3, clients: 2, faultsMs: 2_000, extras: [] };
-  const { record } = await runSimulation({ seed: 3, wishes, faults });
+  const overrides = { workload: 'register', nodes: 3, clients: 2, faultsMs: 2_000, extras: [] };
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.equal(record.sometimes.applyFailed, 1);
   const { life } = record.nodes.find(({ node }) => node === 'n2')!;

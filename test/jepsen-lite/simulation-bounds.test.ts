@@ -18,8 +18,8 @@ async function runOf(
   choice: { readonly seed?: number; readonly nodes?: number } = {},
 ): Promise<SimulationResult> {
   const { seed = SEED, nodes = 3 } = choice;
-  const wishes = { workload: 'register', faultsMs: 900, nodes, clients: 1 };
-  const result = await runSimulation({ seed, wishes, faults });
+  const overrides = { workload: 'register', faultsMs: 900, nodes, clients: 1 };
+  const result = await runSimulation({ seed, overrides, faults });
   assert.equal(outcomeOf(result.record), 'passed', result.record.violation?.message);
   return result;
 }
@@ -80,7 +80,7 @@ test('[JEPSEN-21] while a voter knows of half of a change, no disk may be lost',
   const { cluster, operator } = quiet;
   const leader = cluster.leader()!;
   const [follower, other] = quiet.followers;
-  const why = (): string | undefined => operator.whyNotLose(cluster.at(follower));
+  const why = (): string | undefined => operator.lossSkipReason(cluster.at(follower));
   assert.equal(why(), undefined);
   cluster.network.slow(leader.id, follower, 50);
   leader.raft.changeMembership({ type: 'demote', id: other }).catch(() => {});
@@ -120,7 +120,7 @@ test('[JEPSEN-21] while a change waits that was asked for, no disk may be lost',
   await quiet.begin();
   const { cluster, operator } = quiet;
   const [follower, other] = quiet.followers;
-  const why = (): string | undefined => operator.whyNotLose(cluster.at(follower));
+  const why = (): string | undefined => operator.lossSkipReason(cluster.at(follower));
   cluster.network.cut(cluster.leader()!.id, other);
   operator.members.transfer(other);
   assert.equal(why(), 'a change that was asked for may still come');

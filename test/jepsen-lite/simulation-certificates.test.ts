@@ -6,7 +6,7 @@ import { certificatePlan } from '../../jepsen-lite/simulation/certificates.ts';
 import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
-const wishes = {
+const overrides = {
   workload: 'register',
   nodes: 3,
   clients: 1,
@@ -34,7 +34,7 @@ const SEEDS = ['id', 'address'].flatMap((rule) =>
 test('[JEPSEN-411] a node with an empty disk gets in with a certificate of its own', async () => {
   assert.equal(new Set(SEEDS).size, 4);
   for (const seed of SEEDS) {
-    const { record } = await runSimulation({ seed, wishes, faults: FAULTS });
+    const { record } = await runSimulation({ seed, overrides, faults: FAULTS });
     assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
     assert.equal(record.sometimes.certificateRenewed, 3);
     assert.equal(record.sometimes.nodeWiped, 1, `seed ${seed}`);

@@ -30,7 +30,7 @@ test('[JEPSEN-28] a copy of a store starts while all other nodes know the origin
   await cluster.world.run(1_000);
   assert.deepEqual(operator.copies.start(first).targets, ['n1']);
   assert.ok(cluster.network.at('n1-copy:7400') !== cluster.network.at(first.address));
-  assert.equal(operator.whyNotLose(cluster.at('n3')), 'a copy of n1 is running');
+  assert.equal(operator.lossSkipReason(cluster.at('n3')), 'a copy of n1 is running');
 });
 
 test('[JEPSEN-28] a copy ends with the original unless it was set to end before', async () => {

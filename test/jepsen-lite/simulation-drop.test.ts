@@ -57,8 +57,8 @@ function isGone(error: HoldfastError): boolean {
 }
 
 test('[SM-102] a machine that is dropped under faults never returns', async () => {
-  const wishes = { nodes: 3, clients: 3, faultsMs: 2_000, hasMachines: true, extras: [] };
-  const { record } = await runSimulation({ seed: 5, workload: dropsUnderLoad, wishes });
+  const overrides = { nodes: 3, clients: 3, faultsMs: 2_000, hasMachines: true, extras: [] };
+  const { record } = await runSimulation({ seed: 5, workload: dropsUnderLoad, overrides });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   const gone = record.history.find(({ f }) => f === 'gone');
   assert.ok(gone !== undefined);

@@ -12,7 +12,7 @@ for (let seed = 1; seed <= SEEDS; seed++) {
   test(`[JEPSEN-760] etcd's watches and leases outlast faults: seed ${seed}`, async () => {
     const { record } = await runSimulation({
       seed,
-      wishes: { workload: 'etcd-watch', faultsMs: 12_000 },
+      overrides: { workload: 'etcd-watch', faultsMs: 12_000 },
     });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   });

@@ -7,8 +7,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 for (const workload of ['etcd', 'etcd-lock']) {
   test(`[JEPSEN-450] clients of etcd keep the promises of workload ${workload}`, async () => {
-    const wishes = { workload, nodes: 3, clients: 3, faultsMs: 3_000, extras: [] };
-    const { record } = await runSimulation({ seed: 2, wishes });
+    const overrides = { workload, nodes: 3, clients: 3, faultsMs: 3_000, extras: [] };
+    const { record } = await runSimulation({ seed: 2, overrides });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
     const responded = record.history.filter(({ type }) => type === 'ok');
     assert.ok(responded.length > 10, `${responded.length} answered calls`);

@@ -6,8 +6,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 for (const seed of [2, 4]) {
   test(`[REG-121] no node stops at extreme requests, seed ${seed}`, async () => {
-    const wishes = { workload: 'extremes', extras: ['memory'], faultsMs: 10_000 } as const;
-    const { record } = await runSimulation({ seed, wishes });
+    const overrides = { workload: 'extremes', extras: ['memory'], faultsMs: 10_000 } as const;
+    const { record } = await runSimulation({ seed, overrides });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   });
 }

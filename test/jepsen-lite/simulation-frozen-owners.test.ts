@@ -23,16 +23,16 @@ test('[JEPSEN-311] a frozen process wakes up beside the next owner, and ends', a
   await cluster.world.until('the next one leads', () => {
     return host.node !== first && cluster.leader() !== undefined;
   });
-  await cluster.world.until('the first one has ended', () => first.life.over);
+  await cluster.world.until('the first one has ended', () => first.incarnation.over);
   assert.equal(cluster.sometimes.counts()['frozenOwnerWoke'], 1);
-  assert.equal(host.node.life.over, false);
+  assert.equal(host.node.incarnation.over, false);
   assert.equal(cluster.violations.first, undefined);
 });
 
 test('[JEPSEN-311] clients of frozen processes get no wrong response', async () => {
-  const wishes = { workload: 'register', nodes: 1, clients: 2, faultsMs: 3_000 } as const;
+  const overrides = { workload: 'register', nodes: 1, clients: 2, faultsMs: 3_000 } as const;
   const extras = ['frozenOwners'] as const;
-  const { record } = await runSimulation({ seed: SEED, wishes: { ...wishes, extras } });
+  const { record } = await runSimulation({ seed: SEED, overrides: { ...overrides, extras } });
   assert.equal(record.violation, undefined);
   assert.ok(record.sometimes['frozenOwnerWoke']! > 1);
 });

@@ -15,7 +15,7 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 const IS_LONG = process.env['HOLDFAST_LONG'] !== undefined;
 const LONG = { skip: !IS_LONG };
 const SEED = 3;
-const wishes: RunOverrides = {
+const overrides: RunOverrides = {
   workload: 'machine-jobs',
   nodes: 3,
   clients: 3,
@@ -33,7 +33,7 @@ function assertPassed(record: RunRecord, ...kinds: readonly string[]): void {
 test('[SM-240] [SM-241] each job is accounted for, and an edited machine is noticed', async () => {
   const { record, lines } = await runSimulation({
     seed: 1,
-    wishes: { ...wishes, faultsMs: 7_000 },
+    overrides: { ...overrides, faultsMs: 7_000 },
   });
   assertPassed(record, 'timers', 'runs of schedules', 'effects', 'retried', 'events');
   assert.ok(record.history.some(({ f, error }) => f === 'forge' && error === 'denied'));
@@ -50,21 +50,21 @@ test(
       { ...leap, atMs: 1_200, byMs: 4_000 },
       { ...leap, atMs: 2_400, byMs: 86_400_000 },
     ];
-    const { record } = await runSimulation({ seed: SEED, wishes, faults });
+    const { record } = await runSimulation({ seed: SEED, overrides, faults });
     assertPassed(record, 'timers', 'runs of schedules');
   },
 );
 
 test('[SM-240] jobs are kept while the memory is full', LONG, async () => {
   const faults: Fault[] = [{ type: 'fullMemory', atMs: 300, forMs: 2_500 }];
-  const full = { ...wishes, extras: ['memory'] } as const;
-  const { record } = await runSimulation({ seed: SEED, wishes: full, faults });
+  const full = { ...overrides, extras: ['memory'] } as const;
+  const { record } = await runSimulation({ seed: SEED, overrides: full, faults });
   assertPassed(record, 'timers', 'effects');
   assert.ok(record.sometimes.memoryFull! > 0);
 });
 
 test('[SM-241] no node differs while the level rises from 3 to 4 under jobs', LONG, async () => {
-  const drawn = drawConfiguration(SEED, wishes);
+  const drawn = drawConfiguration(SEED, overrides);
   const configuration = { ...drawn, newestLevels: [3, 4, 4] };
   const upgrade = { node: 'n1', newestLevel: 4, holdsLevel: false, power: false };
   const faults: Fault[] = [{ type: 'upgrade', atMs: 1_000, forMs: 100, ...upgrade }];
@@ -77,7 +77,7 @@ test('[SM-241] no node differs while the level rises from 3 to 4 under jobs', LO
 
 test('[SM-240] jobs are kept under the faults that seeds draw', LONG, async () => {
   for (let seed = 2; seed <= 7; seed++) {
-    const drawn = { workload: wishes.workload, faultsMs: 5_000 };
-    assertPassed((await runSimulation({ seed, wishes: drawn })).record);
+    const drawn = { workload: overrides.workload, faultsMs: 5_000 };
+    assertPassed((await runSimulation({ seed, overrides: drawn })).record);
   }
 });

@@ -8,8 +8,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 test('[JEPSEN-310] a store without its journal is rejected, emptied and filled again', async () => {
   const lost = { type: 'damage', how: 'journal', where: 0, forMs: 300 } as const;
   const faults: Fault[] = [{ ...lost, atMs: 1_500, node: 'n2' }];
-  const wishes = { workload: 'register', nodes: 3, clients: 2, faultsMs: 4_000, extras: [] };
-  const { record } = await runSimulation({ seed: 2, wishes, faults });
+  const overrides = { workload: 'register', nodes: 3, clients: 2, faultsMs: 4_000, extras: [] };
+  const { record } = await runSimulation({ seed: 2, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.deepEqual([record.faults[0]?.targets, record.faults[0]?.note], [['n2'], undefined]);
   assert.equal(record.sometimes.journalLossFound, 1);

@@ -8,8 +8,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 test('[JEPSEN-301] a full state rejects writes, and takes them once keys are deleted', async () => {
   const faults: Fault[] = [{ type: 'fullMemory', atMs: 100, forMs: 4_000 }];
   const extras = ['memory'] as const;
-  const wishes = { workload: 'register', nodes: 3, clients: 2, faultsMs: 5_000, extras };
-  const { record } = await runSimulation({ seed: 3, wishes, faults });
+  const overrides = { workload: 'register', nodes: 3, clients: 2, faultsMs: 5_000, extras };
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.ok(record.sometimes.memoryFull! > 0);
 });

@@ -11,9 +11,9 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 /** The last node reverts to an older disk while the one before it lacks the latest writes. */
 async function runOf(...others: readonly Fault[]): Promise<RunRecord> {
   const seed = 3;
-  const wishes = { workload: 'register', faultsMs: 4_000, nodes: 3, clients: 1, extras: [] };
+  const overrides = { workload: 'register', faultsMs: 4_000, nodes: 3, clients: 1, extras: [] };
   // Nodes of the first release do not report their log position.
-  const configuration = { ...drawConfiguration(seed, wishes), newestLevels: undefined };
+  const configuration = { ...drawConfiguration(seed, overrides), newestLevels: undefined };
   const links = bothDirections(['n2'], ['n1', 'n3']);
   const faults: readonly Fault[] = [
     { type: 'transfer', atMs: 0, forMs: 0, to: 'n1' },

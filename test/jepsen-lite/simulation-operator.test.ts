@@ -9,8 +9,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import type { WorkloadContext } from '../../jepsen-lite/workloads/workload.ts';
 
 async function runOf(faults: readonly Fault[]): Promise<RunRecord> {
-  const wishes = { workload: 'register', faultsMs: 1_500, nodes: 3, clients: 2 };
-  const { record } = await runSimulation({ seed: 3, wishes, faults });
+  const overrides = { workload: 'register', faultsMs: 1_500, nodes: 3, clients: 2 };
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   return record;
 }

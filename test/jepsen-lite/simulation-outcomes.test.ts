@@ -8,8 +8,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 test('[JEPSEN-460] outcomes stay true under frozen leaders and slow links', async () => {
   const extras = ['frozenLeaders', 'slowLinks'] as const;
-  const wishes = { workload: 'outcomes', nodes: 3, clients: 3, faultsMs: 4_000, extras };
-  const { record } = await runSimulation({ seed: 2, wishes });
+  const overrides = { workload: 'outcomes', nodes: 3, clients: 3, faultsMs: 4_000, extras };
+  const { record } = await runSimulation({ seed: 2, overrides });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.equal(record.sometimes['readOverSlowLink'], 1);
   assert.ok(record.sometimes['processPaused']! > 0);

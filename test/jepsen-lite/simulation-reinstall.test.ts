@@ -7,8 +7,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 test('[JEPSEN-32] a reinstalled node starts empty, and finally votes again', async () => {
   const faults: Fault[] = [{ type: 'reinstall', atMs: 300, forMs: 0, node: 'n2' }];
-  const wishes = { workload: 'register', nodes: 3, clients: 1, faultsMs: 3_000, extras: [] };
-  const { record } = await runSimulation({ seed: 3, wishes, faults });
+  const overrides = { workload: 'register', nodes: 3, clients: 1, faultsMs: 3_000, extras: [] };
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.equal(record.sometimes.reinstalled, 1);
   const { disk, role } = record.nodes.find(({ node }) => node === 'n2')!;

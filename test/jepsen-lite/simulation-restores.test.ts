@@ -9,8 +9,8 @@ import { Violations } from '../../jepsen-lite/simulation/violations.ts';
 
 test('[JEPSEN-31] a backup becomes two clusters, and one of them a third', async () => {
   const faults: Fault[] = [{ type: 'backup', atMs: 300, forMs: 0, node: 'n1' }];
-  const wishes = { workload: 'register', nodes: 3, clients: 1, faultsMs: 600, extras: [] };
-  const { record } = await runSimulation({ seed: 3, wishes, faults });
+  const overrides = { workload: 'register', nodes: 3, clients: 1, faultsMs: 600, extras: [] };
+  const { record } = await runSimulation({ seed: 3, overrides, faults });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   assert.equal(record.sometimes.backupRestored, 3);
 });

@@ -9,8 +9,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 const workload = 'rights';
 const SHORT = { workload, nodes: 3, clients: 3, faultsMs: 3_000 } as const;
 
-async function passed(seed: number, wishes: RunOverrides): Promise<RunRecord> {
-  const { record } = await runSimulation({ seed, wishes });
+async function passed(seed: number, overrides: RunOverrides): Promise<RunRecord> {
+  const { record } = await runSimulation({ seed, overrides });
   assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
   return record;
 }

@@ -7,8 +7,8 @@ import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 
 /** Whether a holder slept until another session had its lock. */
 async function isTakenFromSleeper(seed: number): Promise<boolean> {
-  const wishes = { workload: 'lock', nodes: 1, clients: 4, faultsMs: 20_000, extras: [] };
-  const { record } = await runSimulation({ seed, wishes, faults: [] });
+  const overrides = { workload: 'lock', nodes: 1, clients: 4, faultsMs: 20_000, extras: [] };
+  const { record } = await runSimulation({ seed, overrides, faults: [] });
   assert.equal(outcomeOf(record), 'passed', record.violation?.message);
   const { history } = record;
   // Without faults, only sleep ends a session that is renewed in the background.

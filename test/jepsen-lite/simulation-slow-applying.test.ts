@@ -8,8 +8,8 @@ test('[JEPSEN-34] clients do not wait for a node that applies its log', async ()
   // With seed 24, a follower with a slow disk receives the log long after the writes are done.
   for (const seed of [1, 2, 5, 24]) {
     const rest = { clients: 2, faultsMs: 1_000, extras: ['slowApplying'] } as const;
-    const wishes = { workload: 'register', nodes: 3, ...rest };
-    const { record } = await runSimulation({ seed, wishes, faults: [] });
+    const overrides = { workload: 'register', nodes: 3, ...rest };
+    const { record } = await runSimulation({ seed, overrides, faults: [] });
     assert.equal(outcomeOf(record), 'passed', record.violation?.message);
     assert.equal(record.sometimes.leaderLostWhileApplying, 1);
   }

@@ -13,7 +13,7 @@ const [first, last] = (process.env.HOLDFAST_SEEDS ?? DEFAULT_SEEDS).split('..').
   number,
 ];
 /** Long enough for some faults in each run. */
-const wishes = { workload: 'register', faultsMs: 3_000 };
+const overrides = { workload: 'register', faultsMs: 3_000 };
 /** Any few seeds must reach at least this many different situations. */
 const LEAST_MET = 8;
 
@@ -21,7 +21,7 @@ test('[NODE-60] [NODE-61] [JEPSEN-10] clusters keep every promise, and runs repe
   const failed: string[] = [];
   const met = new Set<string>();
   for (let seed = first; seed <= last; seed++) {
-    const { record, schedule } = await runSimulation({ seed, wishes });
+    const { record, schedule } = await runSimulation({ seed, overrides });
     const why = record.violation?.message ?? outcomeOf(record);
     if (outcomeOf(record) !== 'passed') failed.push(`seed ${seed}: ${why}`);
     for (const [name, count] of Object.entries(record.sometimes)) if (count > 0) met.add(name);

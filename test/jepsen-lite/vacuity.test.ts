@@ -84,8 +84,8 @@ test('[KIT-445] simulated runs are unknown only if none has a successful write',
 });
 
 const faultsOn = async (nodes: number, faults: readonly Fault[]): Promise<unknown> => {
-  const wishes = { workload: 'register', nodes, clients: 1, faultsMs: 400, extras: [] };
-  const configuration = { ...drawConfiguration(5, wishes), pace: 1 };
+  const overrides = { workload: 'register', nodes, clients: 1, faultsMs: 400, extras: [] };
+  const configuration = { ...drawConfiguration(5, overrides), pace: 1 };
   const { record } = await runSimulation({ seed: 5, configuration, faults });
   return record.faults.map(({ targets, note }) => note ?? targets.length > 0);
 };

@@ -36,7 +36,8 @@ async function simulate(seeds) {
   const { runSimulation } = await import(`${KIT}/simulation/run.js`);
   for (const seed of seeds) {
     const startMs = cpuMs();
-    const { violation } = (await runSimulation({ seed, wishes: { faultsMs: FAULTS_MS } })).record;
+    const { violation } = (await runSimulation({ seed, overrides: { faultsMs: FAULTS_MS } }))
+      .record;
     if (violation !== undefined) console.log(`violation ${violation.check}, seed ${seed}`);
     const reached = globalThis.mutantProbes.take();
     console.log(JSON.stringify({ seed, cpuMs: cpuMs() - startMs, reached }));

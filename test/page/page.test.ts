@@ -7,7 +7,7 @@ import type {
   ClusterView,
   LockView,
   NodeView,
-  PlaceView,
+  QueueEntryView,
 } from '../../src/gateways/http/page/data.ts';
 import type { ReplicasView } from '../../src/gateways/http/page/data.ts';
 import { editable, valueOf } from '../../src/gateways/http/page/editing.ts';
@@ -28,7 +28,7 @@ import { livePage } from '../../src/gateways/http/live-page.ts';
 
 const MINUTE = 60_000;
 
-const holder: PlaceView = {
+const holder: QueueEntryView = {
   session: 81,
   client: { name: 'nightly.js', host: 'db-3', pid: 4711 },
   token: 12,
@@ -77,7 +77,7 @@ const colors = (theme: string): Map<string, string[]> => {
 };
 
 test('[PAGE-2] a lock says which session holds it, since when, and when that ends', () => {
-  const held = (more: Partial<PlaceView>): string =>
+  const held = (more: Partial<QueueEntryView>): string =>
     holderText({ ...lock, holders: [{ ...holder, ...more }] }, 12 * MINUTE);
   const who = 'Held by session 81 of nightly.js on host db-3, pid 4711, for 12 min';
   assert.equal(held({}), who);

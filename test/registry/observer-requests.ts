@@ -13,7 +13,7 @@ import {
   type TxnOp,
 } from '../../src/registry/index.ts';
 import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
-import { placeKey } from '../../src/registry/schema/lock-queue-keys.ts';
+import { queueEntryKey } from '../../src/registry/schema/lock-queue-keys.ts';
 import {
   mapEntryPrefix,
   mapKey,
@@ -55,7 +55,7 @@ const storedKey = fc.oneof(
   name.map(mapKey),
   name.map(mapEntryPrefix),
   name.map((table) => tableEntryKey(table, 'k')),
-  fc.tuple(name, session).map(([lock, id]) => placeKey(lock, id)),
+  fc.tuple(name, session).map(([lock, id]) => queueEntryKey(lock, id)),
   fc.tuple(name, session).map(([lock, id]) => queueKey(lock, id)),
   session.map(noticePrefix),
   fc.constantFrom('', '\x01', RIGHTS_KEY),

@@ -13,7 +13,7 @@ import {
   type Revision,
   type SessionId,
 } from '../../src/registry/index.ts';
-import { PLACE_UNITS } from '../../src/registry/queries/lock-history.ts';
+import { QUEUE_ENTRY_UNITS } from '../../src/registry/queries/lock-history.ts';
 import type { QueryResponse } from '../../src/registry/schema/query-types.ts';
 import { MAX_QUERY_SCANNED } from '../../src/registry/queries/scan.ts';
 import { runQuery } from '../../src/registry/query.ts';
@@ -170,7 +170,7 @@ test('[PAST-3] changes of a prefix leave out other keys, maps and tables', () =>
 test('[PAST-4] changes come in pages, limited by number, size and work', () => {
   const rig = new Rig();
   // Deriving what a change meant for a lock scans its whole queue.
-  const waiting = Math.ceil(Math.sqrt((2 * MAX_QUERY_SCANNED) / PLACE_UNITS));
+  const waiting = Math.ceil(Math.sqrt((2 * MAX_QUERY_SCANNED) / QUEUE_ENTRY_UNITS));
   for (let i = 0; i < waiting; i++) rig.token('job', rig.open());
   const page = changes(rig);
   assert.ok(page.revisions.length > 0 && page.next > 1, `${page.revisions.length} revisions`);
@@ -192,11 +192,13 @@ test('[PAST-4] changes come in pages, limited by number, size and work', () => {
 test('[PAST-4] the loss of thousands of locks takes no more work than other changes', () => {
   const rig = new Rig();
   const session = rig.open();
-  const held = (1.05 * MAX_QUERY_SCANNED) / PLACE_UNITS;
+  const held = (1.05 * MAX_QUERY_SCANNED) / QUEUE_ENTRY_UNITS;
   for (let i = 0; i < held; i++) rig.token(`job${i}`, session);
   rig.close(session);
   const [all] = changes(rig, { limit: 1 }).revisions;
-  assert.ok(all!.changes.length > 0 && all!.changes.length <= MAX_QUERY_SCANNED / PLACE_UNITS);
+  assert.ok(
+    all!.changes.length > 0 && all!.changes.length <= MAX_QUERY_SCANNED / QUEUE_ENTRY_UNITS,
+  );
   assert.equal(all!.changes.length + all!.omitted, held);
   // The page is full, so the next one begins with the whole revision.
   rig.put('k', 'v');

@@ -32,7 +32,8 @@ const created = 0 as Revision;
 export const NOW: AuthorizationState = {
   isOpen: (session) => session === SESSION,
   hasMap: (name) => name === 'm',
-  hasPlace: (place) => place.name === 'job' && place.session === SESSION && place.token === token,
+  hasQueueEntry: (place) =>
+    place.name === 'job' && place.session === SESSION && place.token === token,
   sessionWith: (lease) => (lease === LEASE ? SESSION : undefined),
   userOf: (login) => (login === 8 ? USER : undefined),
 };

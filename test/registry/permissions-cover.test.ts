@@ -15,7 +15,7 @@ import {
   type TxnCommand,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { lockOfPlace } from '../../src/registry/schema/lock-queue-keys.ts';
+import { lockOfQueueKey } from '../../src/registry/schema/lock-queue-keys.ts';
 import type { NameKind, RequiredPermission, Verb } from '../../src/registry/schema/rights-types.ts';
 import { raiseLevel } from '../../src/registry/level-upgrade.ts';
 import { CurrentAuthorizationState } from '../../src/registry/authorization/authorization-state.ts';
@@ -96,7 +96,7 @@ function mayChange(
       // A session that ends with an entry may leave a lock-delay.
       return (
         isTable ||
-        required.covers('keys', ['lock', 'write'], lockOfPlace(key)) ||
+        required.covers('keys', ['lock', 'write'], lockOfQueueKey(key)) ||
         required.has('session', Number.parseInt(key.slice(-16), 16))
       );
     case 'table':

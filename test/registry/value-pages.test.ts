@@ -83,7 +83,7 @@ test('[REG-27] a lent version keeps its value when its slot is reused', () => {
   const keys = new Keys();
   keys.put('k', Buffer.from(textFor(0, 2000)));
   const lent = keys.state.store.find('k')!.at(1 as Revision)!;
-  lent.isLent = true;
+  lent.isBorrowed = true;
   for (let i = 1; i < 10; i++) keys.put('k', Buffer.from(textFor(i, 2000)));
   assert.equal(lent.slab, undefined);
   assert.equal(textOf(lent), textFor(0, 2000));

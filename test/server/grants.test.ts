@@ -11,7 +11,7 @@ import {
 import {
   encodeCommand,
   EXCLUSIVE,
-  type LockPlaceRef,
+  type QueueEntryRef,
   type LockTerms,
   type RegistryCommand,
   type RegistryStateMachine,
@@ -50,13 +50,13 @@ class Log {
     return result.session;
   }
 
-  join(name: string, session: SessionId, terms = EXCLUSIVE): LockPlaceRef {
+  join(name: string, session: SessionId, terms = EXCLUSIVE): QueueEntryRef {
     const result = this.do({ type: 'lock', name, wait: true, metadata: NONE, terms }, session);
     assert.ok(result.type === 'lock');
     return { name, session, token: result.token };
   }
 
-  leave({ name, session, token }: LockPlaceRef): void {
+  leave({ name, session, token }: QueueEntryRef): void {
     this.do({ type: 'unlock', name, session, token });
   }
 }
@@ -65,14 +65,14 @@ class Log {
 class Model {
   readonly log: Log = new Log(registryWith({}));
   readonly grants: Grants = new Grants(this.log.registry);
-  readonly reported: LockPlaceRef[] = [];
+  readonly reported: QueueEntryRef[] = [];
   readonly waits: GrantWait[] = [];
 
   constructor() {
     this.batch();
   }
 
-  readonly wait = (place: LockPlaceRef): void => {
+  readonly wait = (place: QueueEntryRef): void => {
     const wait = {
       place,
       decided: () => void this.reported.push(place),
@@ -144,7 +144,7 @@ test('[SRV-24] thousands of simultaneous grants are sent in several steps', () =
 test('[SRV-22] a wait that is dropped while another is notified gets nothing', () => {
   const { log, grants, batch } = new Model();
   const writer = log.join('m', log.open());
-  const reported: LockPlaceRef[] = [];
+  const reported: QueueEntryRef[] = [];
   const waits = [0, 1].map((which): GrantWait => {
     const place = log.join('m', log.open(), SHARED);
     const decided = (): void => {
@@ -213,7 +213,7 @@ test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decide
     fc.property(fc.array(step, { maxLength: 60 }), (steps) => {
       const model = new Model();
       const { log, reported, waits } = model;
-      const places: LockPlaceRef[] = [];
+      const places: QueueEntryRef[] = [];
       for (const { what, which, name, shared } of steps) {
         const place = places[which % Math.max(1, places.length)];
         if (what === 'join') {
@@ -238,7 +238,7 @@ test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decide
   );
 });
 
-function waitFor(id: number, place: LockPlaceRef): Request {
+function waitFor(id: number, place: QueueEntryRef): Request {
   return { type: 'awaitGrant', id, ...place };
 }
 
@@ -246,8 +246,8 @@ interface Waiting {
   readonly service: TestService;
   readonly client: TestChannel;
   readonly log: Log;
-  readonly holder: LockPlaceRef;
-  readonly next: LockPlaceRef;
+  readonly holder: QueueEntryRef;
+  readonly next: QueueEntryRef;
 }
 
 /** One session holds the lock, and one waits. */

@@ -91,7 +91,7 @@ class Cluster {
   }
 
   leftMs(id: number): number {
-    return this.machine.loginEnds.dateOf(id) - this.date;
+    return this.machine.loginExpiry.dateOf(id) - this.date;
   }
 
   get logins(): readonly number[] {

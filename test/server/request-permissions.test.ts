@@ -112,7 +112,7 @@ test('[SM-143] each request that is no command needs the rights of its line', ()
   const now = {
     isOpen: (session: number) => session === SESSION,
     // Up to revision 1, places in lock queues were stored under ordinary keys.
-    keyOfPlace: (name: string, from: number) =>
+    keyOfQueueEntry: (name: string, from: number) =>
       from === 1 || name !== place ? name : `\0qjob${place.slice(-16)}`,
   };
   for (const [request, ...required] of Object.values(REQUESTS).flat()) {

@@ -39,7 +39,7 @@ test('[SESS-100] the first reading after a sleep counts all of it', () => {
     expected += 700;
     assert.equal(clock.now(), expected);
   }
-  assert.equal(clock.leaptAtMs, -Infinity);
+  assert.equal(clock.jumpedAtMs, -Infinity);
 });
 
 test('[SESS-100] setting the wall clock moves no deadline, and is reported as a leap', () => {
@@ -49,11 +49,11 @@ test('[SESS-100] setting the wall clock moves no deadline, and is reported as a 
   machine.awakeMs += 10;
   machine.wallStepMs += 3_600_000;
   assert.equal(clock.now(), before + 10);
-  assert.equal(clock.leaptAtMs, before + 10);
+  assert.equal(clock.jumpedAtMs, before + 10);
   machine.awakeMs += 10;
   machine.wallStepMs -= 7_200_000;
   assert.equal(clock.now(), before + 20);
-  assert.equal(clock.leaptAtMs, before + 10);
+  assert.equal(clock.jumpedAtMs, before + 10);
 });
 
 test('[SESS-102] an uptime that leaps alone is no sleep, and a sleep after it still counts', () => {
@@ -69,7 +69,7 @@ test('[SESS-102] an uptime that leaps alone is no sleep, and a sleep after it st
     machine.awakeMs += 150;
     expected += 150;
     expect(expected);
-    assert.equal(clock.leaptAtMs, leapMs > 0 ? expected : 5_150, 'leases are confirmed again');
+    assert.equal(clock.jumpedAtMs, leapMs > 0 ? expected : 5_150, 'leases are confirmed again');
     machine.sleep(30_000);
     expected += 30_002;
     expect(expected);
@@ -83,7 +83,7 @@ test('[SESS-102] of a sleep in which the wall clock is set, the smaller step cou
   machine.sleep(30_000);
   machine.wallStepMs -= 20_000;
   assert.equal(machine.clock.now(), before + 10_002);
-  assert.equal(machine.clock.leaptAtMs, before + 10_002);
+  assert.equal(machine.clock.jumpedAtMs, before + 10_002);
 });
 
 test('the clock never goes back, whatever the other clocks do', () => {
@@ -113,7 +113,7 @@ test('[SESS-100] an alarm rings soon after a sleep that it was due in', async ()
   let asleepMs = 0;
   const clock = {
     now: (): number => machineClock.now() + asleepMs,
-    leaptAtMs: -Infinity,
+    jumpedAtMs: -Infinity,
   };
   const alarms = new Alarms(clock);
   let woken = 0;
@@ -128,7 +128,7 @@ test('[SESS-100] an alarm rings soon after a sleep that it was due in', async ()
 });
 
 test('[SESS-101] listeners learn that the machine may have stood still', async () => {
-  const clock = { now: machineClock.now, leaptAtMs: -Infinity };
+  const clock = { now: machineClock.now, jumpedAtMs: -Infinity };
   const alarms = new Alarms(clock);
   const keepAlive = setTimeout(() => undefined, 60_000);
   const woken = new Promise<void>((resolve) => {
@@ -138,7 +138,7 @@ test('[SESS-101] listeners learn that the machine may have stood still', async (
     });
   });
   await new Promise((resolve) => setTimeout(resolve, 1));
-  clock.leaptAtMs = clock.now();
+  clock.jumpedAtMs = clock.now();
   await woken;
   clearTimeout(keepAlive);
 });

@@ -16,7 +16,7 @@ export interface Found {
 }
 
 /** Steps between two checks of the time limit. */
-const STEPS_PER_LOOK = 4096;
+const STEPS_PER_CHECK = 4096;
 /** The choice number of a step that had no alternative. */
 const FORCED = -1;
 
@@ -63,7 +63,7 @@ export class OrderSearch {
   /** Continues the search until there is a result, or until `isOver` returns true. */
   run(isOver: () => boolean): Found {
     for (let steps = 1; ; steps++) {
-      if (steps % STEPS_PER_LOOK === 0 && isOver()) return this.#longest('gaveUp');
+      if (steps % STEPS_PER_CHECK === 0 && isOver()) return this.#longest('gaveUp');
       if (!this.#isBack) this.#placeFree();
       if (this.#left === 0) return { type: 'order', order: this.#order, stuck: -1 };
       const isKnown =

@@ -28,7 +28,7 @@ const SHOWN_BEFORE = 8;
 /** Histories of at most this many operations are first searched without pruning. */
 const SHORT = 1_000;
 /** The search for the longest order ends after this many checks of its time limit. */
-const MOST_LOOKS = 50;
+const MAX_TIME_CHECKS = 50;
 
 /** Returns the result if it needs no search, and otherwise a search that has not begun. */
 export function checkPart<State>(
@@ -103,8 +103,8 @@ function searchOf<State>(
 export function longestOrder<State>(model: Model<State>, part: readonly Operation[]): LongestOrder {
   const operations = byCall(part);
   const search = searchOf(model, operations, Accesses.of(model, operations), false);
-  let looks = 0;
-  const { order, stuck } = search.run(() => ++looks > MOST_LOOKS);
+  let checks = 0;
+  const { order, stuck } = search.run(() => ++checks > MAX_TIME_CHECKS);
   return longestOf(operations, order, stuck);
 }
 

@@ -38,7 +38,7 @@ export class ValueRules implements Rules {
    * Counts the calls of `choices`. The `...At` arrays store this count to mark a state, so they
    * never need clearing.
    */
-  #look = 0;
+  #generation = 0;
   /**
    * Marks the states that a possible next operation must read. `#urgency` has the earliest return
    * among those operations.
@@ -112,7 +112,7 @@ export class ValueRules implements Rules {
     const [list, wanted] = [this.#list, this.#wantedNow];
     list.length = 0;
     wanted.length = 0;
-    this.#look++;
+    this.#generation++;
     // Whether operations still have to read the state, though nothing can write it again.
     const isLast = this.#foresees && this.#needed[state]! > 0 && this.#sources[state] === 0;
     if (isLast && this.#needed[state]! > 1) return list;
@@ -146,8 +146,8 @@ export class ValueRules implements Rules {
 
   /** Records that an operation which may come next, and ends by `end`, has to read the state. */
   #want(state: number, end: number): void {
-    if (this.#wantedAt[state] !== this.#look) {
-      this.#wantedAt[state] = this.#look;
+    if (this.#wantedAt[state] !== this.#generation) {
+      this.#wantedAt[state] = this.#generation;
       this.#urgency[state] = end;
       this.#wantedNow.push(state);
     } else if (end < this.#urgency[state]!) {
@@ -177,7 +177,7 @@ export class ValueRules implements Rules {
 
   #urgencyOf(operation: number, end: number): number {
     const to = this.#writes[operation]!;
-    return this.#wantedAt[to] === this.#look ? Math.min(end, this.#urgency[to]!) : end;
+    return this.#wantedAt[to] === this.#generation ? Math.min(end, this.#urgency[to]!) : end;
   }
 
   /** Removes equivalent operations, except for the one that ends first. */
@@ -187,8 +187,8 @@ export class ValueRules implements Rules {
     for (const i of list) {
       const at = this.#reads[i] === NONE ? this.#writtenAt : this.#swappedAt;
       const to = this.#writes[i]!;
-      if (at[to] === this.#look) continue;
-      at[to] = this.#look;
+      if (at[to] === this.#generation) continue;
+      at[to] = this.#generation;
       list[kept++] = i;
     }
     list.length = kept;
@@ -222,7 +222,7 @@ export class ValueRules implements Rules {
     if (writes === NONE || writes === state) return;
     if (reads === state) this.#list.push(i);
     else if (reads !== NONE) this.#want(reads, Infinity);
-    else if (withWrites && this.#writtenAt[writes] !== this.#look) this.#list.push(i);
+    else if (withWrites && this.#writtenAt[writes] !== this.#generation) this.#list.push(i);
   }
 
   #isForgotten(state: number): boolean {

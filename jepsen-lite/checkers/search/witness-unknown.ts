@@ -19,9 +19,9 @@ export interface WitnessParts {
  * At most this many writes of unknown outcome, the latest first, are placed together before an
  * operation that does not fit.
  */
-const MOST_TOGETHER = 3;
+const MAX_TOGETHER = 3;
 /** The maximum number of attempts to place one operation. */
-const MOST_TRIED = 20_000;
+const MAX_TRIED = 20_000;
 
 export function orderWithUnknown<State>(
   model: Model<State>,
@@ -92,8 +92,8 @@ class Filling<State> {
 
   /** Places the operation after as few writes of unknown outcome as possible. */
   #place(operation: Operation, calledBy: number): boolean {
-    this.#triesLeft = MOST_TRIED;
-    for (let count = 0; count <= MOST_TOGETHER; count++) {
+    this.#triesLeft = MAX_TRIED;
+    for (let count = 0; count <= MAX_TOGETHER; count++) {
       if (this.#placeBehind(count, operation, calledBy)) return true;
     }
     return false;

@@ -12,7 +12,7 @@ export interface LatePath {
 }
 
 /** The maximum number of real-time violations that are compared to report the shortest path. */
-const MOST_COMPARED = 100;
+const MAX_COMPARED = 100;
 
 /**
  * For each transaction, takes the latest call among all that must precede it. If that call came
@@ -31,7 +31,7 @@ export function latePath(
   const late = new Set<number>();
   const latest = Int32Array.from({ length: edges.nodes }, (_, node) => node);
   for (const node of inOrder(edges)) {
-    if (callOf(latest[node]!) > endWithSkew(node) && late.size < MOST_COMPARED) {
+    if (callOf(latest[node]!) > endWithSkew(node) && late.size < MAX_COMPARED) {
       late.add(latest[node]!);
     }
     for (let edge = edges.first[node]!; edge < edges.first[node + 1]!; edge++) {

@@ -79,18 +79,18 @@ class Search {
    */
   overlap(a: Chain, b: Chain): number {
     const { position } = this.#schedule.order;
-    let most = position[a.last.at]! - position[this.#schedule.startOf(b.first)]!;
+    let max = position[a.last.at]! - position[this.#schedule.startOf(b.first)]!;
     for (const reader of a.readers) {
-      most = Math.max(most, position[this.#schedule.startOf(reader)]! - position[b.first.at]!);
+      max = Math.max(max, position[this.#schedule.startOf(reader)]! - position[b.first.at]!);
     }
-    return most;
+    return max;
   }
 
   /** Orders two chains, or reverses an earlier decision. Returns a conflict if nothing helps. */
   separate(a: Chain, b: Chain): Conflict | undefined {
     let conflict = this.#decide(this.overlap(a, b) <= this.overlap(b, a) ? [a, b] : [b, a]);
     while (conflict !== undefined && conflict.decisions.size > 0) {
-      const latest = [...conflict.decisions].reduce((most, one) => Math.max(most, one));
+      const latest = [...conflict.decisions].reduce((max, one) => Math.max(max, one));
       const { pair, firstEdge, opposite } = this.#stack[latest]!;
       conflict.decisions.delete(latest);
       this.#stack.length = latest;

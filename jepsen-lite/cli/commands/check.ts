@@ -21,7 +21,7 @@ import { showTimesIn, unitOf } from '../../history/unit.ts';
 import type { CheckedHistory } from '../../report/history-record.ts';
 import type { Outcome } from '../../simulation/outcome.ts';
 import { endWith } from '../exit.ts';
-import { leftOutLines, leftOutWarning } from '../skipped-operations.ts';
+import { skippedLines, skippedWarning } from '../skipped-operations.ts';
 import { fileError, formatOf, oneOf, shellWord } from '../options.ts';
 import { prepareFile, reportIfWanted } from '../output-files.ts';
 
@@ -193,7 +193,7 @@ function checkHistory(
   const begunAt = performance.now();
   const verdict = checker.check(history, options);
   const wallMs = Math.round(performance.now() - begunAt);
-  const leftOut = leftOutLines(checker.name, history);
+  const leftOut = skippedLines(checker.name, history);
   if (asJson) {
     const operations = history.length;
     printJson({ model: checker.name, operations, leftOut, wallMs, verdict, replay });
@@ -201,7 +201,7 @@ function checkHistory(
     const lines = verdictLines(checker, history, verdict);
     const prefix = isOneOfMany ? `${file}: ` : '';
     for (const line of isOneOfMany ? lines.slice(0, 1) : lines) printText(prefix + line);
-    const warning = leftOutWarning(checker.name, leftOut);
+    const warning = skippedWarning(checker.name, leftOut);
     if (warning !== undefined) printText(prefix + warning);
     if (verdict.type === 'illegal' && !isOneOfMany) printText(`Check again: ${replay}`);
   }

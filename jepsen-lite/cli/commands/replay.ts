@@ -93,7 +93,7 @@ function optionsOf(flags: ReplayFlags): SimulationOptions {
   if (flags.seed === undefined) throw usageError('replay takes a file, or a seed with --seed');
   const { from, to } = seedsOption('--seed', flags.seed);
   if (from !== to) throw usageError(`--seed takes one seed, not '${flags.seed}'`);
-  return { seed: from, wishes: overridesOf(flags) };
+  return { seed: from, overrides: overridesOf(flags) };
 }
 
 const OF_SEEDS = ['seed', 'time', 'nodes', 'clients', 'workload'] as const;

@@ -97,7 +97,7 @@ ${EXAMPLES}`,
 async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
   const { from, to } = seedsOption('--seeds', flags.seeds);
   const order = {
-    wishes: overridesOf(flags),
+    overrides: overridesOf(flags),
     twice: shareOf(flags.twice),
     whole: flags.report !== undefined,
   };

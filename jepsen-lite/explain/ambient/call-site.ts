@@ -23,7 +23,7 @@ interface Frame {
   readonly position: string;
 }
 
-const MOST_FRAMES = 40;
+const MAX_FRAMES = 40;
 const FRAME = /^\s*at (?:async )?(?:(.*?) \()?(.+?)(:\d+:\d+)\)?$/;
 /** The directory that contains Holdfast's own files. Source maps leave out `dist`. */
 const ROOT = slashed(fileURLToPath(new URL('../../../', import.meta.url))).replace(/dist\/$/, '');
@@ -63,7 +63,7 @@ export function callSite(depth: number): CallSite | undefined {
  */
 function currentFrames(): readonly Frame[] {
   const { stackTraceLimit } = Error;
-  Error.stackTraceLimit = MOST_FRAMES;
+  Error.stackTraceLimit = MAX_FRAMES;
   const { stack = '' } = new Error('call site');
   Error.stackTraceLimit = stackTraceLimit;
   return stack.split('\n').flatMap((line) => {

@@ -64,7 +64,7 @@ const CLOCKS = {
 } as const;
 const { now: realNow } = Date;
 /** Stack traces are expensive, so only the first uses of each input in a call are traced. */
-const MOST_STACKS = 4;
+const MAX_STACKS = 4;
 const LOG_SWITCH = /^process\.env\.(\w*_)?(DEBUG|LOG|LOGGING|VERBOSE|TRACE|COLOR)(_\w*)?$/;
 /** The call site of a use that has no frame on the stack. */
 const NO_SITE: CallSite = {
@@ -92,16 +92,16 @@ export class WatchedCall implements Fakes {
   /** Whether uses are recorded. False after the call, and while this class's own code runs. */
   isListening = true;
   readonly #phase: Phase;
-  readonly #surroundings: AmbientValues;
+  readonly #ambient: AmbientValues;
   readonly #index: number;
   readonly #command: number | undefined;
   readonly #stacks = new Map<string, number>();
   #readings = 0;
   #drawn = 0;
 
-  constructor(phase: Phase, surroundings: AmbientValues, command?: { index: number; at: number }) {
+  constructor(phase: Phase, ambient: AmbientValues, command?: { index: number; at: number }) {
     this.#phase = phase;
-    this.#surroundings = surroundings;
+    this.#ambient = ambient;
     this.#index = command?.index ?? 0;
     this.#command = command?.at;
   }
@@ -142,7 +142,7 @@ export class WatchedCall implements Fakes {
    */
   used({ kind, name }: Input, value: unknown, depth: number | 'anywhere' = 0): unknown {
     const stacks = this.#stacks.get(name) ?? 0;
-    if (stacks === MOST_STACKS) return value;
+    if (stacks === MAX_STACKS) return value;
     this.#stacks.set(name, stacks + 1);
     const site = this.unheard(() =>
       depth === 'anywhere' ? (callSite(0) ?? NO_SITE) : callSite(depth),
@@ -156,7 +156,7 @@ export class WatchedCall implements Fakes {
     const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()';
     const text = useText(phase, name, site);
     this.uses.push({ kind, name, text, command: this.#command, isAside, value });
-    const { isElsewhere, trusted = [] } = this.#surroundings;
+    const { isElsewhere, trusted = [] } = this.#ambient;
     const mayDiffer = kind === 'environment' || (kind === 'locale' && !trusted.includes(name));
     return this.isFaked && isElsewhere && mayDiffer ? altered(value) : value;
   }
@@ -172,7 +172,7 @@ export class WatchedCall implements Fakes {
   }
 
   now(): number {
-    const { clock } = this.#surroundings;
+    const { clock } = this.#ambient;
     if (clock === 'present') return realNow();
     const { fromMs, commandMs, stepMs } = CLOCKS[clock];
     return fromMs + this.#index * commandMs + this.#readings++ * stepMs;
@@ -184,7 +184,7 @@ export class WatchedCall implements Fakes {
    */
   random(): number {
     this.#drawn += 1;
-    const { chance } = this.#surroundings;
+    const { chance } = this.#ambient;
     if (this.#drawn === 1 && chance === 'lowest') return 0;
     if (this.#drawn === 1 && chance === 'highest') return 1 - Number.EPSILON;
     let hash = Math.imul(this.#index + 1, 0x9e3779b1) ^ Math.imul(this.#drawn, 0x85ebca6b);

@@ -21,7 +21,7 @@ export interface NodeState {
   readonly snapshot?: Uint8Array;
 }
 
-const MOST_BYTES = 64 * 1024 * 1024;
+const MAX_BYTES = 64 * 1024 * 1024;
 
 export class NotedMachine {
   readonly #machine: StateMachine;
@@ -49,9 +49,9 @@ export class NotedMachine {
 
   async stateAt(position: number): Promise<NodeState> {
     const known = { position, version: knownVersion(this.#machine) };
-    if ((this.#machine.snapshotBytes ?? 0) > MOST_BYTES) return known;
+    if ((this.#machine.snapshotBytes ?? 0) > MAX_BYTES) return known;
     const snapshot = await snapshotOf(this.#machine);
-    return snapshot.length > MOST_BYTES ? known : { ...known, snapshot };
+    return snapshot.length > MAX_BYTES ? known : { ...known, snapshot };
   }
 
   #applied({ command, context }: AppliedCommand): void {

@@ -92,8 +92,8 @@ export class OwnMachine {
    * Collects the nodes' states for the explanation. Call it after a violation, while the nodes
    * still run.
    */
-  async lookAtStates(): Promise<void> {
-    await this.#notes.lookAtStates(this.#parts.initialMembers, (id) => {
+  async inspectStates(): Promise<void> {
+    await this.#notes.inspectStates(this.#parts.initialMembers, (id) => {
       return this.#rpc.ask(id, { timeoutMs: STATE_MS, outcome: 'not-applied' }, 'state');
     });
   }
@@ -139,8 +139,8 @@ export class OwnMachine {
           return rpc.ask(id, { timeoutMs, outcome: 'unknown' }, 'propose', command, timeoutMs);
         },
         query: (id, request, consistency) => {
-          const patience = { timeoutMs, outcome: 'not-applied' } as const;
-          return rpc.ask(id, patience, 'query', request, consistency, timeoutMs);
+          const options = { timeoutMs, outcome: 'not-applied' } as const;
+          return rpc.ask(id, options, 'query', request, consistency, timeoutMs);
         },
       },
     );

@@ -78,8 +78,8 @@ export class RpcAccess implements NodeAccess {
 
   async compare(ids: readonly string[]): Promise<Comparison> {
     const { rpc, isUpgraded } = this.#parts;
-    const patience = { timeoutMs: VERIFY_MS + POLL_MS, outcome: 'unknown' } as const;
-    const found = await withoutError(rpc.ask(ids[0]!, patience, 'verify', VERIFY_MS));
+    const options = { timeoutMs: VERIFY_MS + POLL_MS, outcome: 'unknown' } as const;
+    const found = await withoutError(rpc.ask(ids[0]!, options, 'verify', VERIFY_MS));
     if (found === undefined) return { type: 'open', why: 'the replicas could not be compared' };
     const { index, diverged, members } = found;
     if (diverged) {

@@ -11,7 +11,7 @@ import type { MachineNote, NodeState } from './machine-notes.ts';
 import type { MachineModule } from '../../user/machine-test.ts';
 
 /** The maximum total size of recorded commands. Later commands are dropped. */
-const MOST_BYTES = 256 * 1024 * 1024;
+const MAX_BYTES = 256 * 1024 * 1024;
 /** Nodes that are behind get this long to apply the same commands. */
 const MAX_WAIT_MS = 5_000;
 const POLL_MS = 100;
@@ -73,13 +73,13 @@ export class RunNotes {
       this.#restored.delete(node);
       this.#restores.push({ node, index: index - 1, atMs });
     }
-    if (this.#commands.has(index) || this.#bytes > MOST_BYTES) return;
+    if (this.#commands.has(index) || this.#bytes > MAX_BYTES) return;
     this.#bytes += command.length;
     this.#commands.set(index, { command, context });
   }
 
   /** Looks for two nodes whose states differ at one log index. */
-  async lookAtStates(
+  async inspectStates(
     nodes: readonly string[],
     stateOf: (node: string) => Promise<NodeState>,
   ): Promise<void> {

@@ -44,15 +44,15 @@ function drawReadings({ context, theme, run, layout, filter }: Scene, atMs: numb
   context.textBaseline = 'alphabetic';
   run.record.nodes.forEach((timeline, i) => {
     const top = layout.nodes.top + i * NODE_HEIGHT;
-    const life = valueAt(timeline.life, atMs) ?? 'down';
+    const status = valueAt(timeline.life, atMs) ?? 'down';
     const role = valueAt(timeline.role, atMs) ?? 'follower';
     context.globalAlpha = filter.node !== undefined && filter.node !== timeline.node ? 0.3 : 1;
     context.font = `11px ${theme.text}`;
-    context.fillStyle = role === 'leader' && life === 'up' ? theme.accent : theme.muted;
-    const what = life === 'up' ? role : life;
+    context.fillStyle = role === 'leader' && status === 'up' ? theme.accent : theme.muted;
+    const what = status === 'up' ? role : status;
     // Programs other than Holdfast report no role.
     const isKnown = timeline.role.length > 0;
-    const text = isKnown ? `${what}, term ${valueAt(timeline.term, atMs) ?? 0}` : life;
+    const text = isKnown ? `${what}, term ${valueAt(timeline.term, atMs) ?? 0}` : status;
     context.fillText(fitted(context, text, GUTTER - 10), 0, top + 33);
     context.globalAlpha = 1;
   });

@@ -5,7 +5,7 @@ import { GUTTER, NODE_HEIGHT } from './layout.ts';
 import { clipped, plotWidth, xOf, type Scene } from './scene.ts';
 import { countBelow } from './search.ts';
 
-const MOST_DRAWN = 700;
+const MAX_DRAWN = 700;
 /** The drawn duration of a message that never arrives. */
 const LOST_MS = 3;
 const LONGEST_MS = 2_000;
@@ -36,7 +36,7 @@ export function drawnMessages(scene: Scene): DrawnMessage[] {
     const { from, to } = message;
     if (filter.node !== undefined && from !== filter.node && to !== filter.node) continue;
     shown.push(message);
-    if (shown.length > MOST_DRAWN) return [];
+    if (shown.length > MAX_DRAWN) return [];
   }
   const rows = new Map(run.record.nodes.map(({ node }, i) => [node, i]));
   const yOf = (node: string): number =>

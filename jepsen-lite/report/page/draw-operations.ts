@@ -146,8 +146,8 @@ export function operationText(operation: Operation, isLong: boolean): string {
   const given = value === undefined || value === null ? '' : ` ${givenText(f, value)}`;
   if (type !== 'ok') return `${f}${on}${given} ${error ?? type}`;
   const isRead = value === undefined || value === null;
-  const responded = output === undefined || (output === null && !isRead);
-  return `${f}${on}${given}${responded ? '' : ` → ${valueText(output, 40)}`}`;
+  const hasNoOutput = output === undefined || (output === null && !isRead);
+  return `${f}${on}${given}${hasNoOutput ? '' : ` → ${valueText(output, 40)}`}`;
 }
 
 function givenText(f: string, value: unknown): string {

@@ -8,8 +8,8 @@ import { clipped, xOf, type Scene } from './scene.ts';
 import { countBelow } from './search.ts';
 
 /** The path is drawn if at most this many of its points are visible. */
-const MOST_POINTS = 160;
-const MOST_POINTS_CHOSEN = 700;
+const MAX_POINTS = 160;
+const MAX_POINTS_CHOSEN = 700;
 const NUMBER_PX = 46;
 
 export function drawOrders(scene: Scene): void {
@@ -20,10 +20,10 @@ export function drawOrders(scene: Scene): void {
     run.paths.forEach((path, position) => {
       const isChosen = position === chosen;
       const { count } = pointsShown(scene, path);
-      const most = isChosen ? MOST_POINTS_CHOSEN : MOST_POINTS;
-      if ((isChosen ? count : total) > most || (chosen >= 0 && !isChosen)) return;
+      const max = isChosen ? MAX_POINTS_CHOSEN : MAX_POINTS;
+      if ((isChosen ? count : total) > max || (chosen >= 0 && !isChosen)) return;
       // The path fades in, so that nothing jumps while zooming.
-      const fade = Math.min(1, (2 * (most - (isChosen ? count : total))) / most);
+      const fade = Math.min(1, (2 * (max - (isChosen ? count : total))) / max);
       drawPath(scene, path, position, isChosen, fade);
     });
   });

@@ -35,12 +35,12 @@ function drawCounts({ context, layout, theme, run }: Scene, pxPerMs: number): vo
   const { top, height } = layout.overview;
   const stepMs = BUCKET_PX / pxPerMs;
   const { ok, fail, info, count } = bucketsOfRun(run, stepMs);
-  let most = 1;
-  for (let i = 0; i < count; i++) most = Math.max(most, ok[i]! + fail[i]! + info[i]!);
+  let max = 1;
+  for (let i = 0; i < count; i++) max = Math.max(max, ok[i]! + fail[i]! + info[i]!);
   for (let i = 0; i < count; i++) {
     const x = GUTTER + i * BUCKET_PX;
-    const good = (ok[i]! / most) * (height - 6);
-    const bad = ((fail[i]! + info[i]!) / most) * (height - 6);
+    const good = (ok[i]! / max) * (height - 6);
+    const bad = ((fail[i]! + info[i]!) / max) * (height - 6);
     context.globalAlpha = 0.55;
     context.fillStyle = theme.accent;
     context.fillRect(x, top + height - good, BUCKET_PX - 0.5, good);

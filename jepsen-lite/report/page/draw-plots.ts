@@ -20,8 +20,8 @@ export function drawPlots(scene: Scene): void {
   const { context, layout } = scene;
   const shown = operationsShown(scene);
   const spanMs = scene.toMs - scene.fromMs;
-  const leastMs = Math.max(BUCKET_PX / scene.pxPerMs, (spanMs * BUCKET_OPERATIONS) / (shown + 1));
-  const stepMs = niceStep(Math.min(leastMs, spanMs / 4));
+  const minMs = Math.max(BUCKET_PX / scene.pxPerMs, (spanMs * BUCKET_OPERATIONS) / (shown + 1));
+  const stepMs = niceStep(Math.min(minMs, spanMs / 4));
   const includes = (operation: number): boolean => passes(scene, operation);
   const buckets = bucketsOf(scene.run, scene.fromMs, scene.toMs, stepMs, includes);
   context.lineWidth = 1;
@@ -48,7 +48,7 @@ interface LogScale {
 
 /** One scale for the whole run, so that the plot stays steady while zooming. */
 function latencyScale({ run }: Scene, { top, height }: Band): LogScale {
-  const { leastMs: low, mostMs: high } = run.latencies;
+  const { minMs: low, maxMs: high } = run.latencies;
   const from = Math.log10(Math.max(low, high / 1e6)) - 0.08;
   const to = Math.max(from + 0.5, Math.log10(high) + 0.08);
   const yOf = (ms: number): number => {
@@ -155,10 +155,10 @@ function drawRate(scene: Scene, buckets: Buckets): void {
   const { ok, fail, info, stepMs, fromMs, count } = buckets;
   heading(scene, areTicksShown() ? 'Operations' : 'Operations a second', band.top - 6);
   drawFaultBands(scene, band);
-  let most = 0;
-  for (let i = 0; i < count; i++) most = Math.max(most, ok[i]! + fail[i]! + info[i]!);
+  let max = 0;
+  for (let i = 0; i < count; i++) max = Math.max(max, ok[i]! + fail[i]! + info[i]!);
   const perSecond = areTicksShown() ? 1 : 1000 / stepMs;
-  const top = roundTop(Math.max(1, most * perSecond));
+  const top = roundTop(Math.max(1, max * perSecond));
   context.font = `10.5px ${theme.text}`;
   context.textAlign = 'right';
   context.textBaseline = 'middle';

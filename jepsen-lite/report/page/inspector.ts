@@ -7,7 +7,7 @@ import type { Run } from './run.ts';
 import { countBelow, valueAt } from './search.ts';
 import { countText, durationText, secondsText, valueText } from '../numbers.ts';
 
-const MOST_OPEN = 12;
+const MAX_OPEN = 12;
 
 export class Inspector {
   readonly #run: Run;
@@ -59,7 +59,7 @@ export class Inspector {
     for (const { operations } of this.#run.rows) {
       const at = countBelow(operations.length, atMs, (i) => this.#run.endMs[operations[i]!]!);
       const i = operations[at];
-      if (i === undefined || this.#run.callMs[i]! > atMs || items.length >= MOST_OPEN) continue;
+      if (i === undefined || this.#run.callMs[i]! > atMs || items.length >= MAX_OPEN) continue;
       const operation = this.#run.record.history[i]!;
       const name = make('span', 'who', String(operation.process));
       const button = make('button', 'link', operationText(operation, true));
@@ -83,10 +83,10 @@ export class Inspector {
 }
 
 function showNode(timeline: NodeTimeline, atMs: number, cells: readonly HTMLElement[]): void {
-  const life = valueAt(timeline.life, atMs) ?? 'down';
+  const status = valueAt(timeline.life, atMs) ?? 'down';
   // Programs other than Holdfast report no role, and have no such counters.
   const isKnown = timeline.role.length > 0;
-  const role = life === 'up' && isKnown ? (valueAt(timeline.role, atMs) ?? 'follower') : life;
+  const role = status === 'up' && isKnown ? (valueAt(timeline.role, atMs) ?? 'follower') : status;
   const disk = valueAt(timeline.disk, atMs) ?? 'ok';
   const counters = [timeline.term, timeline.commit, timeline.applied].map((changes) =>
     isKnown ? countText(valueAt(changes, atMs) ?? 0) : '',

@@ -23,8 +23,8 @@ export interface OrderPath {
 /** Latencies of calls that returned; notes, which take no time, do not count. */
 interface Latencies {
   readonly meanMs: number;
-  readonly leastMs: number;
-  readonly mostMs: number;
+  readonly minMs: number;
+  readonly maxMs: number;
 }
 
 export interface Run {
@@ -133,18 +133,18 @@ function violationMsOf(
 function latenciesOf(callMs: Float64Array, returnMs: Float64Array): Latencies {
   let sum = 0;
   let count = 0;
-  let leastMs = Infinity;
-  let mostMs = 0;
+  let minMs = Infinity;
+  let maxMs = 0;
   returnMs.forEach((ms, i) => {
     const tookMs = ms - callMs[i]!;
     if (tookMs === Infinity || tookMs <= 0) return;
     sum += tookMs;
     count++;
-    leastMs = Math.min(leastMs, tookMs);
-    mostMs = Math.max(mostMs, tookMs);
+    minMs = Math.min(minMs, tookMs);
+    maxMs = Math.max(maxMs, tookMs);
   });
-  if (count === 0) return { meanMs: 0, leastMs: 1, mostMs: 10 };
-  return { meanMs: sum / count, leastMs, mostMs };
+  if (count === 0) return { meanMs: 0, minMs: 1, maxMs: 10 };
+  return { meanMs: sum / count, minMs, maxMs };
 }
 
 function flightOf(messages: readonly Message[]): number {

@@ -175,8 +175,8 @@ ${examples(
       await withClient(command, async ({ client, options: { format } }) => {
         const { registry } = client;
         const options = prefix === undefined ? {} : { prefix };
-        const moment = await findPointInTime(registry, flags.at);
-        const before = moment === undefined ? 0 : moment.revision + 1;
+        const pointInTime = await findPointInTime(registry, flags.at);
+        const before = pointInTime === undefined ? 0 : pointInTime.revision + 1;
         if (flags.follow !== true) {
           await printList(format, newestFirst(registry, { ...options, before }, limit), REVISIONS);
           return;

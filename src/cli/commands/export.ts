@@ -17,7 +17,7 @@ const LOCK_QUEUE_KEY = /\/[0-9a-f]{16}$/;
  * Returns a predicate for keys that are lock queue entries. It fetches the cluster level once, at
  * the first key that has their form.
  */
-function isPlaceIn(target: ConnectOptions): (key: string) => Promise<boolean> {
+function queueKeyTest(target: ConnectOptions): (key: string) => Promise<boolean> {
   let level: number | undefined;
   return async (key) => {
     if (!LOCK_QUEUE_KEY.test(key)) return false;
@@ -36,10 +36,10 @@ async function writeExport(
   let count = 0;
   let expiring = 0;
   const range = prefix === '' ? {} : { prefix };
-  const isPlace = isPlaceIn(target);
+  const isQueueEntry = queueKeyTest(target);
   await writeOut(exportHead(format));
   for await (const record of client.registry.records(range)) {
-    if (await isPlace(record.key)) continue;
+    if (await isQueueEntry(record.key)) continue;
     const line = exportLine(format, record, count === 0);
     if (line === undefined) {
       throw usageError(`'${record.key}' does not fit in a TSV line: export with --format jsonl`);

@@ -27,10 +27,14 @@ type Sessions = ReadonlyMap<number, SessionDetails & OfUser>;
 /**
  * Returns the ms from a session's entry into a lock's queue until now, or until the time of `--at`.
  */
-type AgeOf = (place: LockPlace) => number;
+type AgeOf = (queueEntry: LockPlace) => number;
 
-function placeJson(place: LockPlace, sessions: Sessions, ageOf: AgeOf): Record<string, unknown> {
-  const { session, token, mode, permits, held, delayed, remainingMs, metadata } = place;
+function queueEntryJson(
+  queueEntry: LockPlace,
+  sessions: Sessions,
+  ageOf: AgeOf,
+): Record<string, unknown> {
+  const { session, token, mode, permits, held, delayed, remainingMs, metadata } = queueEntry;
   return {
     session,
     token,
@@ -38,7 +42,7 @@ function placeJson(place: LockPlace, sessions: Sessions, ageOf: AgeOf): Record<s
     permits,
     held,
     delayed,
-    ageMs: ageOf(place),
+    ageMs: ageOf(queueEntry),
     remainingMs: remainingMs ?? null,
     ...metadataJson(metadata),
     ...clientJson(sessions.get(session)),
@@ -47,8 +51,8 @@ function placeJson(place: LockPlace, sessions: Sessions, ageOf: AgeOf): Record<s
 
 function lockJson(lock: ShownLock, ageOf: AgeOf): Record<string, unknown> {
   const { name, mode, limit, permits, held, waiting, holders, queue, sessions } = lock;
-  const places = (some: readonly LockPlace[]) =>
-    some.map((place) => placeJson(place, sessions, ageOf));
+  const queueEntries = (some: readonly LockPlace[]) =>
+    some.map((queueEntry) => queueEntryJson(queueEntry, sessions, ageOf));
   return {
     name,
     mode,
@@ -56,8 +60,8 @@ function lockJson(lock: ShownLock, ageOf: AgeOf): Record<string, unknown> {
     permits,
     held,
     waiting,
-    holders: places(holders),
-    ...(queue === undefined ? {} : { queue: places(queue) }),
+    holders: queueEntries(holders),
+    ...(queue === undefined ? {} : { queue: queueEntries(queue) }),
   };
 }
 
@@ -78,26 +82,26 @@ function linesOf(lock: ShownLock, ageOf: AgeOf): Row[] {
   const [first] = lock.holders;
   const more = lock.held > 1 ? `+${lock.held - 1}` : '';
   const holder = [`session=${first?.session}${more}`, `token=${first?.token}`];
-  const places = (lock.queue ?? []).map((place) => {
-    const { session, token } = place;
+  const queueEntries = (lock.queue ?? []).map((queueEntry) => {
+    const { session, token } = queueEntry;
     const client = clientText(lock.sessions.get(session)) ?? 'unknown client';
-    const since = seconds(ageOf(place));
-    return ['', stateOf(place), `session=${session}`, `token=${token}`, since, client];
+    const since = seconds(ageOf(queueEntry));
+    return ['', stateOf(queueEntry), `session=${session}`, `token=${token}`, since, client];
   });
-  return [[lock.name, modeOf(lock), ...holder, `waiting=${lock.waiting}`], ...places];
+  return [[lock.name, modeOf(lock), ...holder, `waiting=${lock.waiting}`], ...queueEntries];
 }
 
 function rowsOf(lock: ShownLock, ageOf: AgeOf): Row[] {
-  return (lock.queue ?? lock.holders).map((place) => [
+  return (lock.queue ?? lock.holders).map((queueEntry) => [
     lock.name,
-    place.held ? modeOf(lock) : 'waits',
-    place.delayed ? `${place.session} (expired)` : place.session,
-    place.token,
+    queueEntry.held ? modeOf(lock) : 'waits',
+    queueEntry.delayed ? `${queueEntry.session} (expired)` : queueEntry.session,
+    queueEntry.token,
     lock.waiting,
-    seconds(ageOf(place)),
-    seconds(place.remainingMs),
-    valueAsText(place.metadata),
-    clientText(lock.sessions.get(place.session)),
+    seconds(ageOf(queueEntry)),
+    seconds(queueEntry.remainingMs),
+    valueAsText(queueEntry.metadata),
+    clientText(lock.sessions.get(queueEntry.session)),
   ]);
 }
 
@@ -188,12 +192,15 @@ ${examples(
           command,
           async ({ client, options: { format } }) => {
             const { registry } = client;
-            const moment = await findPointInTime(registry, flags.at);
-            const revision = moment?.revision ?? 0;
+            const pointInTime = await findPointInTime(registry, flags.at);
+            const revision = pointInTime?.revision ?? 0;
             const ageOf = ({ since, ageMs }: LockPlace): number =>
-              moment === undefined
+              pointInTime === undefined
                 ? ageMs
-                : Math.max(0, moment.to.getTime() - moment.timeline.dateOf(since).getTime());
+                : Math.max(
+                    0,
+                    pointInTime.to.getTime() - pointInTime.timeline.dateOf(since).getTime(),
+                  );
             let sessions: Promise<Sessions> | undefined;
             const locks = readLocks(registry, {
               prefix,
@@ -205,7 +212,7 @@ ${examples(
               namesSessions: format !== 'simple',
             });
             await printList(format, locks, locksAt(ageOf));
-            if (format !== 'simple' || sessions !== undefined) noteUnknown(moment);
+            if (format !== 'simple' || sessions !== undefined) noteUnknown(pointInTime);
           },
           { leader: flags.at === undefined },
         );

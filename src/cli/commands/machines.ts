@@ -125,7 +125,10 @@ function counted(count: number, one: string, many: string): string {
 }
 
 /** Returns a message for each member that may still need the dropped machine's code to restart. */
-async function needing(target: ConnectOptions, name: string): Promise<readonly string[]> {
+async function membersNeedingCode(
+  target: ConnectOptions,
+  name: string,
+): Promise<readonly string[]> {
   const { statusOf } = await import('../../client/index.ts');
   const members = membersIn(await statusOf(target));
   const endpoints = members.map(({ endpoint }) => endpoint);
@@ -144,10 +147,10 @@ async function needing(target: ConnectOptions, name: string): Promise<readonly s
 
 async function waitForMembers(target: ConnectOptions, name: string, waitMs: number): Promise<void> {
   const end = performance.now() + waitMs;
-  let left = await needing(target, name);
+  let left = await membersNeedingCode(target, name);
   while (left.length > 0 && performance.now() < end) {
     await sleep(ASK_AGAIN_MS);
-    left = await needing(target, name);
+    left = await membersNeedingCode(target, name);
   }
   checkNoneMissing(left);
 }

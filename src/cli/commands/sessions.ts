@@ -27,7 +27,7 @@ function programOf({ client }: SessionDetails): readonly [string, string, string
  * to a date, which only the table format shows.
  */
 function sessionsAt(
-  moment: PointInTime | undefined,
+  pointInTime: PointInTime | undefined,
   timeline: Timeline | undefined,
 ): ListLayout<Shown> {
   return {
@@ -41,7 +41,7 @@ function sessionsAt(
       const { id, ttlMs, label, openedAt, keys } = session;
       const opened = timeline && dateText(timeline.dateOf(openedAt));
       // Hide the key count with `--at`: the node returns the current count even for a past time.
-      const owned = moment === undefined ? keys : undefined;
+      const owned = pointInTime === undefined ? keys : undefined;
       return [[id, ttlMs, session.user, ...programOf(session), label, opened, owned]];
     },
   };
@@ -100,15 +100,15 @@ ${examples('holdfast session list -w table', 'holdfast session list --at 03:12')
     )
     .action(async (flags: { at?: string }, command: Command) => {
       await withClient(command, async ({ client, options: { format } }) => {
-        const moment = await findPointInTime(client.registry, flags.at);
-        const { revision = 0 } = moment ?? {};
+        const pointInTime = await findPointInTime(client.registry, flags.at);
+        const { revision = 0 } = pointInTime ?? {};
         const found = await client.registry.sessions({ revision });
         const sessions = await withUsers(client.registry, found);
-        noteUnknown(moment);
+        noteUnknown(pointInTime);
         const isTable = format === 'table';
         const timeline =
-          moment?.timeline ?? (isTable ? await timelineOf(client.registry) : undefined);
-        await printList(format, sessions, sessionsAt(moment, timeline));
+          pointInTime?.timeline ?? (isTable ? await timelineOf(client.registry) : undefined);
+        await printList(format, sessions, sessionsAt(pointInTime, timeline));
       });
     });
 }

@@ -76,9 +76,9 @@ async function sendToStdout(
   onProgress: (bytes: number) => void,
 ): Promise<number> {
   let bytes = 0;
-  for await (const piece of backup) {
-    await writeOut(piece);
-    bytes += piece.length;
+  for await (const chunk of backup) {
+    await writeOut(chunk);
+    bytes += chunk.length;
     onProgress(bytes);
   }
   return bytes;

@@ -245,8 +245,8 @@ function rowsOf(user: Shown, roles: readonly RoleDetails[]): readonly Row[] {
   });
   const logins = user.logins.map(loginText);
   const { sessions, maxSessions, writesPerSecond } = user;
-  const most = maxSessions === undefined ? '' : ` of ${maxSessions}`;
-  const use = [sessions === undefined ? null : `${sessions}${most}`, writesPerSecond ?? null];
+  const limitText = maxSessions === undefined ? '' : ` of ${maxSessions}`;
+  const use = [sessions === undefined ? null : `${sessions}${limitText}`, writesPerSecond ?? null];
   return Array.from({ length: Math.max(1, rights.length, logins.length) }, (_, i): Row => {
     const first = i === 0 ? null : '';
     return [

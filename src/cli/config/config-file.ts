@@ -25,17 +25,17 @@ export function parseConfig(text: string, file: string, names: readonly string[]
   const reader = new Reader(document, lines, file);
   const [fault] = document.errors;
   if (fault !== undefined) {
-    throw usageError(`${reader.placeOf(fault.pos[0])}: ${fault.message}${adviceFor(text)}`);
+    throw usageError(`${reader.locationAt(fault.pos[0])}: ${fault.message}${adviceFor(text)}`);
   }
   const settings: Settings = new Map();
   const { contents } = document;
   if (contents === null) return settings;
   if (!isMap(contents)) {
     const rule = 'settings are written as `name: value`, with a space after the colon';
-    throw usageError(`${reader.placeAt(contents)}: ${rule}${adviceFor(text)}`);
+    throw usageError(`${reader.locationOf(contents)}: ${rule}${adviceFor(text)}`);
   }
   for (const { key, value } of contents.items) {
-    const place = reader.placeAt(key);
+    const place = reader.locationOf(key);
     const name = reader.textOf(key, place);
     if (!names.includes(name)) throw unknownSetting(place, name, names);
     const raw = reader.valueOf(value, place);
@@ -57,12 +57,12 @@ class Reader {
     this.#file = file;
   }
 
-  placeOf(offset: number): string {
+  locationAt(offset: number): string {
     return `${this.#file}:${this.#lines.linePos(offset).line}`;
   }
 
-  placeAt(node: unknown): string {
-    return this.placeOf(isNode(node) ? (node.range?.[0] ?? 0) : 0);
+  locationOf(node: unknown): string {
+    return this.locationAt(isNode(node) ? (node.range?.[0] ?? 0) : 0);
   }
 
   textOf(node: unknown, place: string): string {

@@ -11,9 +11,13 @@ export function variableOf(name: string): string {
 }
 
 /** The error for an unknown setting, which suggests the most similar name. */
-export function unknownSetting(place: string, name: string, names: readonly string[]): ExitError {
+export function unknownSetting(
+  location: string,
+  name: string,
+  names: readonly string[],
+): ExitError {
   const meant = nearestName(name, names);
   const remedy =
     meant === undefined ? '`holdfast config` lists all of them' : `did you mean '${meant}'?`;
-  return usageError(`${place}: there is no setting '${name}'; ${remedy}`);
+  return usageError(`${location}: there is no setting '${name}'; ${remedy}`);
 }

@@ -146,9 +146,9 @@ export function checkOptions(
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     const named = new Set(error.message.match(/[\w-]+/g));
-    const places = [...given]
+    const locations = [...given]
       .filter(([name, { source }]) => named.has(name) && source !== 'flag')
       .map(([name, { place }]) => `${name} comes from ${place}`);
-    throw new HoldfastError(error.code, [error.message, ...places].join('; '), { cause: error });
+    throw new HoldfastError(error.code, [error.message, ...locations].join('; '), { cause: error });
   }
 }

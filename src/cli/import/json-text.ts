@@ -3,20 +3,20 @@ import { JsonRecords } from './json.ts';
 import { bad, type Numbered } from './record.ts';
 
 /** An element of a top-level array, or a top-level object, with the line at which it begins. */
-interface Piece {
+interface Part {
   readonly line: number;
   readonly text: string;
 }
 
 /** Reads all records, or none if the text is damaged anywhere. */
 export function jsonTextRecords(text: string): Numbered[] {
-  const pieces = piecesOf(text);
-  const damaged = pieces.find((piece) => !isJson(piece.text));
+  const parts = partsOf(text);
+  const damaged = parts.find((part) => !isJson(part.text));
   if (damaged !== undefined) return [{ line: damaged.line, parsed: bad(notJson(damaged.text)) }];
   const reader = new JsonRecords();
   // Scan all records first: a later Consul or etcd record means that earlier values may be base64.
-  for (const piece of pieces) reader.notice(piece.text);
-  return pieces.flatMap(({ line, text: json }) =>
+  for (const part of parts) reader.notice(part.text);
+  return parts.flatMap(({ line, text: json }) =>
     reader.read(json).map((parsed) => ({ line, parsed })),
   );
 }
@@ -39,8 +39,8 @@ export function isJson(text: string): boolean {
  * Splits the text into its array elements and top-level objects, without validating them. An
  * unclosed array adds an empty element, which then fails to parse.
  */
-function piecesOf(text: string): Piece[] {
-  const pieces: Piece[] = [];
+function partsOf(text: string): Part[] {
+  const parts: Part[] = [];
   let line = 1;
   let isInArray = false;
   for (let at = 0; at < text.length;) {
@@ -49,12 +49,12 @@ function piecesOf(text: string): Piece[] {
     if (isBracket) isInArray = !isInArray;
     const isBetween = isBracket || /[\s,]/.test(char);
     const end = isBetween ? at + 1 : endOfValue(text, at);
-    if (!isBetween) pieces.push({ line, text: text.slice(at, end) });
+    if (!isBetween) parts.push({ line, text: text.slice(at, end) });
     for (; at < end; at++) {
       if (text[at] === '\n' || (text[at] === '\r' && text[at + 1] !== '\n')) line++;
     }
   }
-  return isInArray ? [...pieces, { line, text: '' }] : pieces;
+  return isInArray ? [...parts, { line, text: '' }] : parts;
 }
 
 function endOfValue(text: string, start: number): number {

@@ -13,7 +13,7 @@ import type { LoginOptions } from '../api/connect.ts';
 type Password = NonNullable<LoginOptions['password']>;
 
 /** The keys derived from a password, cached for one salt. */
-interface Kept {
+interface CachedKeys {
   readonly hash: string;
   readonly keys: Promise<LoginKeys>;
 }
@@ -75,7 +75,7 @@ class PasswordCredentials implements Credentials {
   readonly method = 'password';
   readonly name: string;
   readonly #password: Password;
-  #kept: Kept | undefined = undefined;
+  #kept: CachedKeys | undefined = undefined;
   #wasAccepted = false;
 
   constructor(name: string, password: Password) {

@@ -95,9 +95,9 @@ async function writeTo(
 ): Promise<number> {
   let bytes = 0;
   try {
-    for await (const piece of backup) {
-      await handle.writeFile(piece);
-      bytes += piece.length;
+    for await (const chunk of backup) {
+      await handle.writeFile(chunk);
+      bytes += chunk.length;
       unawaited('`onProgress` of `saveBackup`', onProgress?.(bytes));
     }
     if ((await handle.stat()).isFile()) await handle.sync();
@@ -141,11 +141,11 @@ export async function loadBackup(source: BackupSource, image: EmptyImage): Promi
   const decoder = new BackupDecoder((chunk) => image.push(chunk));
   let bytes = 0;
   try {
-    const pieces: AsyncIterable<Uint8Array> =
+    const chunks: AsyncIterable<Uint8Array> =
       typeof source === 'string' ? createReadStream(source) : source;
-    for await (const piece of pieces) {
-      decoder.push(piece);
-      bytes += piece.length;
+    for await (const chunk of chunks) {
+      decoder.push(chunk);
+      bytes += chunk.length;
     }
     const metadata = decoder.finish();
     const summary = image.finish();

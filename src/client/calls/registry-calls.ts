@@ -39,7 +39,7 @@ import { dependsOnOtherSession } from './other-sessions.ts';
  * Error codes that the registry does not cache for deduplication. After such an error, an earlier
  * attempt of the same write may still have been applied, or may be applied later.
  */
-const NOT_KEPT: ReadonlySet<string> = new Set([
+const UNCACHED_ERRORS: ReadonlySet<string> = new Set([
   'session-expired',
   'sequence-too-old',
   'overloaded',
@@ -246,8 +246,8 @@ export class RegistryCalls {
     const { code, message } = result;
     // If the registry caches this error for deduplication, any earlier attempt with the same
     // sequence number got the same error, so none was applied.
-    const isKept = prepared.sequence > 0 && !NOT_KEPT.has(code);
-    const outcome = wasInDoubt && !isKept ? 'unknown' : 'not-applied';
+    const isCached = prepared.sequence > 0 && !UNCACHED_ERRORS.has(code);
+    const outcome = wasInDoubt && !isCached ? 'unknown' : 'not-applied';
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
     const fields = fieldsOf(result);

@@ -26,8 +26,8 @@ const end = channel('holdfast:call:end');
 
 /** Wraps `outcome` to publish the call's events. Returns it unchanged if there is no subscriber. */
 export function observed(request: LinkRequest, outcome: CallOutcome): CallOutcome {
-  const isHeard = start.hasSubscribers || end.hasSubscribers;
-  return isHeard ? new ObservedCall(request, outcome) : outcome;
+  const hasSubscribers = start.hasSubscribers || end.hasSubscribers;
+  return hasSubscribers ? new ObservedCall(request, outcome) : outcome;
 }
 
 class ObservedCall implements CallOutcome {

@@ -112,7 +112,7 @@ export class Connection {
     const channel = open(this.address, {
       reached: () => (this.#isReached = true),
       opened: (nodeId, localAddress, clusterId) => this.#opened(nodeId, localAddress, clusterId),
-      arriving: () => this.#silence.heard(),
+      arriving: () => this.#silence.noteActivity(),
       response: (response) => this.#received(response),
       closed: (reason, code) => this.#end(reason, code),
     });
@@ -217,7 +217,7 @@ export class Connection {
   #received(response: Response): void {
     if (this.#state === 'closed') return;
     this.#options.events.arrival();
-    this.#silence.heard();
+    this.#silence.noteActivity();
     if (response.type === 'leader') {
       this.level = response.level ?? this.level;
       if (response.members !== undefined) this.#options.events.members?.(response.members, this);

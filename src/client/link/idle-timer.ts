@@ -27,7 +27,7 @@ export class IdleTimer {
   readonly #events: IdleTimerHooks;
   #cancel: (() => void) | undefined = undefined;
   /** Whether any bytes have arrived since the last check. */
-  #hasHeard = false;
+  #hasReceived = false;
   #silentChecks = 0;
   #checksWithoutResponse = 0;
 
@@ -44,8 +44,8 @@ export class IdleTimer {
   }
 
   /** Called when any bytes arrive. */
-  heard(): void {
-    this.#hasHeard = true;
+  noteActivity(): void {
+    this.#hasReceived = true;
     this.#silentChecks = 0;
   }
 
@@ -67,7 +67,7 @@ export class IdleTimer {
     const environment = this.#environment;
     const delayMs = this.#silenceMs / CHECKS;
     const dueAtMs = environment.now() + delayMs;
-    this.#hasHeard = false;
+    this.#hasReceived = false;
     this.#cancel = environment.setTimer(delayMs, () => {
       this.#cancel = undefined;
       if (this.#events.isWaiting()) this.#check(environment.now() - dueAtMs);
@@ -76,10 +76,10 @@ export class IdleTimer {
   }
 
   #check(lateMs: number): void {
-    const hasHeard = this.#hasHeard;
+    const hasReceived = this.#hasReceived;
     this.#checkLater();
     this.#checksWithoutResponse++;
-    if (hasHeard) {
+    if (hasReceived) {
       if (this.#checksWithoutResponse <= CHECKS) return;
       this.#checksWithoutResponse = 0;
       this.#events.slow();

@@ -80,8 +80,8 @@ export class RegistryElection implements Election {
     const acting = await this.#calls.sessions.sessionFor(own ?? options.session, deadline, true);
     const name = encodeKey(this.#name, 'name');
     // Disable the deadlock warning: candidates in one process may wait for each other indefinitely.
-    const patient = { ...request, mayBlockItself: false };
-    return await this.#locks.lock(name, acting, patient);
+    const quietRequest = { ...request, mayBlockItself: false };
+    return await this.#locks.lock(name, acting, quietRequest);
   }
 
   async leader(options: ReadOptions = {}): Promise<ElectionLeader | undefined> {

@@ -41,7 +41,7 @@ interface ClaimedEntry {
   isHeld: boolean;
   leaving: Promise<void> | undefined;
   /** Removals of the lock queue entry that are deferred because other callers still used it. */
-  owed: readonly Removal[];
+  deferred: readonly Removal[];
 }
 
 const NONE: readonly Removal[] = [];
@@ -71,16 +71,16 @@ export class LockClaims {
    * Like `enter`, but returns undefined instead of waiting while the queue entry is being removed.
    */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
-    let places = this.#entries.get(name);
-    let entry = places?.get(session);
+    let queueEntries = this.#entries.get(name);
+    let entry = queueEntries?.get(session);
     if (entry?.leaving !== undefined) return undefined;
-    if (places === undefined) {
-      places = new Map();
-      this.#entries.set(name, places);
+    if (queueEntries === undefined) {
+      queueEntries = new Map();
+      this.#entries.set(name, queueEntries);
     }
     if (entry === undefined) {
-      entry = { claims: new Set(), isHeld: false, leaving: undefined, owed: NONE };
-      places.set(session, entry);
+      entry = { claims: new Set(), isHeld: false, leaving: undefined, deferred: NONE };
+      queueEntries.set(session, entry);
     }
     return this.#claim(name, session, entry);
   }
@@ -100,11 +100,11 @@ export class LockClaims {
     const own: Claimant = { token: undefined };
     entry.claims.add(own);
     const forget = (): void => {
-      const places = this.#entries.get(name);
-      if (places?.get(session) !== entry || entry.claims.size > 0) return;
+      const queueEntries = this.#entries.get(name);
+      if (queueEntries?.get(session) !== entry || entry.claims.size > 0) return;
       if (entry.leaving !== undefined) return;
-      places.delete(session);
-      if (places.size === 0) this.#entries.delete(name);
+      queueEntries.delete(session);
+      if (queueEntries.size === 0) this.#entries.delete(name);
     };
     const closeWhile = (work: Promise<unknown>): void => {
       const before = entry.leaving;
@@ -120,9 +120,9 @@ export class LockClaims {
     };
     const drop = (): void => {
       if (!entry.claims.delete(own)) return;
-      const due = entry.owed.filter((one) => !isShared(one, entry.claims));
+      const due = entry.deferred.filter((one) => !isShared(one, entry.claims));
       if (due.length > 0) {
-        entry.owed = entry.owed.filter((one) => !due.includes(one));
+        entry.deferred = entry.deferred.filter((one) => !due.includes(one));
         closeWhile(Promise.all(due.map(({ undo }) => undo())));
       }
       forget();
@@ -136,14 +136,14 @@ export class LockClaims {
       },
       leave: drop,
       leaveAfter: (undo) => {
-        if (entry.claims.has(own)) entry.owed = [...entry.owed, { ...own, undo }];
+        if (entry.claims.has(own)) entry.deferred = [...entry.deferred, { ...own, undo }];
         drop();
       },
       gone: () => {
         for (const one of entry.claims) {
-          if (one !== own && isSamePlace(one, own)) entry.claims.delete(one);
+          if (one !== own && isSameEntry(one, own)) entry.claims.delete(one);
         }
-        entry.owed = entry.owed.filter((one) => !isSamePlace(one, own));
+        entry.deferred = entry.deferred.filter((one) => !isSameEntry(one, own));
         drop();
       },
       releasing: closeWhile,
@@ -151,7 +151,7 @@ export class LockClaims {
   }
 }
 
-function isSamePlace(one: Claimant, other: Claimant): boolean {
+function isSameEntry(one: Claimant, other: Claimant): boolean {
   return one.token !== undefined && one.token === other.token;
 }
 

@@ -66,19 +66,19 @@ export async function wholeQueue(
   consistency: Consistency,
   deadline: CallDeadline,
 ): Promise<WholeQueue> {
-  return allPlaces((after) =>
+  return readWholeQueue((after) =>
     calls.query({ type: 'lockQueue', name, limit: 0, after }, consistency, deadline),
   );
 }
 
 /** Reads all pages of a lock's queue. `read` fetches the entries after a token. */
-async function allPlaces(read: (after: number) => Promise<QueryResult>): Promise<WholeQueue> {
+async function readWholeQueue(read: (after: number) => Promise<QueryResult>): Promise<WholeQueue> {
   let page = resultOf(await read(0), 'lockQueue');
   const { time, revision } = page;
   const queue = [...page.queue];
   while (page.more) {
     page = resultOf(await read(queue.at(-1)?.token ?? 0), 'lockQueue');
-    for (const place of page.queue) queue.push(place);
+    for (const queueEntry of page.queue) queue.push(queueEntry);
   }
   return { queue, time, revision };
 }
@@ -112,5 +112,5 @@ function queueAt(
   deadline: CallDeadline,
 ): Promise<WholeQueue> {
   const read = reader(calls, options, deadline);
-  return allPlaces((after) => read({ type: 'pastQueue', name, revision, after, limit: 0 }));
+  return readWholeQueue((after) => read({ type: 'pastQueue', name, revision, after, limit: 0 }));
 }

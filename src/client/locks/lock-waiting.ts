@@ -1,7 +1,7 @@
-import { queueKey, type LockMode, type LockPlaceRef } from '../../registry/schema/index.ts';
+import { queueKey, type LockMode, type QueueEntryRef } from '../../registry/schema/index.ts';
 import type { WatchAttachment, WatchResponse } from '../link/link.ts';
 import type { WaitEnd } from '../time/waiting.ts';
-import { watchPlace } from '../watches/open-watch.ts';
+import { watchQueueEntry } from '../watches/open-watch.ts';
 import { watchUntil, type OpenWatch } from '../watches/watch-until.ts';
 import type { WatchEvent } from '../api/watches.ts';
 import { resultOf, type QueryResult, unexpectedResult } from '../calls/results.ts';
@@ -9,16 +9,16 @@ import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** A session's entry in a lock's queue. */
-export interface Place extends LockPlaceRef {
+export interface QueueEntry extends QueueEntryRef {
   readonly mode: LockMode;
 }
 
 /** Whether a queue entry held the lock at a revision. */
-interface PlaceState {
+interface QueueEntryState {
   readonly held: boolean;
   readonly revision: number;
 }
-export interface Queued extends Place, PlaceState {}
+export interface Queued extends QueueEntry, QueueEntryState {}
 
 /** Timeout of one query for the state of a lock queue entry. The query is then retried. */
 const QUERY_TIMEOUT_MS = 5_000;
@@ -39,9 +39,9 @@ export async function untilHeld(
   queued: Queued,
   end: WaitEnd,
 ): Promise<number> {
-  let state: PlaceState = queued;
+  let state: QueueEntryState = queued;
   while (!state.held) {
-    state = (await awaitNode(calls, queued, end)) ?? (await queryPlace(calls, queued, end));
+    state = (await awaitNode(calls, queued, end)) ?? (await queryQueueEntry(calls, queued, end));
   }
   end.throwIfEnded();
   return state.revision;
@@ -54,9 +54,9 @@ export async function untilHeld(
  */
 async function awaitNode(
   calls: RegistryCalls,
-  { name, session, token }: Place,
+  { name, session, token }: QueueEntry,
   end: WaitEnd,
-): Promise<PlaceState | undefined> {
+): Promise<QueueEntryState | undefined> {
   end.throwIfEnded();
   let cancelTimer: (() => void) | undefined;
   let waiting: WatchAttachment | undefined;
@@ -73,14 +73,14 @@ async function awaitNode(
     const response = await end.race(result);
     if (response === undefined) return undefined;
     if (response.type !== 'ok') throw unexpectedResult(response.type);
-    return placeStateIn(calls.read(response.payload));
+    return entryStateIn(calls.read(response.payload));
   } finally {
     cancelTimer?.();
     waiting?.close();
   }
 }
 
-function placeStateIn(result: QueryResult): PlaceState {
+function entryStateIn(result: QueryResult): QueueEntryState {
   return resultOf(result, 'lockPlace');
 }
 
@@ -95,16 +95,16 @@ function hasEnded(event: WatchEvent): boolean {
 /** Waits until the lock is lost. Rejects with the reason, or with the error that ended the wait. */
 export async function untilLost(
   calls: RegistryCalls,
-  place: Place,
+  queueEntry: QueueEntry,
   heldAtRevision: number,
   end: WaitEnd,
 ): Promise<never> {
-  const name = queueKey(place.name, place.session);
+  const name = queueKey(queueEntry.name, queueEntry.session);
   let revision = heldAtRevision;
   for (;;) {
-    const watch: OpenWatch = (from, signal) => watchPlace(calls, name, from, signal);
+    const watch: OpenWatch = (from, signal) => watchQueueEntry(calls, name, from, signal);
     await watchUntil(calls, watch, revision, end, hasEnded);
-    ({ revision } = await queryPlace(calls, place, end));
+    ({ revision } = await queryQueueEntry(calls, queueEntry, end));
   }
 }
 
@@ -112,13 +112,17 @@ export async function untilLost(
  * Queries the state of a queue entry, with retries until the cluster responds. Throws `not-held` if
  * the entry is not in the queue, and `session-expired` if its session has ended.
  */
-async function queryPlace(calls: RegistryCalls, place: Place, end: WaitEnd): Promise<PlaceState> {
+async function queryQueueEntry(
+  calls: RegistryCalls,
+  queueEntry: QueueEntry,
+  end: WaitEnd,
+): Promise<QueueEntryState> {
   const { environment } = calls;
-  const { name, session, token } = place;
+  const { name, session, token } = queueEntry;
   const query = { type: 'lockPlace', name, session, token } as const;
   const ask = (): Promise<QueryResult> => {
     const deadline = { deadlineMs: environment.now() + QUERY_TIMEOUT_MS, signal: end.signal };
     return calls.query(query, 'linearizable', deadline);
   };
-  return placeStateIn(await retryWithBackoff(ask, environment, end.signal));
+  return entryStateIn(await retryWithBackoff(ask, environment, end.signal));
 }

@@ -7,7 +7,7 @@ import { textOf } from '../values/records.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { wholeQueue } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
-import { type Place, type Queued, untilHeld, untilLost } from './lock-waiting.ts';
+import { type QueueEntry, type Queued, untilHeld, untilLost } from './lock-waiting.ts';
 import { LossSignal } from './loss-signal.ts';
 import { sharedController, WaitEnd } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
@@ -118,7 +118,7 @@ export class Locks {
   }
 
   /** Warns once if a call waits long for a lock that another call of this client holds. */
-  #suspect({ name, session }: Place, end: WaitEnd): void {
+  #suspect({ name, session }: QueueEntry, end: WaitEnd): void {
     const { environment } = this.#calls;
     if (environment.warn === undefined) return;
     end.whenLasting(SUSPICIOUS_MS, environment, () => {
@@ -148,7 +148,7 @@ export class Locks {
 
   /** Releases a lock, given the holder's session and token. */
   async unlock(
-    place: Omit<Place, 'mode'>,
+    place: Omit<QueueEntry, 'mode'>,
     acting: ActingSession,
     options: CallOptions | undefined,
   ): Promise<void> {
@@ -178,7 +178,7 @@ export class Locks {
   }
 
   /** Removes a queue entry in the background, with retries until the cluster has done so. */
-  releaseInBackground(place: Place, claim: Claim): void {
+  releaseInBackground(place: QueueEntry, claim: Claim): void {
     claim.leaveAfter(() => this.persistently(() => this.#leave(place)));
   }
 
@@ -274,7 +274,7 @@ export class Locks {
   }
 
   /** Leaves the lock's queue. The command is idempotent, since a token is never issued twice. */
-  async #leave({ name, session, token }: Omit<Place, 'mode'>): Promise<void> {
+  async #leave({ name, session, token }: Omit<QueueEntry, 'mode'>): Promise<void> {
     if (this.#calls.sessions.isLeftToCluster(session)) return;
     const command = { type: 'unlock', name, session, token } as const;
     await this.#calls.proposeAs(command, NO_SESSION, this.#background(), true);
@@ -328,7 +328,7 @@ function sessionLost(signal: AbortSignal, name: string): HoldfastError {
 }
 
 /** A queue entry that was granted the lock, with a revision at which it held it. */
-export interface HeldPlace extends Place {
+export interface HeldEntry extends QueueEntry {
   readonly revision: number;
 }
 
@@ -351,10 +351,10 @@ export class HeldLockHandle implements Lock {
   readonly #locks: Locks;
   readonly #acting: ActingSession;
   readonly #claim: Claim;
-  readonly place: HeldPlace;
+  readonly place: HeldEntry;
   #released: Promise<void> | undefined = undefined;
 
-  constructor(locks: Locks, acting: ActingSession, claim: Claim, place: HeldPlace) {
+  constructor(locks: Locks, acting: ActingSession, claim: Claim, place: HeldEntry) {
     this.name = textOf(place.name);
     this.session = place.session;
     this.token = place.token;

@@ -49,8 +49,8 @@ function openSessions(
   consistency: Consistency,
   deadline: CallDeadline,
 ): Promise<readonly SessionInfo[]> {
-  return inPages(range, async (piece) => {
-    const query = { type: 'sessions', ...piece } as const;
+  return inPages(range, async (page) => {
+    const query = { type: 'sessions', ...page } as const;
     return resultOf(await calls.query(query, consistency, deadline), 'sessions');
   });
 }
@@ -58,7 +58,7 @@ function openSessions(
 /** Reads pages of sessions until `limit` sessions were read or there are no more. */
 async function inPages<Session extends { readonly id: number }>(
   { after, limit }: SessionRange,
-  read: (piece: SessionRange) => Promise<{ sessions: readonly Session[]; more: boolean }>,
+  read: (page: SessionRange) => Promise<{ sessions: readonly Session[]; more: boolean }>,
 ): Promise<readonly Session[]> {
   const found: Session[] = [];
   for (;;) {
@@ -78,8 +78,8 @@ async function sessionsAt(
   deadline: CallDeadline,
 ): Promise<readonly SessionDetails[]> {
   const read = reader(calls, options, deadline);
-  const sessions = await inPages(range, async (piece) => {
-    const query = { type: 'pastSessions', revision, ...piece } as const;
+  const sessions = await inPages(range, async (page) => {
+    const query = { type: 'pastSessions', revision, ...page } as const;
     return resultOf(await read(query), 'pastSessions');
   });
   return sessions.map(pastSessionDetails);

@@ -91,9 +91,14 @@ export const compare = {
    * lock's name is not text, give `name` as bytes.
    */
   held: ({ name, session, token }: LockHandle): Comparison => {
-    const place = queueKey(encodeKey(name, 'lock'), wholeNumber(session, 'session') as SessionId);
+    const entryKey = queueKey(
+      encodeKey(name, 'lock'),
+      wholeNumber(session, 'session') as SessionId,
+    );
     const equal = { operator: 'equal', operand: wholeNumber(token, 'token') } as const;
-    return { encoded: { start: place, end: `${place}\0`, target: 'createRevision', ...equal } };
+    return {
+      encoded: { start: entryKey, end: `${entryKey}\0`, target: 'createRevision', ...equal },
+    };
   },
   exists: (keys: Keys): Comparison => ofNumber('version', keys).greaterThan(0),
   absent: (keys: Keys): Comparison => ofNumber('version', keys).equals(0),

@@ -4,7 +4,7 @@ import {
   type ByteString,
   KIND_LENGTH,
   NUMBER_DIGITS,
-  placeInKey,
+  parseQueueKey,
   entryOfEdge,
   reservedKind,
   TREE_SESSIONS,
@@ -79,7 +79,7 @@ function describeKey(key: ByteString): string {
     case 'deadLetter':
       return `machine ${name}: dead letter ${textOf(rest)}`;
     case 'place':
-      return placeName(key);
+      return queueEntryName(key);
     case 'level':
       return "the cluster's level";
     case 'dropped':
@@ -101,7 +101,7 @@ function sessionName(digits: ByteString): string {
   return `session ${Number.parseInt(digits, 16)}`;
 }
 
-function placeName(key: ByteString): string {
-  const { name, session } = placeInKey(key)!;
+function queueEntryName(key: ByteString): string {
+  const { name, session } = parseQueueKey(key)!;
   return `the queue of lock ${textOf(name)}: session ${session}`;
 }

@@ -76,7 +76,9 @@ export class ReplicaRepair implements ReplicaCare {
     const roles = [roleIn(before, id), 'voter'];
     await this.#maintain(id, 'reinstall', deadline);
     for (;;) {
-      const status = await this.#members.status(id, this.#atMost(deadline)).catch(() => undefined);
+      const status = await this.#members
+        .status(id, this.#attemptDeadline(deadline))
+        .catch(() => undefined);
       const isNew = status !== undefined && status.storeId !== before.storeId;
       if (isNew && status.role !== 'joining' && roles.includes(roleIn(status, id))) return;
       const { signal, deadlineMs } = deadline;
@@ -107,7 +109,7 @@ export class ReplicaRepair implements ReplicaCare {
     return { deadlineMs: this.#members.environment.now() + timeoutMs, signal: options?.signal };
   }
 
-  #atMost({ deadlineMs, signal }: CallDeadline): CallDeadline {
+  #attemptDeadline({ deadlineMs, signal }: CallDeadline): CallDeadline {
     const now = this.#members.environment.now();
     return { deadlineMs: Math.min(deadlineMs, now + MEMBER_QUERY_MS), signal };
   }

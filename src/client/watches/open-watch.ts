@@ -61,7 +61,7 @@ export function watchKeys(
 }
 
 /** Watches a lock queue entry, whose name comes from `queueKey`, from a revision on. */
-export function watchPlace(
+export function watchQueueEntry(
   calls: RegistryCalls,
   name: ByteString,
   from: number,

@@ -28,10 +28,10 @@ interface Batch<Item> {
   readonly after: number;
   readonly bytes: number;
   /**
-   * The value of `#placement`, which counts attachments to a node, when the message arrived. Flow
+   * The value of `#attachCount`, which counts attachments to a node, when the message arrived. Flow
    * control credit is returned only if that attachment is still the current one.
    */
-  readonly placement: number;
+  readonly attachCount: number;
 }
 
 interface Waiter<Item> {
@@ -76,7 +76,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   #resolveStarted: (start: { readonly revision: number }) => void = () => {};
   #rejectStarted: (error: HoldfastError) => void = () => {};
   #next: number;
-  #placement = 0;
+  #attachCount = 0;
   #cancelStartTimer: (() => void) | undefined = undefined;
   readonly #batches: Batch<Item>[] = [];
   #bufferedBytes = 0;
@@ -108,7 +108,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
   }
 
   request(id: number): Request {
-    this.#placement++;
+    this.#attachCount++;
     this.#expectStart();
     return { type: 'watch', id, ...this.#options.subject, from: this.#next };
   }
@@ -231,7 +231,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
     const bytes = payload.length;
     this.#bufferedBytes += bytes;
     after ??= this.#next - 1;
-    this.#batches.push({ items, at: 0, after, bytes, placement: this.#placement });
+    this.#batches.push({ items, at: 0, after, bytes, attachCount: this.#attachCount });
     this.#dropConsumed();
     while (this.#waiters.length > 0) {
       const next = this.#shift();
@@ -324,7 +324,7 @@ export class WatchStream<Item> implements Watch<Item>, WatchSubscriber {
       if (batch === undefined || batch.at < batch.items.length) break;
       this.#batches.shift();
       this.#bufferedBytes -= batch.bytes;
-      if (batch.placement === this.#placement) this.#attachment.credit(batch.bytes);
+      if (batch.attachCount === this.#attachCount) this.#attachment.credit(batch.bytes);
     }
     if (this.wanted) this.#attachment.resume();
   }

@@ -47,7 +47,7 @@ export class ReplicaProcess {
   #served: ServedRegistry | undefined;
   #isClosed = false;
   #isLeaving = false;
-  readonly #hurry = new AbortController();
+  readonly #skipSnapshot = new AbortController();
 
   constructor(options: ReplicaProcessOptions) {
     const { node, environment, listeners } = options;
@@ -205,7 +205,7 @@ export class ReplicaProcess {
    * call with 0 also aborts the final snapshot.
    */
   leave(handOverMs: number): void {
-    if (this.#isLeaving && handOverMs === 0) this.#hurry.abort();
+    if (this.#isLeaving && handOverMs === 0) this.#skipSnapshot.abort();
     this.#isLeaving = true;
     this.replica.leave(handOverMs);
   }
@@ -224,7 +224,7 @@ export class ReplicaProcess {
       onStarting,
       onLeadership: (term) => this.leaderships.changed(term),
       metrics: () => this.#own(),
-      hurry: this.#hurry.signal,
+      skipSnapshot: this.#skipSnapshot.signal,
       replica: {
         voters: discovery.voters,
         acceptor: this.#port.attach,

@@ -3,7 +3,7 @@ import type { Socket } from 'node:net';
 import {
   connectionOf,
   type Activity,
-  type CutCause,
+  type DisconnectCause,
   type ProtocolHandler,
   type TrackedConnection,
 } from '../../connections/index.ts';
@@ -22,7 +22,7 @@ const HEADER_HEAP_BYTES = 48;
 /** The header size limit of Node.js's HTTP parser. */
 const MAX_HEADER_BYTES = 16 * 1024;
 
-const STATUS_OF_CUT: Readonly<Partial<Record<CutCause, number>>> = {
+const STATUS_OF_DISCONNECT: Readonly<Partial<Record<DisconnectCause, number>>> = {
   headers: 408,
   body: 408,
   memory: 503,
@@ -132,8 +132,8 @@ export class HttpConnection implements ProtocolHandler {
     this.tracked.cut('protocol', error.message);
   }
 
-  onCut(cause: CutCause, reason: string): void {
-    const status = this.#status ?? STATUS_OF_CUT[cause];
+  onForcedClose(cause: DisconnectCause, reason: string): void {
+    const status = this.#status ?? STATUS_OF_DISCONNECT[cause];
     const [current] = this.#open;
     const hasResponded =
       current?.headersSent ?? (this.#arriving !== undefined || this.inputBytes === 0);

@@ -4,7 +4,7 @@ import {
   connectionOf,
   GROUP_SIZE,
   type Activity,
-  type CutCause,
+  type DisconnectCause,
   type ProtocolHandler,
   type TrackedConnection,
 } from '../../connections/index.ts';
@@ -56,7 +56,7 @@ const PAUSE_BYTES = 1024 * 1024;
 const IDLE_MS = 50_000;
 /** The heap sizes of a stream with its call, of a chunk of queued data, and of a stream id. */
 const STREAM_HEAP_BYTES = 2048;
-const PIECE_HEAP_BYTES = 256;
+const CHUNK_HEAP_BYTES = 256;
 const NUMBER_HEAP_BYTES = 32;
 /** The RST_STREAM error code for each reason to reject a stream. */
 const REJECTIONS = {
@@ -102,7 +102,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
    */
   #uncounted = 0;
   /** True while further frames are deferred to a later event loop iteration. */
-  #waitsForTurn = false;
+  #waitsForIteration = false;
   /**
    * The shutdown state. `leaving`: the first GOAWAY was sent. `last`: no new streams are accepted.
    */
@@ -112,7 +112,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   constructor(
     socket: Socket,
     limits: ConnectionLimits,
-    welcome: (connection: Connection) => ConnectionHandler,
+    createHandler: (connection: Connection) => ConnectionHandler,
   ) {
     this.#socket = socket;
     this.tracked = connectionOf(socket);
@@ -124,7 +124,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     socket.on('close', () => this.#closed());
     socket.on('data', (chunk: Uint8Array) => this.#receive(chunk));
     this.tracked.serve(this);
-    this.#handler = welcome(this);
+    this.#handler = createHandler(this);
     const settings = encodeSettings([
       [Setting.maxStreams, limits.maxStreams],
       [Setting.maxHeaderBytes, limits.maxHeaderBytes],
@@ -145,7 +145,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   get heapBytes(): number {
     return (
       this.#streams.size * STREAM_HEAP_BYTES +
-      this.outflow.waitingPieces * PIECE_HEAP_BYTES +
+      this.outflow.waitingChunks * CHUNK_HEAP_BYTES +
       this.#closedEarly.size * NUMBER_HEAP_BYTES +
       this.#headerBytes +
       this.#incoming.knownBytes
@@ -159,7 +159,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
    */
   activity(): Activity {
     const incoming = this.#incoming;
-    if (this.#isHeld || this.#waitsForTurn) return { phase: 'busy', step: 0 };
+    if (this.#isHeld || this.#waitsForIteration) return { phase: 'busy', step: 0 };
     if (incoming.lacksHeaders) return { phase: 'headers', step: this.#lastStream };
     for (const stream of this.#streams.values()) {
       const step = stream.id;
@@ -183,7 +183,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     else this.tracked.account();
   }
 
-  onCut(cause: CutCause, reason: string): void {
+  onForcedClose(cause: DisconnectCause, reason: string): void {
     if (this.#state === 'over') return;
     const code = cause === 'idle' ? ErrorCode.none : ErrorCode.enhanceYourCalm;
     this.#goAway(this.#lastStream, code, reason);
@@ -197,10 +197,10 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
     const hasCapacity = pace.hasCapacityAfterGroup(this.#uncounted);
     this.#uncounted = 0;
     if (hasCapacity) return true;
-    this.#waitsForTurn = true;
+    this.#waitsForIteration = true;
     this.#socket.pause();
     pace.wait(() => {
-      this.#waitsForTurn = false;
+      this.#waitsForIteration = false;
       this.#receive(undefined);
       this.#resumeReading();
     });
@@ -352,7 +352,7 @@ export class Connection implements StreamOwner, FrameReceiver, ProtocolHandler {
   }
 
   #resumeReading(): void {
-    if (this.#isHeld || this.#waitsForTurn || this.writer.waitingBytes > PAUSE_BYTES) return;
+    if (this.#isHeld || this.#waitsForIteration || this.writer.waitingBytes > PAUSE_BYTES) return;
     this.#socket.resume();
   }
 

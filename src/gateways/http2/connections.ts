@@ -13,8 +13,8 @@ export class Connections {
   }
 
   /** Takes over a tracked connection that begins with HTTP/2. */
-  serve(socket: Socket, welcome: (connection: Connection) => ConnectionHandler): void {
-    const connection = new Connection(socket, this.#limits, welcome);
+  serve(socket: Socket, createHandler: (connection: Connection) => ConnectionHandler): void {
+    const connection = new Connection(socket, this.#limits, createHandler);
     this.#open.add(connection);
     socket.once('close', () => {
       this.#open.delete(connection);

@@ -48,7 +48,7 @@ export class FlowControl {
   /** The size of the queued data of all streams. */
   waitingBytes = 0;
   /** The number of queued chunks of all streams. */
-  waitingPieces = 0;
+  waitingChunks = 0;
   /** The running total of bytes sent from the queues. */
   releasedBytes = 0;
 
@@ -74,7 +74,7 @@ export class FlowControl {
     }
     stream.waiting.push({ bytes, at: 0, sent });
     this.waitingBytes += length;
-    this.waitingPieces += 1;
+    this.waitingChunks += 1;
     if (stream.waiting.length > 1) return;
     this.#ready.add(stream);
     this.resume();
@@ -92,7 +92,7 @@ export class FlowControl {
     for (const { bytes, at } of stream.waiting) {
       this.waitingBytes -= bytes.length - at;
     }
-    this.waitingPieces -= stream.waiting.length;
+    this.waitingChunks -= stream.waiting.length;
     stream.waiting.length = 0;
     this.#ready.delete(stream);
     this.#stalled.delete(stream);
@@ -155,7 +155,7 @@ export class FlowControl {
     first.at = end;
     if (end < bytes.length) return;
     stream.waiting.shift();
-    this.waitingPieces -= 1;
+    this.waitingChunks -= 1;
     if (sent !== undefined) this.#writer.whenSent(sent);
   }
 

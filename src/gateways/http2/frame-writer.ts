@@ -24,7 +24,7 @@ export class FrameWriter {
   #from = 0;
   #to = 0;
   /** Unflushed chunks, to be written before the range from `#from` to `#to` of `#memory`. */
-  #pieces: Uint8Array[] = [];
+  #chunks: Uint8Array[] = [];
   #bytes = 0;
   #sent: (() => void)[] = [];
   #isScheduled = false;
@@ -108,7 +108,7 @@ export class FrameWriter {
       memory.set(part, at + FRAME_HEADER_BYTES);
     } else {
       this.#closeRun();
-      this.#pieces.push(part);
+      this.#chunks.push(part);
     }
     this.#schedule();
   }
@@ -151,7 +151,7 @@ export class FrameWriter {
   }
 
   #closeRun(): void {
-    if (this.#to > this.#from) this.#pieces.push(this.#memory.subarray(this.#from, this.#to));
+    if (this.#to > this.#from) this.#chunks.push(this.#memory.subarray(this.#from, this.#to));
     this.#from = this.#to;
   }
 
@@ -160,29 +160,29 @@ export class FrameWriter {
     this.#isScheduled = false;
     if (!this.#isOpen) return;
     this.#closeRun();
-    const pieces = this.#pieces;
-    if (pieces.length === 0) return;
+    const chunks = this.#chunks;
+    if (chunks.length === 0) return;
     const wasFull = this.isFull;
     const sent = this.#sent;
-    this.#pieces = [];
+    this.#chunks = [];
     this.#bytes = 0;
     if (sent.length > 0) this.#sent = [];
     if (this.#socket.destroyed) return;
-    this.#isBlocked = !this.#write(pieces, sent);
+    this.#isBlocked = !this.#write(chunks, sent);
     // If the socket is blocked, its `drain` event calls `#drained` later.
     if (!this.#isBlocked && wasFull) this.#drained();
   }
 
-  #write(pieces: readonly Uint8Array[], sent: readonly (() => void)[]): boolean {
+  #write(chunks: readonly Uint8Array[], sent: readonly (() => void)[]): boolean {
     const socket = this.#socket;
-    const last = pieces.length - 1;
+    const last = chunks.length - 1;
     if (last > 0) socket.cork();
-    for (let i = 0; i < last; i++) socket.write(pieces[i]!);
+    for (let i = 0; i < last; i++) socket.write(chunks[i]!);
     const onWritten = (error?: Error | null): void => {
       if (error == null) for (const one of sent) one();
     };
     const hasCapacity =
-      sent.length > 0 ? socket.write(pieces[last]!, onWritten) : socket.write(pieces[last]!);
+      sent.length > 0 ? socket.write(chunks[last]!, onWritten) : socket.write(chunks[last]!);
     if (last > 0) socket.uncork();
     return hasCapacity && !socket.writableNeedDrain;
   }

@@ -1,7 +1,7 @@
 import { ConnectionError } from './protocol.ts';
 
 /** The most frames per header block. The byte limit alone would allow endless empty frames. */
-const MAX_PIECES = 64;
+const MAX_CHUNKS = 64;
 
 /** Headers that come in several frames. */
 export class HeaderBlock {
@@ -9,7 +9,7 @@ export class HeaderBlock {
   /** The flags of the first frame. */
   readonly flags: number;
   readonly #maxBytes: number;
-  readonly #pieces: Uint8Array[] = [];
+  readonly #chunks: Uint8Array[] = [];
   #length = 0;
 
   constructor(stream: number, flags: number, maxBytes: number) {
@@ -22,16 +22,16 @@ export class HeaderBlock {
     return this.#length;
   }
 
-  add(piece: Uint8Array): void {
+  add(chunk: Uint8Array): void {
     // Copy with the constructor: `slice` of a Buffer is a view, which would retain the whole chunk.
-    this.#pieces.push(new Uint8Array(piece));
-    this.#length += piece.length;
-    if (this.#length > this.#maxBytes || this.#pieces.length > MAX_PIECES) {
+    this.#chunks.push(new Uint8Array(chunk));
+    this.#length += chunk.length;
+    if (this.#length > this.#maxBytes || this.#chunks.length > MAX_CHUNKS) {
       throw new ConnectionError('enhanceYourCalm', 'headers without end');
     }
   }
 
   join(): Uint8Array {
-    return Buffer.concat(this.#pieces, this.#length);
+    return Buffer.concat(this.#chunks, this.#length);
   }
 }

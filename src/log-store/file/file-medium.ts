@@ -218,7 +218,7 @@ export class FileMedium implements BlockMedium {
     this.#lastFrame = number;
     for (const { name, at, length } of records) this.#records.set(name, segment.read(at, length));
     for (const first of removed) this.#forget(first);
-    for (const { first, at, length } of added) this.#place(first, { segment, at, length });
+    for (const { first, at, length } of added) this.#setLocation(first, { segment, at, length });
   }
 
   /** Returns a `corrupt-data` error that names the entry after the last one replayed so far. */
@@ -228,7 +228,7 @@ export class FileMedium implements BlockMedium {
     return corruptData('entry', found, verifyBlock(first, this.readBlock(first)!) + 1);
   }
 
-  #place(first: number, location: BlockLocation): void {
+  #setLocation(first: number, location: BlockLocation): void {
     this.#forget(first);
     location.segment.blocks++;
     this.#blocks.set(first, location);
@@ -309,7 +309,7 @@ export class FileMedium implements BlockMedium {
     for (const { keys } of whole.removed) for (const first of keys) this.#forget(first);
     let next = firstBlockAt(at, whole);
     for (const { first, bytes } of whole.added) {
-      this.#place(first, { segment, at: next, length: bytes.length });
+      this.#setLocation(first, { segment, at: next, length: bytes.length });
       next += bytes.length;
     }
     // Release obsolete segments only while this process owns the store. A new owner may not have

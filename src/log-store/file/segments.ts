@@ -71,12 +71,12 @@ export class Segment {
 
   /**
    * Writes the bytes at offset `at`, and resolves when they are durable. A data sync is faster when
-   * the file's length does not change, so the file is preallocated in steps, up to `most` bytes.
+   * the file's length does not change, so the file is preallocated in steps, up to `max` bytes.
    */
-  async write(bytes: Buffer, at: number, most: number): Promise<void> {
+  async write(bytes: Buffer, at: number, max: number): Promise<void> {
     const end = at + bytes.length;
     const mayGrow = end > this.#length && bytes.length <= MAX_PREPARED_BYTES;
-    if (mayGrow && (await this.#writeAhead(bytes, at, most))) return;
+    if (mayGrow && (await this.#writeAhead(bytes, at, max))) return;
     await this.#writeAll(bytes, at);
     this.#length = Math.max(this.#length, end);
   }
@@ -85,10 +85,10 @@ export class Segment {
    * Writes the bytes, followed by zeros. Returns false if the disk has no space for both; the bytes
    * must then be written again.
    */
-  async #writeAhead(bytes: Buffer, at: number, most: number): Promise<boolean> {
+  async #writeAhead(bytes: Buffer, at: number, max: number): Promise<boolean> {
     const end = at + bytes.length;
     const ahead = Math.min(Math.max(end, MIN_AHEAD_BYTES), MAX_AHEAD_BYTES);
-    const longer = Buffer.alloc(Math.max(end, Math.min(end + ahead, most)) - at);
+    const longer = Buffer.alloc(Math.max(end, Math.min(end + ahead, max)) - at);
     longer.set(bytes);
     try {
       await this.#writeAll(longer, at);

@@ -11,7 +11,7 @@ import type { Reports } from './reports.ts';
  * The most handler calls started in one event loop iteration. Without this limit, handlers that
  * never wait would block the loop: 580 ms for 100,000 effects.
  */
-const CALLS_PER_TURN = 256;
+const CALLS_PER_ITERATION = 256;
 /** Without `onError`, a warning is emitted when an effect has failed this many times. */
 const WARNED_ATTEMPT = 3;
 /**
@@ -64,7 +64,7 @@ export class EffectRunner<E> {
   readonly #failing = new Map<string, Job<E>>();
   #retriesGoFirst = false;
   #running = 0;
-  #callsInTurn = 0;
+  #callsInIteration = 0;
   #isFinishing = false;
   #hasWarned = false;
   /** The functions that cancel the pending timers. */
@@ -107,21 +107,25 @@ export class EffectRunner<E> {
   /** Starts handler calls, up to the concurrency limit. */
   start(): void {
     const { concurrency } = this.#parts.settings;
-    while (this.#running < concurrency && this.#callsInTurn < CALLS_PER_TURN && !this.#isOver) {
+    while (
+      this.#running < concurrency &&
+      this.#callsInIteration < CALLS_PER_ITERATION &&
+      !this.#isOver
+    ) {
       // New effects and retries alternate, so that neither can starve the other.
       this.#retriesGoFirst = !this.#retriesGoFirst;
       const job = this.#retriesGoFirst
         ? (this.#again.shift() ?? this.#nextNew())
         : (this.#nextNew() ?? this.#again.shift());
       if (job === undefined) return;
-      if (this.#callsInTurn++ === 0) this.#parts.timers.defer(() => this.#nextTurn());
+      if (this.#callsInIteration++ === 0) this.#parts.timers.defer(() => this.#nextIteration());
       this.#running += 1;
       void this.#run(job);
     }
   }
 
-  #nextTurn(): void {
-    this.#callsInTurn = 0;
+  #nextIteration(): void {
+    this.#callsInIteration = 0;
     this.start();
   }
 

@@ -357,7 +357,7 @@ interface Contents {
 /** The undo record for one entry that was added, replaced or removed. */
 class EntryChange implements Change {
   readonly #table: Table;
-  readonly #place: number;
+  readonly #slot: number;
   readonly #key: StateKey | undefined;
   readonly #value: unknown;
   readonly #size: number;
@@ -365,14 +365,14 @@ class EntryChange implements Change {
   /** `key`, `value` and `size` are the slot's contents before the change, which `undo` restores. */
   constructor(table: Table, slot: number, key: StateKey | undefined, value: unknown, size: number) {
     this.#table = table;
-    this.#place = slot;
+    this.#slot = slot;
     this.#key = key;
     this.#value = value;
     this.#size = size;
   }
 
   undo(): void {
-    this.#table.putBack(this.#place, this.#key, this.#value, this.#size);
+    this.#table.putBack(this.#slot, this.#key, this.#value, this.#size);
   }
 }
 

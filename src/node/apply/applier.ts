@@ -56,7 +56,7 @@ export class Applier {
   readonly #handlers: ApplierHandlers;
   readonly #calls: MachineCalls;
   readonly #skips: EntrySkips;
-  readonly #pace: SlowMachineMonitor;
+  readonly #slowMonitor: SlowMachineMonitor;
   #queue: Entry[] = [];
   /** The position in `#queue` of the next entry to apply. That entry may be partly applied. */
   #head = 0;
@@ -101,7 +101,7 @@ export class Applier {
     this.#handlers = handlers;
     this.#skips = skips;
     this.#calls = new MachineCalls(stateMachine, runtime.environment, skips);
-    this.#pace = new SlowMachineMonitor(runtime);
+    this.#slowMonitor = new SlowMachineMonitor(runtime);
   }
 
   get index(): LogIndex {
@@ -262,7 +262,7 @@ export class Applier {
 
   #took(tookMs: number): void {
     this.#workedMs += tookMs;
-    this.#pace.took('apply a command', tookMs);
+    this.#slowMonitor.took('apply a command', tookMs);
     if (tookMs > BUDGET_MS / 2) this.#batchSize = Math.max(1, this.#batchSize >> 1);
     else if (tookMs < BUDGET_MS / 8) this.#batchSize = Math.min(MAX_BATCH, this.#batchSize * 2);
   }

@@ -83,7 +83,7 @@ export class EntrySkips implements EntryParts {
   }
 
   /** Returns the value of `skipEntries` with which the next start also skips the current part. */
-  withPresentPart(): readonly string[] {
+  withCurrentPart(): readonly string[] {
     const token = tokensOf(this.#log.clusterId(), this.#entry!)(this.#part);
     return [...new Set([...this.#tokens, token])];
   }

@@ -136,7 +136,7 @@ export class MachineCalls {
   }
 
   #rejected(entry: Entry, error: unknown): HoldfastError {
-    if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withPresentPart());
+    if (stopsNode(error)) throw applyFailure(entry.index, error, this.#skips.withCurrentPart());
     const text = `the state machine threw at log index ${entry.index}: ${messageOf(error)}`;
     this.#environment.log('error', text);
     return new HoldfastError('invalid-command', text, { cause: error });

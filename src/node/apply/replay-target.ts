@@ -1,9 +1,9 @@
 /** Determines how far this node may have applied the log before its restart. */
 import { MIB } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
-import { givenUp, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, memberOf } from '../../raft/index.ts';
 import type { Entry, LogIndex, Membership, Raft } from '../../raft/index.ts';
-import { nextTurn, type Runtime } from '../runtime/runtime.ts';
+import { nextIteration, type Runtime } from '../runtime/runtime.ts';
 import type { Applier } from './applier.ts';
 
 const BATCH_BYTES = MIB;
@@ -48,7 +48,7 @@ export class ReplayTarget {
 
   #namesStore(membership: Membership): boolean {
     const recorded = memberOf(membership, this.#runtime.id)?.storeId;
-    return recorded === this.#storeId || recorded === givenUp(this.#storeId);
+    return recorded === this.#storeId || recorded === abandonedStoreId(this.#storeId);
   }
 
   /** Reads the entries up to `target` that are not applied yet: see `RaftNode.unreplayed`. */
@@ -60,7 +60,7 @@ export class ReplayTarget {
       const entries = await this.#store.slice(from, through, BATCH_BYTES);
       yield entries;
       read = entries.at(-1)!.index;
-      await nextTurn(this.#runtime.environment);
+      await nextIteration(this.#runtime.environment);
     }
   }
 }

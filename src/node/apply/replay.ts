@@ -4,7 +4,7 @@ import { decodeMembership, FIRST_MACHINE_VERSION } from '../../raft/index.ts';
 import type { LogIndex, Membership, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { Environment, LogNoteKeeper } from '../runtime/contract.ts';
 import { noteIn } from '../runtime/log-note.ts';
-import { nextTurn } from '../runtime/runtime.ts';
+import { nextIteration } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 import { isSeed } from '../bootstrap/seed.ts';
 import { applyFailure } from './apply-failure.ts';
@@ -71,7 +71,7 @@ export async function replayStore(
         try {
           machine.apply(data, { index: entry.index, term: entry.term, time, version, parts });
         } catch (error) {
-          throw applyFailure(entry.index, error, parts.withPresentPart());
+          throw applyFailure(entry.index, error, parts.withCurrentPart());
         }
       } else {
         const note = noteIn(entry);
@@ -79,7 +79,7 @@ export async function replayStore(
       }
       ({ index, term } = entry);
     }
-    await nextTurn(environment);
+    await nextIteration(environment);
   }
   return { storeId, membership, index, term };
 }

@@ -2,11 +2,11 @@
 import { contentOf, type RecoveredLog } from '../../log-store/index.ts';
 import { NO_TERM, type LogIndex, type SnapshotMeta, type Term } from '../../raft/index.ts';
 import type { Environment, NodeOptions } from '../runtime/contract.ts';
-import { nextTurn } from '../runtime/runtime.ts';
+import { nextIteration } from '../runtime/runtime.ts';
 import type { Seed } from './seed.ts';
 
 /** While it builds the initial state, the node yields to the event loop after this long. */
-const TURN_MS = 5;
+const MS_PER_ITERATION = 5;
 
 /**
  * The first term of a cluster that begins with a seed (an initial state) is its first log index
@@ -69,8 +69,8 @@ async function* pacedChunks(
   let since = environment.now();
   for await (const chunk of chunks) {
     if (chunk.length > 0) yield chunk;
-    if (environment.now() - since < TURN_MS) continue;
-    await nextTurn(environment);
+    if (environment.now() - since < MS_PER_ITERATION) continue;
+    await nextIteration(environment);
     since = environment.now();
   }
 }

@@ -179,8 +179,8 @@ export class Reads {
    */
   #mayHavePaused(now: number): boolean {
     const { environment, settings } = this.#runtime;
-    const leaptAtMs = environment.leaptAt?.() ?? -Infinity;
-    return now - leaptAtMs <= settings.electionTimeoutMs;
+    const jumpedAtMs = environment.leaptAt?.() ?? -Infinity;
+    return now - jumpedAtMs <= settings.electionTimeoutMs;
   }
 
   onResult(result: ReadResult): void {

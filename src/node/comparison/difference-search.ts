@@ -5,7 +5,7 @@ import type { NodeId } from '../../raft/index.ts';
 import type { StateDetail } from '../../transport/index.ts';
 import type { Peers } from '../members/peers.ts';
 import type { StateVerification } from '../runtime/contract.ts';
-import { nextTurn, type Runtime } from '../runtime/runtime.ts';
+import { nextIteration, type Runtime } from '../runtime/runtime.ts';
 import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
 import type { EntryQuery, EntryQueries } from './entry-queries.ts';
@@ -149,7 +149,7 @@ export class DifferenceSearch {
       if (response === undefined || problem !== '') responses.problems.set(id, problem);
       else responses.found.set(id, decode(response.payload));
       responses.index = response?.index ?? responses.index;
-      await nextTurn(environment);
+      await nextIteration(environment);
     }
     return responses;
   }

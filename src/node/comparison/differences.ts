@@ -164,12 +164,13 @@ export function differencesText({
 function groupsText(groups: readonly Omit<StateGroup, 'value'>[]): string {
   const present = groups.filter(({ isMissing }) => !isMissing).map(({ members }) => members);
   const lacking = groups.filter(({ isMissing }) => isMissing).flatMap(({ members }) => members);
-  const [most = [], ...others] = present;
+  const [largestGroup = [], ...others] = present;
   const texts: string[] = [];
-  if (others.length === 0) texts.push(`${listed(most)} ${most.length === 1 ? 'has' : 'have'} it`);
-  else if (most.length === 1) texts.push(`${listed(present.flat())} differ`);
+  if (others.length === 0)
+    texts.push(`${listed(largestGroup)} ${largestGroup.length === 1 ? 'has' : 'have'} it`);
+  else if (largestGroup.length === 1) texts.push(`${listed(present.flat())} differ`);
   else {
-    texts.push(`${listed(most)} agree`);
+    texts.push(`${listed(largestGroup)} agree`);
     for (const ids of others) {
       texts.push(ids.length === 1 ? `${ids[0]} differs` : `${listed(ids)} agree on another one`);
     }

@@ -42,7 +42,7 @@ interface Open {
  */
 const MAX_CONCURRENT = 4;
 /** The characters of state entries to read before yielding: one or two milliseconds of work. */
-const PIECE_CHARS = 64 * 1024;
+const CHUNK_CHARS = 64 * 1024;
 
 export class EntryQueries {
   readonly #runtime: Runtime;
@@ -147,7 +147,7 @@ export class EntryQueries {
     for (const entry of entries) {
       each(entry);
       chars += entry.property.length + entry.value.length;
-      if (chars < PIECE_CHARS) continue;
+      if (chars < CHUNK_CHARS) continue;
       pace.worked(chars);
       await pace.pause();
       if (this.#isStopped) throw new Error('the node stopped');

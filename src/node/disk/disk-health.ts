@@ -25,7 +25,7 @@ const OWNER_CHECK_MS = 250;
  * have been fast for a while.
  */
 export class DiskHealth {
-  readonly #pace: DiskLatency;
+  readonly #latency: DiskLatency;
   readonly #runtime: Runtime;
   readonly #raft: Raft;
   readonly #writer: DiskWriter;
@@ -39,7 +39,7 @@ export class DiskHealth {
   #waitsForSuccessor = false;
 
   constructor(runtime: Runtime, raft: Raft, writer: DiskWriter, permit: CampaignPermit) {
-    this.#pace = new DiskLatency(runtime);
+    this.#latency = new DiskLatency(runtime);
     this.#runtime = runtime;
     this.#raft = raft;
     this.#writer = writer;
@@ -55,11 +55,11 @@ export class DiskHealth {
   /** Describes a disk that is slow, but not too slow for this node to campaign. */
   get slowDisk(): string | undefined {
     if (this.#reason !== undefined) return undefined;
-    return this.#pace.warning(this.#raft.role === 'leader');
+    return this.#latency.warning(this.#raft.role === 'leader');
   }
 
   wrote(tookMs: number): void {
-    this.#pace.wrote(tookMs);
+    this.#latency.wrote(tookMs);
     if (tookMs > this.#runtime.settings.slowWriteMs) this.#slow(tookMs);
   }
 

@@ -14,7 +14,7 @@ import { levelOf } from '../../raft/index.ts';
 import type { SnapshotMeta } from '../../raft/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 import { checkVersion } from '../runtime/machine-version.ts';
-import { nextTurn } from '../runtime/runtime.ts';
+import { nextIteration } from '../runtime/runtime.ts';
 import type { ApplyContext, StateMachine } from '../runtime/state-machine.ts';
 
 const RESTORE_CHUNK_BYTES = 256 * 1024;
@@ -89,6 +89,6 @@ async function* chunksOf(
     yield plainBytes(chunk);
     hooks.read(offset);
     // Yield to the event loop, so that a follower can respond to its leader during a restore.
-    await nextTurn(environment);
+    await nextIteration(environment);
   }
 }

@@ -1,5 +1,5 @@
 /** Which nodes count as members when this node verifies the certificates of its peers. */
-import { givenUp, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { MembersOnRecord, PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
@@ -51,6 +51,6 @@ export class KnownMembers {
 
   #isNamedBy(membership: Membership | undefined): boolean {
     const recorded = membership && memberOf(membership, this.#id)?.storeId;
-    return recorded === this.#storeId || recorded === givenUp(this.#storeId);
+    return recorded === this.#storeId || recorded === abandonedStoreId(this.#storeId);
   }
 }

@@ -33,7 +33,7 @@ export class MachineVersions {
   /** The active versions and the dropped machines that this process has logged. */
   #logged: Versions = NONE;
   #loggedDropped: ReadonlySet<string> = new Set();
-  readonly #lacksDrop: () => boolean;
+  readonly #hasUnsavedDrop: () => boolean;
   /**
    * The last log line about members that lack a machine or its newest version, so it is not
    * repeated.
@@ -41,14 +41,14 @@ export class MachineVersions {
   #loggedLacks = '';
   #nextCheckMs = 0;
 
-  /** `lacksDrop`: whether this node's last snapshot still has a machine that was dropped. */
+  /** `hasUnsavedDrop`: whether this node's last snapshot still has a machine that was dropped. */
   constructor(
     runtime: Runtime,
     machine: StateMachine,
     level: ClusterLevel,
-    lacksDrop: () => boolean,
+    hasUnsavedDrop: () => boolean,
   ) {
-    this.#lacksDrop = lacksDrop;
+    this.#hasUnsavedDrop = hasUnsavedDrop;
     this.#runtime = runtime;
     this.#machine = machine;
     this.#level = level;
@@ -99,7 +99,7 @@ export class MachineVersions {
 
   /** Logs a dropped machine once the program can be started without it. */
   #logDropped({ dropped, known }: InnerMachines): void {
-    if (dropped === this.#loggedDropped || this.#lacksDrop()) return;
+    if (dropped === this.#loggedDropped || this.#hasUnsavedDrop()) return;
     for (const name of dropped) {
       if (this.#loggedDropped.has(name) || !known.has(name)) continue;
       const text = `machine ${name} was dropped: this node can be started without it`;
@@ -158,7 +158,7 @@ export class MachineVersions {
 
   dropped(): readonly DroppedMachine[] {
     const { dropped = NO_NAMES } = this.#machine.machines ?? {};
-    const isNeeded = dropped.size > 0 && this.#lacksDrop();
+    const isNeeded = dropped.size > 0 && this.#hasUnsavedDrop();
     return Array.from(dropped, (name) => ({ name, isNeeded })).toSorted(byName);
   }
 

@@ -1,6 +1,6 @@
 /** Membership changes that operators ask for, from the request to the committed result. */
 import { HoldfastError, unreachable } from '../../base/index.ts';
-import { givenUp, majority, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, majority, memberOf } from '../../raft/index.ts';
 import type {
   Entry,
   LogIndex,
@@ -297,7 +297,7 @@ function targetOfGivingUp(
     const text = `${id} votes: its store can be given up only once it is a learner`;
     throw new HoldfastError('membership-refused', text);
   }
-  const given = { address, storeId: givenUp(storeId) };
+  const given = { address, storeId: abandonedStoreId(storeId) };
   return { voters, learners, promotable, members: { ...members, [id]: given } };
 }
 

@@ -1,5 +1,5 @@
 /** The leader keeps the members' store ids and addresses up to date in the membership. */
-import { givenUp, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, memberOf } from '../../raft/index.ts';
 import type { Member, Membership, MembershipTarget, NodeId, Raft } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
 import type { Peers } from './peers.ts';
@@ -43,7 +43,7 @@ export class MemberUpdater {
     if (member === undefined) return false;
     if (member.storeId === seen.storeId && member.address === seen.address) return false;
     // The member has not yet deleted the store that the cluster gave up: do not record it again.
-    if (member.storeId === givenUp(seen.storeId)) return false;
+    if (member.storeId === abandonedStoreId(seen.storeId)) return false;
     const wiped = member.storeId !== '' && member.storeId !== seen.storeId;
     if (!wiped || !membership.voters.includes(seen.id)) return this.#record(membership, seen);
     // Wait until Raft sees the member as inactive. Otherwise entries that it acknowledged before it
@@ -94,5 +94,5 @@ export function isToBeEmptied({
   // Compare the store id: a node that is catching up also sees memberships that name its earlier
   // stores.
   const standsDown = recorded.standsDown === true && recorded.storeId === storeId;
-  return standsDown || recorded.storeId === givenUp(storeId);
+  return standsDown || recorded.storeId === abandonedStoreId(storeId);
 }

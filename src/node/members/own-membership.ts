@@ -1,6 +1,6 @@
 /** Tracks whether this node still is a member, and which error its clients get if it is not. */
 import type { ErrorCode } from '../../base/index.ts';
-import { givenUp, isMember, memberOf, NO_TERM } from '../../raft/index.ts';
+import { abandonedStoreId, isMember, memberOf, NO_TERM } from '../../raft/index.ts';
 import type { Message, NodeId, Raft } from '../../raft/index.ts';
 import type { ForwardResponse } from '../../transport/index.ts';
 
@@ -104,7 +104,11 @@ export class OwnMembership {
       };
     }
     const recorded = member?.storeId ?? '';
-    if (recorded === '' || recorded === this.#storeId || recorded === givenUp(this.#storeId)) {
+    if (
+      recorded === '' ||
+      recorded === this.#storeId ||
+      recorded === abandonedStoreId(this.#storeId)
+    ) {
       return undefined;
     }
     const reason =

@@ -1,6 +1,6 @@
 /** Decides from a peer's hello (its handshake message) whether to accept the connection. */
 import { FIRST_LEVEL, releaseOf } from '../../base/index.ts';
-import { givenUp, levelOf, machineVersionOf, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, levelOf, machineVersionOf, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type { PeerIdentity } from '../../transport/index.ts';
 import type { NodeOptions } from '../runtime/contract.ts';
@@ -219,7 +219,7 @@ export class PeerAdmission {
     if (recorded !== undefined && recorded === peer.storeId) return undefined;
     // The connected process still uses a store that the cluster has abandoned, so the new process
     // replaces it.
-    if (recorded === givenUp(present.storeId)) return undefined;
+    if (recorded === abandonedStoreId(present.storeId)) return undefined;
     if (this.#hooks.isLeader() && this.#hooks.isSilent(peer.id)) return undefined;
     return `duplicate node id: another node called ${peer.id} is connected`;
   }

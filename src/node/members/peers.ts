@@ -1,5 +1,5 @@
 /** Tracks the other nodes: which are connected, at which address, and whose responses count. */
-import { givenUp, isMember, majority, memberOf } from '../../raft/index.ts';
+import { abandonedStoreId, isMember, majority, memberOf } from '../../raft/index.ts';
 import type { Membership, NodeId } from '../../raft/index.ts';
 import type {
   MembersOnRecord,
@@ -265,6 +265,6 @@ export class Peers {
     if (recorded === undefined || recorded === '' || recorded === storeId) return true;
     // Replies from a store that the cluster has abandoned still count. Its node may not know that
     // yet, and has no vote.
-    return recorded === givenUp(storeId);
+    return recorded === abandonedStoreId(storeId);
   }
 }

@@ -43,7 +43,7 @@ export function settle<T>(
 }
 
 /** Resolves after everything else that waits for this turn of the event loop has run. */
-export function nextTurn(environment: Environment): Promise<void> {
+export function nextIteration(environment: Environment): Promise<void> {
   return new Promise((resolve) => environment.defer(resolve));
 }
 

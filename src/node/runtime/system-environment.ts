@@ -17,7 +17,7 @@ export function systemEnvironment(log: NodeLogger = new NodeLogger()): Environme
   checkRealTimers();
   return {
     now: machineClock.now,
-    leaptAt: () => machineClock.leaptAtMs,
+    leaptAt: () => machineClock.jumpedAtMs,
     date: dateNow,
     // A plain timer suffices: the main loop reads the clock often enough to notice a host's sleep.
     setTimer: (delayMs, callback) => {

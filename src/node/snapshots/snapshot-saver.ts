@@ -184,7 +184,7 @@ export class SnapshotSaver {
    * Whether the last snapshot still has a machine that has since been dropped. The next start
    * applies the log from there, and needs the code of that machine.
    */
-  get lacksDrop(): boolean {
+  get hasUnsavedDrop(): boolean {
     return this.#drops > this.#dropped.saved;
   }
 
@@ -252,16 +252,16 @@ export class SnapshotSaver {
     const durationMs = this.#costs.durationMs(bytes - (throttle?.effort.bytes ?? 0));
     const leastGainMs = Math.max(STOPPING.leastGainMs, STOPPING.gainPerDuration * durationMs);
     const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
-    const isWanted = this.lacksDrop || throttle !== undefined || (pays && !this.#keepsLog);
+    const isWanted = this.hasUnsavedDrop || throttle !== undefined || (pays && !this.#keepsLog);
     if (this.#isReplaying() || !isWanted) return 'needless';
     // After a machine was dropped, try to save however long it takes: without a snapshot, the next
     // start needs that machine's code.
-    return (this.lacksDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
+    return (this.hasUnsavedDrop ? 0 : durationMs) < withinMs ? 'save' : 'too-slow';
   }
 
   /** The snapshot in progress, if a stopping node should finish it instead of starting another. */
   get #awaitedAtStop(): SnapshotThrottle | undefined {
-    return isLarge(this.#bytes ?? 0) && !this.lacksDrop ? this.#throttle : undefined;
+    return isLarge(this.#bytes ?? 0) && !this.hasUnsavedDrop ? this.#throttle : undefined;
   }
 
   /** Saves the state without throttling, or finishes the snapshot in progress. */

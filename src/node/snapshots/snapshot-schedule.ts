@@ -82,7 +82,7 @@ export class SnapshotSchedule {
   /** Since when the log has hardly grown, and its size then; undefined before the first check. */
   #quiet: { readonly since: number; readonly bytes: number } | undefined;
   /** Whether a snapshot that was due has not been saved. */
-  #isOwed = false;
+  #isOverdue = false;
 
   constructor(everyEntries: number, everyBytes: number, hooks: ScheduleHooks) {
     this.#everyEntries = everyEntries;
@@ -99,7 +99,7 @@ export class SnapshotSchedule {
     this.#commands += commands;
     this.#bytes += entry.data.length + ENTRY_OVERHEAD_BYTES;
     if (isLarge(stateBytes)) this.#firstBytes ??= stateBytes;
-    const isPoint = this.#hasCome(1, stateBytes) || this.#isOwnSlot(entry.index, stateBytes);
+    const isPoint = this.#hasCovered(1, stateBytes) || this.#isOwnSlot(entry.index, stateBytes);
     if (isPoint) this.restart();
     return isPoint;
   }
@@ -123,12 +123,12 @@ export class SnapshotSchedule {
    * the log has grown enough since the last one.
    */
   isWorthSaving(stateBytes: number): boolean {
-    return isLarge(stateBytes) && (this.#isOwed || this.#hasCome(EARLY_PART, stateBytes));
+    return isLarge(stateBytes) && (this.#isOverdue || this.#hasCovered(EARLY_PART, stateBytes));
   }
 
   /** Records that a due snapshot was not saved: it failed, or another one was being saved. */
   missed(): void {
-    this.#isOwed = true;
+    this.#isOverdue = true;
   }
 
   /** Records that a snapshot is taken at the last entry, which need not be a snapshot point. */
@@ -137,7 +137,7 @@ export class SnapshotSchedule {
   }
 
   /** Whether the log has covered this fraction of the distance between two scheduled snapshots. */
-  #hasCome(part: number, stateBytes: number): boolean {
+  #hasCovered(part: number, stateBytes: number): boolean {
     const isFar =
       this.#commands >= part * this.#everyEntries || this.#bytes >= part * this.#everyBytes;
     if (!isFar || stateBytes <= SMALL_STATE_BYTES) return isFar;
@@ -149,7 +149,7 @@ export class SnapshotSchedule {
   }
 
   #isOwnSlot(index: LogIndex, stateBytes: number): boolean {
-    if (!isLarge(stateBytes) || !this.#hasCome(0.5, stateBytes)) return false;
+    if (!isLarge(stateBytes) || !this.#hasCovered(0.5, stateBytes)) return false;
     this.#slot ??= this.#lastSlot(index);
     return index >= this.#slot;
   }
@@ -170,8 +170,8 @@ export class SnapshotSchedule {
 
   /** The bytes of log after which a state of this size is worth writing. */
   #logFor(stateBytes: number): number {
-    const most = Math.max(stateBytes, MAX_INTERVALS * this.#everyBytes);
-    return Math.min(LOG_PER_STATE * stateBytes, most);
+    const max = Math.max(stateBytes, MAX_INTERVALS * this.#everyBytes);
+    return Math.min(LOG_PER_STATE * stateBytes, max);
   }
 
   /**
@@ -185,7 +185,7 @@ export class SnapshotSchedule {
     this.#slot = undefined;
     this.#firstBytes = undefined;
     this.#quiet = undefined;
-    this.#isOwed = false;
+    this.#isOverdue = false;
   }
 }
 

@@ -2,7 +2,7 @@
 import { HoldfastError, isBytes } from '../../base/index.ts';
 import { kindOf } from '../apply/apply-failure.ts';
 import type { Environment } from '../runtime/contract.ts';
-import { nextTurn, pause } from '../runtime/runtime.ts';
+import { nextIteration, pause } from '../runtime/runtime.ts';
 import type { SnapshotContext, StateMachine } from '../runtime/state-machine.ts';
 
 /**
@@ -17,7 +17,7 @@ const PAUSE_PER_WORK = 3;
 /** If a pause lasts longer than required, later pauses are shortened by up to this much. */
 const MAX_CREDIT_MS = 10;
 /** Yield to the event loop after this many bytes, however quickly they were made. */
-const TURN_BYTES = 256 * 1024;
+const BYTES_PER_ITERATION = 256 * 1024;
 /** The shortest pause that a timer can make. Shorter pauses are accumulated until they reach it. */
 const MIN_PAUSE_MS = 2;
 
@@ -126,10 +126,10 @@ export class SnapshotThrottle {
   /** When the current work or pause began. */
   #since: number;
   /** The bytes passed on since the last yield to the event loop, and the time spent on them. */
-  #turnBytes = 0;
-  #turnMs = 0;
+  #iterationBytes = 0;
+  #iterationMs = 0;
   /** How long the node still has to pause; negative if it has paused longer than required. */
-  #owedMs = 0;
+  #pauseDebtMs = 0;
   #pausePerWork = PAUSE_PER_WORK;
   readonly #begunAt: number;
   readonly #total = { bytes: 0, workMs: 0, pausedMs: 0 };
@@ -164,9 +164,9 @@ export class SnapshotThrottle {
   /** Call after a chunk of `bytes` bytes was made. */
   worked(bytes: number): void {
     const tookMs = this.#elapsed();
-    this.#turnBytes += bytes;
-    this.#turnMs += tookMs;
-    this.#owedMs += this.#pausePerWork * tookMs;
+    this.#iterationBytes += bytes;
+    this.#iterationMs += tookMs;
+    this.#pauseDebtMs += this.#pausePerWork * tookMs;
     this.#total.bytes += bytes;
     this.#total.workMs += tookMs;
   }
@@ -177,24 +177,24 @@ export class SnapshotThrottle {
    */
   async pause(): Promise<void> {
     this.#paused();
-    const isShort = this.#turnBytes < TURN_BYTES && this.#owedMs < MIN_PAUSE_MS;
+    const isShort = this.#iterationBytes < BYTES_PER_ITERATION && this.#pauseDebtMs < MIN_PAUSE_MS;
     // Skip the yield only if time has passed. A simulation's clock stands still within an event
     // loop turn, so there every chunk yields.
-    if (isShort && this.#turnMs > 0) return;
+    if (isShort && this.#iterationMs > 0) return;
     // A timer alone could fire in the same event loop turn, before any message is read.
-    await nextTurn(this.#environment);
+    await nextIteration(this.#environment);
     this.#paused();
-    if (this.#owedMs >= MIN_PAUSE_MS) {
-      this.#total.pausedMs += this.#owedMs;
-      await pause(this.#environment, this.#owedMs);
+    if (this.#pauseDebtMs >= MIN_PAUSE_MS) {
+      this.#total.pausedMs += this.#pauseDebtMs;
+      await pause(this.#environment, this.#pauseDebtMs);
     }
     this.#paused();
-    this.#turnBytes = 0;
-    this.#turnMs = 0;
+    this.#iterationBytes = 0;
+    this.#iterationMs = 0;
   }
 
   #paused(): void {
-    this.#owedMs = Math.max(this.#owedMs - this.#elapsed(), -MAX_CREDIT_MS);
+    this.#pauseDebtMs = Math.max(this.#pauseDebtMs - this.#elapsed(), -MAX_CREDIT_MS);
   }
 }
 

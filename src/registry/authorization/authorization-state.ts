@@ -1,6 +1,6 @@
 import { mapKey } from '../schema/reserved-keys.ts';
 import type { ByteString, LeaseId, SessionId } from '../schema/basics.ts';
-import type { LockPlaceRef } from '../schema/types.ts';
+import type { QueueEntryRef } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 
 export interface OpenSessions {
@@ -13,7 +13,7 @@ export interface OpenSessions {
 export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */
-  hasPlace(place: LockPlaceRef): boolean;
+  hasQueueEntry(queueEntry: QueueEntryRef): boolean;
   /** The open session with this lease id. */
   sessionWith(lease: LeaseId): SessionId | undefined;
   /** The user of a login; undefined if there is no such login. */
@@ -35,7 +35,7 @@ export class CurrentAuthorizationState implements AuthorizationState {
     return this.#state.store.find(mapKey(name))?.live !== undefined;
   }
 
-  hasPlace({ name, session, token }: LockPlaceRef): boolean {
+  hasQueueEntry({ name, session, token }: QueueEntryRef): boolean {
     return this.#state.store.locks.queue(name)?.find(session)?.token === token;
   }
 

@@ -3,7 +3,7 @@ import { unreachable } from '../../base/index.ts';
 import type { CommandOf } from '../execution-context.ts';
 import { sessionIn } from '../schema/lease-id.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
-import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { MapCommand } from '../schema/map-types.ts';
 import type { TableCommand } from '../schema/table-types.ts';
@@ -133,9 +133,9 @@ function writeAndRead(key: ByteString): Requirements {
  */
 function permissionsForUnlock(command: CommandOf<'unlock'>, now: AuthorizationState): Requirements {
   const { name, session } = command;
-  const hasPlace = now.hasPlace(command);
-  if (now.isOpen(session)) return hasPlace ? [own(session)] : [own(session), seeLock(name)];
-  return hasPlace ? [seeLock(name), ...OPERATE] : [seeLock(name)];
+  const hasQueueEntry = now.hasQueueEntry(command);
+  if (now.isOpen(session)) return hasQueueEntry ? [own(session)] : [own(session), seeLock(name)];
+  return hasQueueEntry ? [seeLock(name), ...OPERATE] : [seeLock(name)];
 }
 
 function permissionsForMap(command: MapCommand, now: AuthorizationState): Requirements {
@@ -200,9 +200,9 @@ function permissionsForTxn(
 function permissionsForCompare(compare: TxnCompare, now: AuthorizationState): Requirements {
   const { start, target, operator, operand } = compare;
   const isOfToken = target === 'createRevision' && operator === 'equal' && operand !== 0;
-  const place = isOfToken && !isReserved(start) ? placeInKey(start) : undefined;
-  if (place === undefined || compare.end !== `${start}\0`) return readRange(compare, now);
-  const lock = named('keys', 'lock', place.name);
+  const queueEntry = isOfToken && !isReserved(start) ? parseQueueKey(start) : undefined;
+  if (queueEntry === undefined || compare.end !== `${start}\0`) return readRange(compare, now);
+  const lock = named('keys', 'lock', queueEntry.name);
   return [{ type: 'either', anyOf: [named('keys', 'read', start), lock] }];
 }
 

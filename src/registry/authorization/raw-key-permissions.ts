@@ -9,7 +9,7 @@ import {
   reservedKind,
   type ReservedKind,
 } from '../schema/reserved-keys.ts';
-import { lockOfPlace } from '../schema/lock-queue-keys.ts';
+import { lockOfQueueKey } from '../schema/lock-queue-keys.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 import type { NameKind, RequiredPermission } from '../schema/rights-types.ts';
 import type { KeyRange } from '../schema/types.ts';
@@ -64,7 +64,7 @@ function reservedRange({ start, end }: KeyRange, now: OpenSessions): Requirement
   const afterKind = keyAfterPrefix(start.slice(0, KIND_LENGTH));
   if (end > afterKind) return undefined;
   if (kind === 'notice') return noticesIn(start, end, now);
-  if (kind === 'place') return end === `${start}\0` ? [seeLock(lockOfPlace(start))] : undefined;
+  if (kind === 'place') return end === `${start}\0` ? [seeLock(lockOfQueueKey(start))] : undefined;
   const names = NAMES_IN[kind];
   if (names === undefined) return undefined;
   const first = start.slice(KIND_LENGTH).split('\0', 1)[0]!;

@@ -36,7 +36,7 @@ export class EndingSessions {
     this.#queue.push({ session, why });
     // A client that closes a session knows that its locks are free. After any other end the
     // client may still believe that it holds them.
-    if (why !== 'closed') this.#delayPlaces(session);
+    if (why !== 'closed') this.#delayQueueEntries(session);
   }
 
   has(session: SessionId): boolean {
@@ -58,10 +58,10 @@ export class EndingSessions {
    * session ends: a lock that this session gets only because another session ends was never
    * reported to its client, so it needs no delay.
    */
-  #delayPlaces(session: Session): void {
+  #delayQueueEntries(session: Session): void {
     for (const entry of session.keys) {
-      const place = this.state.store.locks.heldPlace(entry);
-      if (place !== undefined && place.terms.delayMs > 0) this.delayed.add(entry);
+      const queueEntry = this.state.store.locks.heldQueueEntry(entry);
+      if (queueEntry !== undefined && queueEntry.terms.delayMs > 0) this.delayed.add(entry);
     }
   }
 }

@@ -1,6 +1,6 @@
 /** Deletes expired keys before a command is executed. */
 import { FIRST_LEVEL } from '../../base/index.ts';
-import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { isTimer } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { Steps } from '../steps.ts';
@@ -27,7 +27,7 @@ const MAX_BEFORE_COMMAND = 16;
  * deletes the session's keys, expired or not. A machine command's keys are known only while it
  * runs; see `expireNamed`.
  */
-const NAMELESS: ReadonlySet<RegistryCommand['type']> = new Set([
+const WITHOUT_NAMED_KEYS: ReadonlySet<RegistryCommand['type']> = new Set([
   'tick',
   'openSession',
   'openLease',
@@ -70,10 +70,10 @@ export function* expireDue(
   const { store } = state;
   const names = state.level === FIRST_LEVEL ? undefined : namesIn(command);
   const share = command?.type === 'tick' ? MAX_PER_REVISION : MAX_BEFORE_COMMAND;
-  const most = names === undefined ? Infinity : share;
+  const max = names === undefined ? Infinity : share;
   store.actor = NO_SESSION;
   let expired = 0;
-  for (const entry of dueEntries(state, most, names ?? [])) {
+  for (const entry of dueEntries(state, max, names ?? [])) {
     if (isTimer(entry.key)) {
       state.commit();
       fire(state, entry);
@@ -87,15 +87,15 @@ export function* expireDue(
 }
 
 /**
- * Yields the oldest `most` expired entries, then the expired entries for `names`. The caller must
+ * Yields the oldest `max` expired entries, then the expired entries for `names`. The caller must
  * delete each entry before it requests the next, because `due` returns the oldest remaining one.
  */
 function* dueEntries(
   state: RegistryState,
-  most: number,
+  max: number,
   names: readonly ByteString[],
 ): Generator<KeyEntry> {
-  for (let left = most; left > 0; left--) {
+  for (let left = max; left > 0; left--) {
     const entry = state.dueEntry;
     if (entry === undefined) return;
     yield entry;
@@ -110,7 +110,7 @@ function* dueOf(store: MvccStore, name: ByteString): Generator<KeyEntry> {
   if (entry !== undefined && isDue(entry)) yield entry;
   // A holder's queue entry expires when its session has ended and its lock-delay is over.
   const holders = store.locks.queue(name)?.granted.values() ?? [];
-  yield* Array.from(holders, ({ entry: place }) => place).filter(isDue);
+  yield* Array.from(holders, ({ entry: queueEntry }) => queueEntry).filter(isDue);
 }
 
 /**
@@ -133,7 +133,7 @@ export function expireNamed(state: RegistryState, name: ByteString): void {
  * which may have expired.
  */
 function namesIn(command: RegistryCommand | undefined): readonly ByteString[] | undefined {
-  if (command === undefined || NAMELESS.has(command.type)) return [];
+  if (command === undefined || WITHOUT_NAMED_KEYS.has(command.type)) return [];
   const { type } = command;
   if (type === 'put' || type === 'delete' || type === 'persist') return [command.key];
   if (type === 'lock' || type === 'unlock' || type === 'breakLock') return [command.name];
@@ -146,8 +146,8 @@ function addNames({ compares, success, failure }: TxnCommand, names: ByteString[
   for (const compare of compares) {
     if (!isOfOneKey(compare)) return false;
     names.push(compare.start);
-    const place = placeInKey(compare.start);
-    if (place !== undefined) names.push(place.name);
+    const queueEntry = parseQueueKey(compare.start);
+    if (queueEntry !== undefined) names.push(queueEntry.name);
   }
   return [...success, ...failure].every((op) => {
     if (op.type === 'txn') return addNames(op, names);

@@ -1,5 +1,5 @@
 import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
-import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
+import type { LockQueue, QueueEntry } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-queue-entry.ts';
 import { checkKey, checkLabel, checkTerms, registryError, show } from '../limit-checks.ts';
 import type { FencingToken, LockTerms, RegistryError, RegistryResult } from '../schema/types.ts';
@@ -30,12 +30,14 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   const conflict = conflictOf(context, name, terms);
   if (conflict !== undefined) return conflict;
   const queue = state.store.locks.queue(name);
-  const place = queue?.find(session);
+  const queueEntry = queue?.find(session);
   const held =
-    place === undefined ? queue?.admits(terms) !== false : queue?.granted.has(session) === true;
+    queueEntry === undefined
+      ? queue?.admits(terms) !== false
+      : queue?.granted.has(session) === true;
   // With `wait: false`, a session that is already waiting gets an error, but stays in the queue.
   if (!wait && !held && queue !== undefined) return lockedBy(queue);
-  const token = place?.token ?? joinQueue(context, name, terms, metadata);
+  const token = queueEntry?.token ?? joinQueue(context, name, terms, metadata);
   return { type: 'lock', revision: state.commit(), token, held };
 }
 
@@ -80,14 +82,14 @@ function describe({ mode, permits, limit }: LockTerms): string {
 export function unlock(context: ExecutionContext, command: CommandOf<'unlock'>): RegistryResult {
   const { state, node } = context;
   const { name, session, token } = command;
-  const place = state.store.locks.queue(name)?.find(session);
-  if (place?.token !== token) {
+  const queueEntry = state.store.locks.queue(name)?.find(session);
+  if (queueEntry?.token !== token) {
     return (
       checkKey(name, state) ??
       notHeld(context, name, `session ${session} has no place with token ${token}`)
     );
   }
-  state.store.remove(place.entry, 'request', node);
+  state.store.remove(queueEntry.entry, 'request', node);
   return { type: 'done', revision: state.commit() };
 }
 
@@ -100,11 +102,11 @@ export function breakLock(
   const { limits } = state;
   const rejection = checkLabel('reason', reason, limits);
   if (rejection !== undefined) return rejection;
-  const place = heldWith(state.store.locks.queue(name), token);
-  if (place === undefined) {
+  const queueEntry = heldWith(state.store.locks.queue(name), token);
+  if (queueEntry === undefined) {
     return checkKey(name, state) ?? notHeld(context, name, `token ${token} is not its holder's`);
   }
-  state.store.remove(place.entry, 'broken', node, reason);
+  state.store.remove(queueEntry.entry, 'broken', node, reason);
   return { type: 'done', revision: state.commit() };
 }
 
@@ -120,8 +122,9 @@ export function checkHeld(
   );
 }
 
-function heldWith(queue: LockQueue | undefined, token: FencingToken): QueuePlace | undefined {
-  for (const place of queue?.granted.values() ?? []) if (place.token === token) return place;
+function heldWith(queue: LockQueue | undefined, token: FencingToken): QueueEntry | undefined {
+  for (const queueEntry of queue?.granted.values() ?? [])
+    if (queueEntry.token === token) return queueEntry;
   return undefined;
 }
 

@@ -84,7 +84,7 @@ export function changeRights(context: ExecutionContext, command: RightsCommand):
     return registryError('invalid-argument', `nobody could change rights any more: ${remedy}`);
   }
   state.rights = changed;
-  state.loginEnds.update(store.time);
+  state.loginExpiry.update(store.time);
   const stored = changed.digest;
   store.put({ key: RIGHTS_KEY, stored, session: NO_SESSION, expiresAt: undefined, node: '' });
   const result: RegistryResult = { type: 'rights', revision: state.commit(), id: change.id };
@@ -98,11 +98,11 @@ export function changeRights(context: ExecutionContext, command: RightsCommand):
  */
 function checkSize({ state }: ExecutionContext, changed: Rights): RegistryError | undefined {
   const share = MEMORY_SHARE * (state.budget.limit?.heapBytes ?? Infinity);
-  const most = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
+  const max = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
   const { bytes } = changed;
-  if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(most, state.rights.bytes))
+  if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(max, state.rights.bytes))
     return undefined;
-  const rule = `the limit is ${most}; remove those that are not needed`;
+  const rule = `the limit is ${max}; remove those that are not needed`;
   return registryError('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
 }
 
@@ -334,12 +334,9 @@ function newId({ lastId }: RightsRecords, index: number): number {
   return Math.max(index, lastId + 1);
 }
 
-function checkCount(count: number, most: number, what: string): RegistryError | undefined {
-  if (count <= most) return undefined;
-  return registryError(
-    'overloaded',
-    `there may be ${most} ${what}: remove those that nobody needs`,
-  );
+function checkCount(count: number, max: number, what: string): RegistryError | undefined {
+  if (count <= max) return undefined;
+  return registryError('overloaded', `there may be ${max} ${what}: remove those that nobody needs`);
 }
 
 function checkFree(

@@ -191,12 +191,12 @@ function acknowledge(
   const { session, connections } = command;
   const { limits, store: keys } = context.state;
   // If `maxSessionEdges` was lowered, the session may have more notices than the limit.
-  const most = Math.max(limits.maxSessionEdges, keys.sessions.get(session)?.edges ?? 0);
-  if (connections.length > most) {
+  const max = Math.max(limits.maxSessionEdges, keys.sessions.get(session)?.edges ?? 0);
+  if (connections.length > max) {
     return registryError(
       'too-large',
-      `${connections.length} notices to acknowledge: the limit is ${most} (maxSessionEdges)`,
-      limitFields('maxSessionEdges', most),
+      `${connections.length} notices to acknowledge: the limit is ${max} (maxSessionEdges)`,
+      limitFields('maxSessionEdges', max),
     );
   }
   return after(removeNotices(context, command), () => {

@@ -39,7 +39,7 @@ import {
   type Revision,
   type SessionId,
 } from '../schema/basics.ts';
-import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { usesMachines } from '../schema/codec/txn.ts';
 import type { MachineCommand } from '../schema/machine-types.ts';
 import { OpenMachines } from './machines.ts';
@@ -236,7 +236,7 @@ export class Planner {
     const range = { start: start < FIRST_CLIENT_KEY ? FIRST_CLIENT_KEY : start, end };
     yield* scanInSteps(state, range, 0 as Revision, this.#budget, (record) => {
       const { key } = record;
-      if (state.store.locks.isPlace(record)) return true;
+      if (state.store.locks.isQueueEntry(record)) return true;
       entries.push(state.store.find(key)!);
       if (++this.#deletes > maxTxnDeletes) {
         this.rejection ??= registryError(
@@ -303,8 +303,8 @@ export class Planner {
     if (state.level < SIZES_FIRST_LEVEL || query.select?.countOnly === true) return;
     const { maxTxnReadBytes } = state.limits;
     const isUncharged = query.revision !== 0 && isPlainRange(state, query);
-    const mostBytes = heapOfResults(maxTxnReadBytes, maxTxnReadBytes / RECORD_BYTES);
-    const mayNotFit = keepsResult === true && mostBytes > state.budget.freeResultBytes;
+    const maxBytes = heapOfResults(maxTxnReadBytes, maxTxnReadBytes / RECORD_BYTES);
+    const mayNotFit = keepsResult === true && maxBytes > state.budget.freeResultBytes;
     if (!isUncharged && !mayNotFit) return;
     const budget = isUncharged ? this.#budget : UNLIMITED;
     const allowance = { bytes: maxTxnReadBytes - this.#rangeBytes, budget, atLeastOne: false };
@@ -339,8 +339,8 @@ export class Planner {
 /** Whether a compare holds in the present state; `TxnCompare` describes absent keys and ranges. */
 function holdsForKey(state: RegistryState, compare: TxnCompare): boolean {
   if (holdsFor(state, state.store.find(compare.start)?.live, compare)) return true;
-  const place = placeNamed(state, compare);
-  return place !== undefined && holdsFor(state, place, compare);
+  const queueEntry = comparedQueueEntry(state, compare);
+  return queueEntry !== undefined && holdsFor(state, queueEntry, compare);
 }
 
 /** Like `holdsForKey`, for a range. The result must not be used if the budget is spent. */
@@ -367,12 +367,12 @@ function* holdsForRange(
  * queue entry with its token. They name the entry by `queueKey` at every level, wherever it is
  * stored.
  */
-function placeNamed(state: RegistryState, compare: TxnCompare): KeyVersion | undefined {
+function comparedQueueEntry(state: RegistryState, compare: TxnCompare): KeyVersion | undefined {
   const { start, target, operator, operand } = compare;
   if (target !== 'createRevision' || operator !== 'equal' || operand === 0) return undefined;
-  const place = placeInKey(start);
-  if (place === undefined) return undefined;
-  return state.store.find(state.store.locks.keyOf(place.name, place.session))?.live;
+  const queueEntry = parseQueueKey(start);
+  if (queueEntry === undefined) return undefined;
+  return state.store.find(state.store.locks.keyOf(queueEntry.name, queueEntry.session))?.live;
 }
 
 /** Evaluates a compare against one record, which is undefined for an absent key. */

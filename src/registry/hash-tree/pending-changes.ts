@@ -1,11 +1,12 @@
 import type { TreeItem } from './tree-hash.ts';
 
 /**
- * Changes are no longer queued once they exceed both `MIN_NOTED` and the share `NOTED_PART` of all
- * keys. A new scan is then cheaper than rehashing them, and an unused tree stops costing anything.
+ * Changes are no longer queued once they exceed both `MIN_QUEUED` and the share `QUEUED_SHARE` of
+ * all keys. A new scan is then cheaper than rehashing them, and an unused tree stops costing
+ * anything.
  */
-const MIN_NOTED = 65_536;
-const NOTED_PART = 1 / 4;
+const MIN_QUEUED = 65_536;
+const QUEUED_SHARE = 1 / 4;
 
 /**
  * The keys that a hash tree must rehash: those due for its current point (the log position that it
@@ -21,7 +22,7 @@ export class PendingChanges {
   readonly #first: TreeItem[];
   #dueCount = 0;
   /** Keys that changed after the tree's current log position. */
-  #noted: TreeItem[] = [];
+  #queued: TreeItem[] = [];
   #overflowed = false;
 
   /** `first`: the items that a new tree must hash initially. */
@@ -43,10 +44,10 @@ export class PendingChanges {
    */
   add(item: TreeItem, keys: number): void {
     if (this.#overflowed) return;
-    this.#noted.push(item);
-    const limit = Math.max(MIN_NOTED, keys * NOTED_PART);
-    if (this.#noted.length + this.#dueCount <= limit) return;
-    this.#noted = [];
+    this.#queued.push(item);
+    const limit = Math.max(MIN_QUEUED, keys * QUEUED_SHARE);
+    if (this.#queued.length + this.#dueCount <= limit) return;
+    this.#queued = [];
     this.#overflowed = true;
   }
 
@@ -54,9 +55,9 @@ export class PendingChanges {
    * Makes all queued keys due for rehashing. Called when the tree advances to a later log position.
    */
   freeze(): void {
-    if (this.#noted.length > 0) this.#due.push(this.#noted);
-    this.#dueCount += this.#noted.length;
-    this.#noted = [];
+    if (this.#queued.length > 0) this.#due.push(this.#queued);
+    this.#dueCount += this.#queued.length;
+    this.#queued = [];
   }
 
   /** Removes and returns a key that is due. */

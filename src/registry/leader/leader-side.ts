@@ -232,7 +232,7 @@ export class RegistryLeaderSide {
   /** The command that removes the first expired login. */
   #loginDue(time: number): Uint8Array | undefined {
     if (!this.#leading) return undefined;
-    const [nextToEnd] = this.#state().loginEnds.sorted;
+    const [nextToEnd] = this.#state().loginExpiry.sorted;
     if (nextToEnd === undefined || time < nextToEnd.time) return undefined;
     const { id } = nextToEnd;
     const { id: last, at } = this.#endedLogin;

@@ -18,10 +18,10 @@ export const PROPOSE_AGAIN_MS = 1000;
 /**
  * While a key has a TTL and the log is idle, the leader writes the cluster time to the log with a
  * `tick` command. It does so after this share of the key's remaining time, clamped to
- * `NOTED_AFTER_MS`. After a restart of the whole cluster, time resumes from the last such entry.
+ * `TICK_AFTER_MS`. After a restart of the whole cluster, time resumes from the last such entry.
  */
-const NOTED_SHARE = 1 / 4;
-const NOTED_AFTER_MS = [1_000, 60_000] as const;
+const TICK_SHARE = 1 / 4;
+const TICK_AFTER_MS = [1_000, 60_000] as const;
 /** At most this many sessions are ended by one command. */
 const MAX_EXPIRY_BATCH = 512;
 /**
@@ -210,9 +210,9 @@ export class SessionLeases {
 function nextTickAt({ expiry, time }: RegistryState['store']): number {
   const { nextAt } = expiry;
   if (nextAt === Infinity) return Infinity;
-  const [leastMs, mostMs] = NOTED_AFTER_MS;
-  const notedMs = Math.min(Math.max(leastMs, (nextAt - time) * NOTED_SHARE), mostMs);
-  return Math.min(nextAt, time + notedMs);
+  const [minMs, maxMs] = TICK_AFTER_MS;
+  const tickAfterMs = Math.min(Math.max(minMs, (nextAt - time) * TICK_SHARE), maxMs);
+  return Math.min(nextAt, time + tickAfterMs);
 }
 
 function readQuery(

@@ -127,16 +127,16 @@ class ChangeReader {
   #changesOf(all: Changes, revision: number): { changes: PastChange[]; left: number } {
     const { locks } = this.#state.store;
     const changes: PastChange[] = [];
-    const places: KeyVersion[] = [];
+    const queueEntries: KeyVersion[] = [];
     this.#budget.spend(changeCount(all));
     for (let i = 0; i < changeCount(all); i++) {
       const version = changeAt(all, i);
-      if (locks.isPlace(version)) places.push(version);
+      if (locks.isQueueEntry(version)) queueEntries.push(version);
       else if (this.#wants(version.key)) changes.push(changeOf(version));
     }
-    if (places.length === 0) return { changes, left: 0 };
+    if (queueEntries.length === 0) return { changes, left: 0 };
     const changesLeft = Math.ceil(this.#bytesLeft / CHANGE_BYTES) - changes.length;
-    const ofLocks = this.#locks.changes(places, revision, changesLeft, (name) =>
+    const ofLocks = this.#locks.changes(queueEntries, revision, changesLeft, (name) =>
       this.#isWithin(name),
     );
     return { changes: [...changes, ...ofLocks.changes], left: ofLocks.left };

@@ -3,7 +3,7 @@
  * exists because the limit was lowered. Also defines the size limit of a response page.
  */
 import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
-import { placeInKey } from '../schema/lock-queue-keys.ts';
+import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { registryError } from '../limit-checks.ts';
 import { isReserved, MAX_NAME_BYTES } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
@@ -69,7 +69,7 @@ function checkLongRange(
 function isBeyond(bound: ByteString, maxKeyBytes: number, exists: KeyExists): boolean {
   // A bound that excludes or includes a single key is the key with a zero byte after it.
   const key = bound.endsWith('\0') ? bound.slice(0, -1) : bound;
-  const own = isReserved(key) ? key.length - AROUND_KEY_BYTES : lengthWithoutPlace(key);
+  const own = isReserved(key) ? key.length - AROUND_KEY_BYTES : lengthWithoutQueueSuffix(key);
   return own > maxKeyBytes && !exists(key);
 }
 
@@ -77,8 +77,8 @@ function isBeyond(bound: ByteString, maxKeyBytes: number, exists: KeyExists): bo
  * Transactions and watches name a lock queue entry by `queueKey`, which is longer than the lock's
  * name.
  */
-function lengthWithoutPlace(key: ByteString): number {
-  return placeInKey(key)?.name.length ?? key.length;
+function lengthWithoutQueueSuffix(key: ByteString): number {
+  return parseQueueKey(key)?.name.length ?? key.length;
 }
 
 function tooLong(what: string, text: ByteString, maxKeyBytes: number): RegistryError {

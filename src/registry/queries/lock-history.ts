@@ -1,8 +1,8 @@
-import { placeIn, placesAt, queueOf } from './past-locks.ts';
+import { queueEntryIn, queueEntriesAt, queueOf } from './past-locks.ts';
 import type { ScanBudget } from './scan.ts';
 import { byteStringOf, type KeyVersion } from '../store/key-version.ts';
-import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
-import { lockOfPlace, sessionOfPlace } from '../schema/lock-queue-keys.ts';
+import type { LockQueue, QueueEntry } from '../store/lock-queue.ts';
+import { lockOfQueueKey, sessionOfQueueKey } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { ChangeType, PastChange } from '../schema/past-types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
@@ -11,12 +11,12 @@ import type { ByteString, Revision } from '../schema/basics.ts';
  * The scan budget units for rebuilding a lock queue, and for each of its entries. Visiting a key
  * costs 1.
  */
-export const PLACE_UNITS = 10;
+export const QUEUE_ENTRY_UNITS = 10;
 
 /** A lock's queue as it was just before the revision that was read last. */
 interface PastQueue {
   /** The queue's entries, by record key. */
-  readonly places: Map<ByteString, QueuePlace>;
+  readonly places: Map<ByteString, QueueEntry>;
   queue: LockQueue;
 }
 
@@ -48,7 +48,7 @@ export class LockHistory {
   ): { readonly changes: readonly PastChange[]; readonly left: number } {
     const byLock = new Map<ByteString, KeyVersion[]>();
     for (const version of changed) {
-      const name = lockOfPlace(version.key);
+      const name = lockOfQueueKey(version.key);
       if (!wants(name)) continue;
       const versions = byLock.get(name);
       if (versions === undefined) byLock.set(name, [version]);
@@ -69,9 +69,9 @@ export class LockHistory {
     const { places, queue: after } = past;
     for (const { key, previous } of versions) {
       if (previous === undefined || previous.deleted) places.delete(key);
-      else places.set(key, placeIn(previous));
+      else places.set(key, queueEntryIn(previous));
     }
-    this.#budget.spend(PLACE_UNITS * (1 + places.size));
+    this.#budget.spend(QUEUE_ENTRY_UNITS * (1 + places.size));
     const before = queueOf(name, places.values());
     past.queue = before;
     return compare(before, after, versions);
@@ -79,7 +79,7 @@ export class LockHistory {
 
   #queueAt(name: ByteString, revision: Revision): PastQueue {
     const present = this.#state.store.locks.queue(name)!;
-    const places = placesAt(this.#state, present, revision, this.#budget);
+    const places = queueEntriesAt(this.#state, present, revision, this.#budget);
     const past = { places, queue: queueOf(name, places.values()) };
     this.#queues.set(name, past);
     return past;
@@ -94,30 +94,30 @@ function compare(
 ): PastChange[] {
   const changes: PastChange[] = [];
   // A map avoids quadratic lookups: hundreds of sessions may leave a queue in one revision.
-  const bySession = new Map(versions.map((version) => [sessionOfPlace(version.key), version]));
-  const add = (type: ChangeType, { session, token }: QueuePlace): void => {
+  const bySession = new Map(versions.map((version) => [sessionOfQueueKey(version.key), version]));
+  const add = (type: ChangeType, { session, token }: QueueEntry): void => {
     const version = bySession.get(session);
     const cause = version?.cause ?? 'request';
     const reason = cause === 'broken' ? byteStringOf(version!.stored) : '';
     changes.push({ type, cause, key: after.key, session, token, reason, record: undefined });
   };
-  for (const place of before.places()) {
-    const now = after.find(place.session);
-    const wasHeld = before.granted.has(place.session);
-    if (now?.token !== place.token) add(wasHeld ? 'unlocked' : 'left', place);
-    else if (isDelayed(now) && !isDelayed(place)) add('delayed', place);
+  for (const queueEntry of before.queueEntries()) {
+    const now = after.find(queueEntry.session);
+    const wasHeld = before.granted.has(queueEntry.session);
+    if (now?.token !== queueEntry.token) add(wasHeld ? 'unlocked' : 'left', queueEntry);
+    else if (isDelayed(now) && !isDelayed(queueEntry)) add('delayed', queueEntry);
   }
-  for (const place of after.places()) {
-    const isHeld = after.granted.has(place.session);
-    const isNew = before.find(place.session)?.token !== place.token;
-    const wasHeld = !isNew && before.granted.has(place.session);
-    if (isHeld && !wasHeld) add('locked', place);
-    else if (isNew && !isHeld) add('waits', place);
+  for (const queueEntry of after.queueEntries()) {
+    const isHeld = after.granted.has(queueEntry.session);
+    const isNew = before.find(queueEntry.session)?.token !== queueEntry.token;
+    const wasHeld = !isNew && before.granted.has(queueEntry.session);
+    if (isHeld && !wasHeld) add('locked', queueEntry);
+    else if (isNew && !isHeld) add('waits', queueEntry);
   }
   return changes;
 }
 
 /** Whether the queue entry's session has ended, so that it remains only for its lock-delay. */
-function isDelayed({ entry }: QueuePlace): boolean {
+function isDelayed({ entry }: QueueEntry): boolean {
   return entry.latest.expiresAt !== undefined;
 }

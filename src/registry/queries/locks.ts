@@ -2,10 +2,10 @@ import { checkLockBounds, checkLockName } from './key-limits.ts';
 import { Page } from './page.ts';
 import { registryError, show } from '../limit-checks.ts';
 import { readStoredTerms } from '../store/lock-queue-entry.ts';
-import type { LockQueue, QueuePlace } from '../store/lock-queue.ts';
+import type { LockQueue, QueueEntry } from '../store/lock-queue.ts';
 import type { RegistryState } from '../state.ts';
 import type { QueryResponse, RegistryQuery } from '../schema/query-types.ts';
-import type { LockInfo, LockPlaceRef, LockQueueEntry, LockStanding } from '../schema/types.ts';
+import type { LockInfo, QueueEntryRef, LockQueueEntry, LockStanding } from '../schema/types.ts';
 import type { SessionId } from '../schema/basics.ts';
 
 /** At most this many holders of each lock are listed. */
@@ -35,24 +35,24 @@ export function lockQueue(
   if (rejection !== undefined) return rejection;
   const { locks, revision } = state.store;
   const time = timeOf(state, leases);
-  const places = placesOf(locks.queue(name), query, leases, time);
-  return { type: 'lockQueue', revision, time: state.clock.present(time), ...places };
+  const queueEntries = queueEntriesOf(locks.queue(name), query, leases, time);
+  return { type: 'lockQueue', revision, time: state.clock.present(time), ...queueEntries };
 }
 
 /**
  * Returns one page of a lock's queue: the entries with tokens above `after`. `found` is undefined
  * if the lock has no queue.
  */
-export function placesOf(
+export function queueEntriesOf(
   found: LockQueue | undefined,
   { after, limit }: { readonly after: number; readonly limit: number },
   leases: Leases,
   time: number,
 ): { readonly queue: readonly LockQueueEntry[]; readonly more: boolean } {
   const page = new Page<LockQueueEntry>(limit);
-  for (const place of found?.places() ?? []) {
-    if (place.token <= after) continue;
-    const entry = entryOf(found!, place, leases, time);
+  for (const queueEntry of found?.queueEntries() ?? []) {
+    if (queueEntry.token <= after) continue;
+    const entry = entryOf(found!, queueEntry, leases, time);
     if (!page.add(entry, ENTRY_BYTES + entry.metadata.length)) break;
   }
   return { queue: page.items, more: page.more };
@@ -88,13 +88,13 @@ export function lockPlace(
  */
 export function standingOf(
   state: RegistryState,
-  { name, session, token }: LockPlaceRef,
+  { name, session, token }: QueueEntryRef,
 ): LockStanding {
   const queue = state.store.locks.queue(name);
   const granted = queue?.granted.get(session);
-  const place = granted ?? queue?.waiting.get(session);
-  if (place?.token !== token || place.entry.latest.expiresAt !== undefined) return 'gone';
-  return place === granted ? 'held' : 'waits';
+  const queueEntry = granted ?? queue?.waiting.get(session);
+  if (queueEntry?.token !== token || queueEntry.entry.latest.expiresAt !== undefined) return 'gone';
+  return queueEntry === granted ? 'held' : 'waits';
 }
 
 export function listLocks(
@@ -138,8 +138,8 @@ export function sizeOf({ name, holders }: LockInfo): number {
 
 export function infoOf(queue: LockQueue, leases: Leases, time: number): LockInfo {
   const holders: LockQueueEntry[] = [];
-  for (const place of queue.granted.values()) {
-    if (holders.push(entryOf(queue, place, leases, time)) >= MAX_SHOWN_HOLDERS) break;
+  for (const queueEntry of queue.granted.values()) {
+    if (holders.push(entryOf(queue, queueEntry, leases, time)) >= MAX_SHOWN_HOLDERS) break;
   }
   const { key: name, granted, waiting, permits } = queue;
   return { name, holders, held: granted.size, permits, waiting: waiting.size };
@@ -147,11 +147,11 @@ export function infoOf(queue: LockQueue, leases: Leases, time: number): LockInfo
 
 function entryOf(
   queue: LockQueue,
-  place: QueuePlace,
+  queueEntry: QueueEntry,
   leases: Leases,
   time: number,
 ): LockQueueEntry {
-  const { session, token, terms, entry } = place;
+  const { session, token, terms, entry } = queueEntry;
   const { stored, expiresAt, time: since } = entry.latest;
   const delayed = expiresAt !== undefined;
   return {

@@ -2,16 +2,16 @@
  * Rebuilds locks and their queues at an earlier revision, from the history of the queue entries.
  */
 import { checkLockBounds, checkLockName } from './key-limits.ts';
-import { infoOf, type Leases, placesOf, sizeOf } from './locks.ts';
+import { infoOf, type Leases, queueEntriesOf, sizeOf } from './locks.ts';
 import { Page } from './page.ts';
 import { checkKeyRange } from './ranges.ts';
 import { checkRevision, resolveRevision, timeOfRevision } from './revision-times.ts';
 import { MAX_QUERY_SCANNED, ScanBudget } from './scan.ts';
 import { registryError } from '../limit-checks.ts';
 import { KeyEntry, type KeyVersion } from '../store/key-version.ts';
-import { LockQueue, type QueuePlace, placeOf } from '../store/lock-queue.ts';
+import { LockQueue, type QueueEntry, queueEntryOf } from '../store/lock-queue.ts';
 import { readStoredTerms } from '../store/lock-queue-entry.ts';
-import { sessionOfPlace } from '../schema/lock-queue-keys.ts';
+import { sessionOfQueueKey } from '../schema/lock-queue-keys.ts';
 import type { RegistryState } from '../state.ts';
 import type { PastQuery } from '../schema/past-types.ts';
 import type { QueryResponse } from '../schema/query-types.ts';
@@ -36,7 +36,7 @@ export function pastQueue(state: RegistryState, query: QueryOf<'pastQueue'>): Qu
   const present = state.store.locks.queue(name);
   const budget = new ScanBudget(MAX_QUERY_SCANNED, false);
   const queue = present === undefined ? undefined : queueAt(state, present, revision, budget);
-  const page = placesOf(queue, query, noLeases(time), time);
+  const page = queueEntriesOf(queue, query, noLeases(time), time);
   return { type: 'lockQueue', revision: state.store.revision, time, ...page };
 }
 
@@ -72,30 +72,31 @@ function queueAt(
   revision: Revision,
   budget: ScanBudget,
 ): LockQueue {
-  return queueOf(present.key, placesAt(state, present, revision, budget).values());
+  return queueOf(present.key, queueEntriesAt(state, present, revision, budget).values());
 }
 
 /** Builds a lock's queue from its entries, which may be given in any order. */
-export function queueOf(name: ByteString, places: Iterable<QueuePlace>): LockQueue {
+export function queueOf(name: ByteString, queueEntries: Iterable<QueueEntry>): LockQueue {
   const queue = new LockQueue(name);
-  for (const place of [...places].toSorted((a, b) => a.token - b.token)) queue.join(place);
+  for (const queueEntry of [...queueEntries].toSorted((a, b) => a.token - b.token))
+    queue.join(queueEntry);
   return queue;
 }
 
 /** Converts a stored version to the lock queue entry that it represents. */
-export function placeIn(version: KeyVersion): QueuePlace {
+export function queueEntryIn(version: KeyVersion): QueueEntry {
   const { terms } = readStoredTerms(version.stored);
-  return placeOf(new KeyEntry(version), sessionOfPlace(version.key), terms);
+  return queueEntryOf(new KeyEntry(version), sessionOfQueueKey(version.key), terms);
 }
 
 /** Returns the entries of a lock's queue at a revision, by record key. */
-export function placesAt(
+export function queueEntriesAt(
   state: RegistryState,
   { entries }: LockQueue,
   revision: Revision,
   budget: ScanBudget,
-): Map<ByteString, QueuePlace> {
-  const places = new Map<ByteString, QueuePlace>();
+): Map<ByteString, QueueEntry> {
+  const queueEntries = new Map<ByteString, QueueEntry>();
   for (const { key, latest } of entries) {
     let units = 1;
     let version: KeyVersion | undefined = latest;
@@ -103,8 +104,9 @@ export function placesAt(
       version = version.previous;
     }
     budget.spend(units);
-    if (version === undefined || version.deleted || !state.store.locks.isPlace(version)) continue;
-    places.set(key, placeIn(version));
+    if (version === undefined || version.deleted || !state.store.locks.isQueueEntry(version))
+      continue;
+    queueEntries.set(key, queueEntryIn(version));
   }
-  return places;
+  return queueEntries;
 }

@@ -81,8 +81,8 @@ export function* readRange(
   const wanted = Math.min(limit, Math.max(1, Math.floor(allowance.bytes / RECORD_BYTES))) + 1;
   const size = (found: KeyVersion): number =>
     bytesOfRead(found) - (query.keysOnly ? found.valueLength : 0);
-  const most = { bytes: allowance.bytes, size };
-  const { records, next } = yield* firstRecords(state, query, allowance.budget, wanted, most);
+  const max = { bytes: allowance.bytes, size };
+  const { records, next } = yield* firstRecords(state, query, allowance.budget, wanted, max);
   for (const record of records) {
     if (!take(record)) return { views, more, bytes, next: undefined };
     if (views.length % ITEMS_PER_STEP === 0) yield;
@@ -102,7 +102,7 @@ export function* firstRecords(
   query: RangeQuery,
   budget: ScanBudget,
   wanted: number,
-  most?: SizeLimit,
+  max?: SizeLimit,
 ): Steps<{ readonly records: KeyVersion[]; readonly next: ByteString | undefined }> {
   const { select, start, end, revision } = query;
   const recent = budget.replicated
@@ -110,13 +110,13 @@ export function* firstRecords(
     : yield* recentVersions(state, query, wanted, budget.dueAt);
   if (recent === undefined && isByKey(select)) {
     const records: KeyVersion[] = [];
-    let left = most?.bytes ?? Infinity;
+    let left = max?.bytes ?? Infinity;
     const range = { start, end, isBackwards: select?.descending === true };
     const next = yield* scanInSteps(state, range, revision, budget, (record) => {
       if (!matches(record, select)) return true;
-      const goesOn = records.push(record) < wanted && left >= 0;
-      left -= most?.size(record) ?? 0;
-      return goesOn;
+      const shouldContinue = records.push(record) < wanted && left >= 0;
+      left -= max?.size(record) ?? 0;
+      return shouldContinue;
     });
     return { records, next };
   }

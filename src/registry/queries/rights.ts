@@ -12,7 +12,7 @@ const NO_BYTES = new Uint8Array(0);
 
 /** Returns the caller's identity and the permissions. Secrets and verifiers are never included. */
 export function shownRights(
-  { rights, store, clock, loginEnds }: RegistryState,
+  { rights, store, clock, loginExpiry }: RegistryState,
   now: number,
   login: number,
   { all }: RightsQuery,
@@ -24,7 +24,7 @@ export function shownRights(
   // Estimate the current cluster time: clients add a token's lifetime to it, and a follower only
   // knows the time of its last log entry.
   const time = clock.present(now);
-  const ends = new Map(loginEnds.sorted.map((end) => [end.id, Math.max(1, end.time)]));
+  const ends = new Map(loginExpiry.sorted.map((end) => [end.id, Math.max(1, end.time)]));
   const logins = Array.from(shown.logins, ([id, one]) => {
     return [id, { ...one, endsAt: ends.get(id) ?? 0, method: withoutSecrets(one.method) }] as const;
   });

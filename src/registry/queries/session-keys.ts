@@ -53,7 +53,7 @@ function namesAfter(
   /** The first name that is known not to fit in the response. */
   let end: ByteString | undefined;
   for (const { key, latest } of keys) {
-    if (key <= after || key < FIRST_CLIENT_KEY || store.locks.isPlace(latest)) continue;
+    if (key <= after || key < FIRST_CLIENT_KEY || store.locks.isQueueEntry(latest)) continue;
     if (end !== undefined && key >= end) continue;
     names.push(key);
     if (names.length < 2 * MAX_NAMES) continue;

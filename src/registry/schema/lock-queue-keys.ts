@@ -1,6 +1,6 @@
 /**
  * The keys of lock queue entries. At level 1, `queueKey` makes them and they are stored among
- * client keys. From level 2 on, `placeKey` makes them and they are reserved.
+ * client keys. From level 2 on, `queueEntryKey` makes them and they are reserved.
  */
 import type { ByteString, SessionId } from './basics.ts';
 import { digits, isReserved, NUMBER_DIGITS } from './reserved-keys.ts';
@@ -13,15 +13,15 @@ const LETTER_F = 0x66;
 const LETTER_Q = 0x71;
 const SLASH = 0x2f;
 
-/** The beginning of every key that `placeKey` makes. */
-export const PLACE_PREFIX: ByteString = '\0q';
+/** The beginning of every key that `queueEntryKey` makes. */
+export const QUEUE_KEY_PREFIX: ByteString = '\0q';
 
 /** The reserved key of a session's entry in the queue of `lock`, from level 2 on. */
-export function placeKey(lock: ByteString, session: SessionId): ByteString {
-  return PLACE_PREFIX + lock + digits(session);
+export function queueEntryKey(lock: ByteString, session: SessionId): ByteString {
+  return QUEUE_KEY_PREFIX + lock + digits(session);
 }
 
-export function isPlaceKey(key: ByteString): boolean {
+export function isQueueKey(key: ByteString): boolean {
   return isReserved(key) && key.charCodeAt(1) === LETTER_Q;
 }
 
@@ -49,28 +49,28 @@ export function hasQueueShape(key: ByteString): boolean {
  * Whether a key may be that of a lock queue entry. A client's key can look like a `queueKey` by
  * chance; `LockTable.isPlace` distinguishes them.
  */
-export function mayBePlace(key: ByteString): boolean {
-  return isPlaceKey(key) || hasQueueShape(key);
+export function mayBeQueueKey(key: ByteString): boolean {
+  return isQueueKey(key) || hasQueueShape(key);
 }
 
 /**
  * Parses the lock name and session from a queue entry's key; undefined for a key of another shape.
  */
-export function placeInKey(
+export function parseQueueKey(
   key: ByteString,
 ): { readonly name: ByteString; readonly session: SessionId } | undefined {
-  if (!mayBePlace(key)) return undefined;
-  return { name: lockOfPlace(key), session: sessionOfPlace(key) };
+  if (!mayBeQueueKey(key)) return undefined;
+  return { name: lockOfQueueKey(key), session: sessionOfQueueKey(key) };
 }
 
 /** Returns the lock name in a queue entry's key. */
-export function lockOfPlace(key: ByteString): ByteString {
+export function lockOfQueueKey(key: ByteString): ByteString {
   return isReserved(key)
-    ? key.slice(PLACE_PREFIX.length, -NUMBER_DIGITS)
+    ? key.slice(QUEUE_KEY_PREFIX.length, -NUMBER_DIGITS)
     : key.slice(0, -SUFFIX_LENGTH);
 }
 
 /** Returns the session id in a queue entry's key. */
-export function sessionOfPlace(key: ByteString): SessionId {
+export function sessionOfQueueKey(key: ByteString): SessionId {
   return Number.parseInt(key.slice(-NUMBER_DIGITS), 16) as SessionId;
 }

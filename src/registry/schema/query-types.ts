@@ -8,7 +8,7 @@ import type { TreeResponse, TreeQuery } from './tree-types.ts';
 import type {
   KeyView,
   LockInfo,
-  LockPlaceRef,
+  QueueEntryRef,
   LockQueueEntry,
   RangeQuery,
   RegistryError,
@@ -29,7 +29,7 @@ export type RegistryQuery =
       readonly limit: number;
     }
   /** Whether one entry of a lock's queue holds the lock. */
-  | ({ readonly type: 'lockPlace' } & LockPlaceRef)
+  | ({ readonly type: 'lockPlace' } & QueueEntryRef)
   /**
    * The locks that are held, by name from `start` (included) to `end` (excluded); to the last if
    * `end` is undefined.

@@ -385,7 +385,7 @@ export interface RangeSelection {
 }
 
 /** Identifies a session's entry in a lock's queue. Its token is unique. */
-export interface LockPlaceRef extends LockHolder {
+export interface QueueEntryRef extends LockHolder {
   readonly name: ByteString;
 }
 

@@ -51,16 +51,16 @@ export class MachinePartsReader {
     this.machines = new HostedMachines(known, this.#carried);
   }
 
-  push(name: ByteString, piece: Uint8Array): void {
+  push(name: ByteString, chunk: Uint8Array): void {
     const reader = this.#readers.get(name);
     if (reader !== undefined) {
-      reader.push(piece);
+      reader.push(chunk);
       return;
     }
-    const pieces = this.#carried.get(name);
-    const copy = new Uint8Array(piece);
-    if (pieces === undefined) this.#carried.set(name, [copy]);
-    else pieces.push(copy);
+    const chunks = this.#carried.get(name);
+    const copy = new Uint8Array(chunk);
+    if (chunks === undefined) this.#carried.set(name, [copy]);
+    else chunks.push(copy);
   }
 
   /**

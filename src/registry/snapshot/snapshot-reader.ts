@@ -102,7 +102,7 @@ export class SnapshotReader {
     if (this.#buffered.length > 0) this.#damaged('it is cut off');
     if (state === undefined || !this.#ended) this.#damaged('it is missing, with all that follow');
     state.store.locks.restoreOrder();
-    state.loginEnds.update(rightsChangedAt(state));
+    state.loginExpiry.update(rightsChangedAt(state));
     readMachines(state);
     return state;
   }
@@ -345,7 +345,7 @@ function detachedRecord(state: RegistryState, record: KeyRecord): KeyRecord {
  * Calls `take` with every item of `source`. If the source fails or `take` throws, rejects at once
  * and closes the source.
  */
-export function drain<T>(source: AsyncIterable<T>, take: (piece: T) => void): Promise<void> {
+export function drain<T>(source: AsyncIterable<T>, take: (chunk: T) => void): Promise<void> {
   const iterator = source[Symbol.asyncIterator]();
   const takeRest = (): Promise<void> =>
     iterator.next().then((step) => {

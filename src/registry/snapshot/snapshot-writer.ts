@@ -70,7 +70,7 @@ export class SnapshotView {
   readonly memoryLimit: MemoryLimit | undefined;
   readonly level: number;
   readonly dates: readonly DatedSpan[];
-  readonly placesMovedAt: number;
+  readonly queueKeysMovedAt: number;
   readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
   /** The hosted machines' states; empty while the cluster's level is below `MACHINES_LEVEL`. */
@@ -93,7 +93,7 @@ export class SnapshotView {
     this.memoryLimit = state.budget.limit;
     this.level = state.level;
     this.dates = state.dates.spans;
-    this.placesMovedAt = state.store.locks.movedAt;
+    this.queueKeysMovedAt = state.store.locks.movedAt;
     this.sessions = Array.from(state.store.sessions.values(), (session) => {
       session.window.shared = true;
       return { session, window: session.window, owner: session.owner };
@@ -167,9 +167,9 @@ function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined
   }
   yield* writeKeys(view, items);
   yield* writeHistory(view, items);
-  for (const [name, pieces] of view.machines) {
-    for (const piece of pieces) {
-      items.u8(ItemTag.machine).byteString(name).bytes(piece);
+  for (const [name, chunks] of view.machines) {
+    for (const chunk of chunks) {
+      items.u8(ItemTag.machine).byteString(name).bytes(chunk);
       if (items.length >= FULL_BYTES) yield;
     }
   }
@@ -181,7 +181,7 @@ function writeMeta(items: ByteWriter, view: SnapshotView): void {
   items.varint(view.revision).varint(view.compactRevision).varint(view.time);
   writeLimits(items, view.limits);
   if (isFirstLevel) return;
-  items.varint(view.level).varint(view.placesMovedAt);
+  items.varint(view.level).varint(view.queueKeysMovedAt);
   writeLimits(items, view.configuredLimits);
   if (view.level >= DATED_LEVEL) writeDates(items, view.dates);
   if (view.level >= MACHINES_LEVEL) items.varint(view.lastMachineIndex);

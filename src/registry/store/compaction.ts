@@ -74,7 +74,7 @@ export class Compaction {
   /** The number of changes in `#cleaning` that are already cleaned up. */
   #cleanedCount = 0;
   /** The backlog of changes to clean up in addition to `EVENTS_PER_STEP`. */
-  #owed = 0;
+  #backlog = 0;
 
   constructor(store: MvccStore) {
     this.#store = store;
@@ -127,7 +127,7 @@ export class Compaction {
     const count = changeCount(changes);
     this.#bytes += bytes;
     this.#changedBytes += bytes + CHANGE_OVERHEAD_BYTES * count;
-    this.#owed += 2 * count;
+    this.#backlog += 2 * count;
   }
 
   /**
@@ -180,9 +180,9 @@ export class Compaction {
    * backlog.
    */
   clean(atLeast: number = EVENTS_PER_STEP): void {
-    const extra = Math.min(this.#owed, MAX_EXTRA_PER_STEP);
+    const extra = Math.min(this.#backlog, MAX_EXTRA_PER_STEP);
     let budget = atLeast + extra;
-    this.#owed -= extra;
+    this.#backlog -= extra;
     let target: number = this.#compactRevision;
     for (const pin of this.#pins) target = Math.min(target, pin.compactRevision);
     while (budget > 0 && (this.#cleaning !== undefined || this.#taken < target)) {
@@ -197,7 +197,7 @@ export class Compaction {
     }
     this.#store.sessions.endedLeases.trim(this.#taken);
     // Cleanup has caught up.
-    if (budget > 0) this.#owed = 0;
+    if (budget > 0) this.#backlog = 0;
   }
 
   /**

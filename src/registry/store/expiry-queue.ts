@@ -24,9 +24,9 @@ export class ExpiryQueue {
     return top !== undefined && top.latest.expiresAt! <= time ? top : undefined;
   }
 
-  /** The keys that are due at `time`, in any order; undefined if there are more than `most`. */
-  allDue(time: number, most: number): KeyEntry[] | undefined {
-    return this.#heap.firstWhile(({ latest }) => latest.expiresAt! <= time, most);
+  /** The keys that are due at `time`, in any order; undefined if there are more than `max`. */
+  allDue(time: number, max: number): KeyEntry[] | undefined {
+    return this.#heap.firstWhile(({ latest }) => latest.expiresAt! <= time, max);
   }
 
   /**

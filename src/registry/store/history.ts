@@ -194,7 +194,7 @@ function filterRevision(
  * Marks a version and its predecessor as held by a reader of history, so that neither is reused.
  */
 function lend(version: KeyVersion): KeyVersion {
-  version.isLent = true;
-  if (version.previous !== undefined) version.previous.isLent = true;
+  version.isBorrowed = true;
+  if (version.previous !== undefined) version.previous.isBorrowed = true;
   return version;
 }

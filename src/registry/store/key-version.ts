@@ -174,7 +174,7 @@ export class KeyVersion implements ValueWritingRecord {
   /** The number of cached results that contain this version; see `DedupWindow`. */
   results = 0;
   /** Whether a reader of history may still hold this version, so that it must not be reused. */
-  isLent = false;
+  isBorrowed = false;
 
   /** Sets all fields; for new objects and for those that `VersionPool` reuses. */
   become(
@@ -233,8 +233,8 @@ export class KeyVersion implements ValueWritingRecord {
   }
 
   /** Whether a cached result or a caller still refers to the version, so it must not be reused. */
-  get isKept(): boolean {
-    return this.isLent || this.results > 0;
+  get isReferenced(): boolean {
+    return this.isBorrowed || this.results > 0;
   }
 
   get deleted(): boolean {
@@ -249,7 +249,7 @@ export function isDueAt({ expiresAt }: KeyVersion, time: number): boolean {
 
 /**
  * Returns the event for the change that made a version. It is valid until the next command is
- * applied, unless the version's `isLent` is set.
+ * applied, unless the version's `isBorrowed` is set.
  */
 export function eventOf(version: KeyVersion): KeyEvent {
   const { previous, cause } = version;

@@ -4,12 +4,12 @@ import type { FencingToken, LockHolder, LockTerms } from '../schema/types.ts';
 import type { ByteString, SessionId } from '../schema/basics.ts';
 
 /** One session's entry in a lock's queue, as a holder or a waiter. */
-export interface QueuePlace extends LockHolder {
+export interface QueueEntry extends LockHolder {
   readonly entry: KeyEntry;
   readonly terms: LockTerms;
 }
 
-export function placeOf(entry: KeyEntry, session: SessionId, terms: LockTerms): QueuePlace {
+export function queueEntryOf(entry: KeyEntry, session: SessionId, terms: LockTerms): QueueEntry {
   return { session, token: entry.latest.createRevision as number as FencingToken, entry, terms };
 }
 
@@ -28,8 +28,8 @@ export class LockQueue {
    * The lock's holders and its waiters. Both are in the order of `createRevision`, because a new
    * entry always has the highest.
    */
-  readonly granted: SmallMap<SessionId, QueuePlace> = new SmallMap();
-  readonly waiting: Map<SessionId, QueuePlace> = new Map();
+  readonly granted: SmallMap<SessionId, QueueEntry> = new SmallMap();
+  readonly waiting: Map<SessionId, QueueEntry> = new Map();
   /** For a semaphore, the permits that are taken. */
   permits = 0;
 
@@ -38,7 +38,7 @@ export class LockQueue {
   }
 
   /** The holder that has been in the queue longest. */
-  get first(): QueuePlace | undefined {
+  get first(): QueueEntry | undefined {
     return this.granted.oldest;
   }
 
@@ -50,12 +50,12 @@ export class LockQueue {
       : undefined;
   }
 
-  find(session: SessionId): QueuePlace | undefined {
+  find(session: SessionId): QueueEntry | undefined {
     return this.granted.get(session) ?? this.waiting.get(session);
   }
 
   /** Yields all queue entries in order: holders, then waiters. */
-  *places(): Generator<QueuePlace> {
+  *queueEntries(): Generator<QueueEntry> {
     yield* this.granted.values();
     yield* this.waiting.values();
   }
@@ -66,22 +66,22 @@ export class LockQueue {
   }
 
   /** Appends an entry to the queue, and returns whether it gets the lock at once. */
-  join(place: QueuePlace): boolean {
-    const isGranted = this.admits(place.terms);
-    if (isGranted) this.#grant(place);
-    else this.waiting.set(place.session, place);
+  join(queueEntry: QueueEntry): boolean {
+    const isGranted = this.admits(queueEntry.terms);
+    if (isGranted) this.#grant(queueEntry);
+    else this.waiting.set(queueEntry.session, queueEntry);
     return isGranted;
   }
 
   /**
    * Removes a session's queue entry. Calls `decided` with it, and with each newly granted entry.
    */
-  leave(session: SessionId, decided: (place: QueuePlace) => void): void {
-    const place = this.find(session);
-    if (place === undefined) return;
-    if (this.granted.delete(session)) this.permits -= place.terms.permits;
+  leave(session: SessionId, decided: (entry: QueueEntry) => void): void {
+    const queueEntry = this.find(session);
+    if (queueEntry === undefined) return;
+    if (this.granted.delete(session)) this.permits -= queueEntry.terms.permits;
     else this.waiting.delete(session);
-    decided(place);
+    decided(queueEntry);
     this.#grantMore(decided);
   }
 
@@ -89,11 +89,11 @@ export class LockQueue {
    * Sorts the queue by token and recomputes its holders, after entries were loaded out of order.
    */
   restoreOrder(): void {
-    const places = [...this.places()].toSorted((a, b) => a.token - b.token);
+    const queueEntries = [...this.queueEntries()].toSorted((a, b) => a.token - b.token);
     this.granted.clear();
     this.waiting.clear();
     this.permits = 0;
-    for (const place of places) this.join(place);
+    for (const queueEntry of queueEntries) this.join(queueEntry);
   }
 
   #isCompatibleWithHolders(terms: LockTerms): boolean {
@@ -102,18 +102,18 @@ export class LockQueue {
     return terms.mode === 'semaphore' && this.permits + terms.permits <= terms.limit;
   }
 
-  #grant(place: QueuePlace): void {
-    this.granted.set(place.session, place);
-    this.permits += place.terms.permits;
+  #grant(queueEntry: QueueEntry): void {
+    this.granted.set(queueEntry.session, queueEntry);
+    this.permits += queueEntry.terms.permits;
   }
 
   /** Grants the lock to waiters in order, up to the first that must keep waiting. */
-  #grantMore(decided: (place: QueuePlace) => void): void {
-    for (const place of this.waiting.values()) {
-      if (!this.#isCompatibleWithHolders(place.terms)) return;
-      this.waiting.delete(place.session);
-      this.#grant(place);
-      decided(place);
+  #grantMore(decided: (queueEntry: QueueEntry) => void): void {
+    for (const queueEntry of this.waiting.values()) {
+      if (!this.#isCompatibleWithHolders(queueEntry.terms)) return;
+      this.waiting.delete(queueEntry.session);
+      this.#grant(queueEntry);
+      decided(queueEntry);
     }
   }
 }

@@ -1,15 +1,15 @@
 import type { KeyEntry, KeyVersion } from './key-version.ts';
-import { LockQueue, type QueuePlace, placeOf } from './lock-queue.ts';
+import { LockQueue, type QueueEntry, queueEntryOf } from './lock-queue.ts';
 import { readStoredTerms } from './lock-queue-entry.ts';
 import { OrderedIndex } from './ordered-index.ts';
 import {
   hasQueueShape,
-  isPlaceKey,
-  lockOfPlace,
-  mayBePlace,
-  placeKey,
+  isQueueKey,
+  lockOfQueueKey,
+  mayBeQueueKey,
+  queueEntryKey,
   queueKey,
-  sessionOfPlace,
+  sessionOfQueueKey,
 } from '../schema/lock-queue-keys.ts';
 import type { FencingToken, LockHolder } from '../schema/types.ts';
 import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
@@ -30,18 +30,18 @@ export class LockTable {
   /** The number of waiters, over all locks. */
   waiting = 0;
   /** Called with each queue entry that is granted or removed. */
-  onDecided: (place: QueuePlace) => void = () => undefined;
+  onDecided: (queueEntry: QueueEntry) => void = () => undefined;
   readonly #queues: Map<ByteString, LockQueue> = new Map();
   readonly #byName = new OrderedIndex<LockQueue>();
 
   /** The stored key of a session's entry in the queue of the lock `name`. */
   keyOf(name: ByteString, session: SessionId): ByteString {
-    return this.movedAt === Infinity ? queueKey(name, session) : placeKey(name, session);
+    return this.movedAt === Infinity ? queueKey(name, session) : queueEntryKey(name, session);
   }
 
   /** Whether a version belongs to a lock queue entry. It may be that entry's tombstone. */
-  isPlace({ key, modRevision }: KeyVersion): boolean {
-    return isPlaceKey(key) || (modRevision <= this.movedAt && hasQueueShape(key));
+  isQueueEntry({ key, modRevision }: KeyVersion): boolean {
+    return isQueueKey(key) || (modRevision <= this.movedAt && hasQueueShape(key));
   }
 
   queue(name: ByteString): LockQueue | undefined {
@@ -58,19 +58,19 @@ export class LockTable {
     let oldest: { readonly mode: string; readonly holder: LockHolder } | undefined;
     for (const entry of this.queue(name)?.entries ?? []) {
       const version = entry.at(revision);
-      if (version === undefined || !this.isPlace(version)) continue;
+      if (version === undefined || !this.isQueueEntry(version)) continue;
       const token = version.createRevision as number as FencingToken;
       if (oldest !== undefined && token > oldest.holder.token) continue;
       const { mode } = readStoredTerms(version.stored).terms;
-      oldest = { mode, holder: { session: sessionOfPlace(entry.key), token } };
+      oldest = { mode, holder: { session: sessionOfQueueKey(entry.key), token } };
     }
     return oldest?.mode === 'exclusive' ? oldest.holder : undefined;
   }
 
   /** Returns the queue entry that a stored key represents, if that entry holds its lock. */
-  heldPlace(entry: KeyEntry): QueuePlace | undefined {
-    if (!this.isPlace(entry.latest)) return undefined;
-    return this.queue(lockOfPlace(entry.key))?.granted.get(sessionOfPlace(entry.key));
+  heldQueueEntry(entry: KeyEntry): QueueEntry | undefined {
+    if (!this.isQueueEntry(entry.latest)) return undefined;
+    return this.queue(lockOfQueueKey(entry.key))?.granted.get(sessionOfQueueKey(entry.key));
   }
 
   /**
@@ -82,15 +82,15 @@ export class LockTable {
   }
 
   /** Yields the holders and waiters of all locks. */
-  *places(): Generator<QueuePlace> {
-    for (const queue of this.#queues.values()) yield* queue.places();
+  *queueEntries(): Generator<QueueEntry> {
+    for (const queue of this.#queues.values()) yield* queue.queueEntries();
   }
 
   /**
    * Registers a lock queue entry's key with its queue. The store calls this when it adds the key.
    */
   track(entry: KeyEntry): void {
-    const name = lockOfPlace(entry.key);
+    const name = lockOfQueueKey(entry.key);
     let queue = this.#queues.get(name);
     if (queue === undefined) {
       queue = new LockQueue(name);
@@ -104,30 +104,30 @@ export class LockTable {
    * Unregisters a deleted key that the store discards. Returns whether it was a lock queue entry.
    */
   untrack(entry: KeyEntry): boolean {
-    if (!mayBePlace(entry.key)) return false;
-    const name = lockOfPlace(entry.key);
+    if (!mayBeQueueKey(entry.key)) return false;
+    const name = lockOfQueueKey(entry.key);
     const queue = this.#queues.get(name);
-    const wasPlace = queue?.entries.delete(entry) === true;
-    if (queue?.entries.size !== 0) return wasPlace;
+    const wasQueued = queue?.entries.delete(entry) === true;
+    if (queue?.entries.size !== 0) return wasQueued;
     this.#queues.delete(name);
     this.#byName.remove(name);
-    return wasPlace;
+    return wasQueued;
   }
 
   joined(entry: KeyEntry): void {
     const { terms } = readStoredTerms(entry.latest.stored);
-    const place = placeOf(entry, sessionOfPlace(entry.key), terms);
-    const queue = this.#queues.get(lockOfPlace(entry.key))!;
+    const queueEntry = queueEntryOf(entry, sessionOfQueueKey(entry.key), terms);
+    const queue = this.#queues.get(lockOfQueueKey(entry.key))!;
     this.#count(queue, -1);
-    const isGranted = queue.join(place);
+    const isGranted = queue.join(queueEntry);
     this.#count(queue, 1);
-    if (isGranted) this.onDecided(place);
+    if (isGranted) this.onDecided(queueEntry);
   }
 
   left(entry: KeyEntry): void {
-    const queue = this.#queues.get(lockOfPlace(entry.key))!;
+    const queue = this.#queues.get(lockOfQueueKey(entry.key))!;
     this.#count(queue, -1);
-    queue.leave(sessionOfPlace(entry.key), this.onDecided);
+    queue.leave(sessionOfQueueKey(entry.key), this.onDecided);
     this.#count(queue, 1);
   }
 

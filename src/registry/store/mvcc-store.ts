@@ -272,7 +272,7 @@ export class MvccStore {
     if (packed === undefined) {
       const version = copyVersion(record, this.nodeNames, record.value);
       this.values.settle(version);
-      this.#place(undefined, version);
+      this.#setLatest(undefined, version);
       return;
     }
     const { key, value } = record;
@@ -316,11 +316,11 @@ export class MvccStore {
   #install(known: KeyEntry | undefined, version: KeyVersion): void {
     this.#changed(version);
     if (known !== undefined) known.latest.isLatest = false;
-    this.#place(known, version);
+    this.#setLatest(known, version);
   }
 
   /** Stores `version` as the latest of its key and updates every index. */
-  #place(known: KeyEntry | undefined, version: KeyVersion): void {
+  #setLatest(known: KeyEntry | undefined, version: KeyVersion): void {
     const before = known?.live;
     const entry = known ?? this.#insert(version);
     entry.latest = version;
@@ -331,7 +331,7 @@ export class MvccStore {
       const length = version.deleted ? undefined : version.valueLength;
       this.quotas.changed(entry.key, before?.valueLength, length);
     }
-    if (isReserved(entry.key) && isDatedTimer(entry.key)) this.#placeInCalendar(entry);
+    if (isReserved(entry.key) && isDatedTimer(entry.key)) this.#updateCalendar(entry);
     else if (entry.expirySlot >= 0 || version.expiresAt !== undefined) this.expiry.update(entry);
     const wasLive = before !== undefined;
     if (wasLive === version.deleted) {
@@ -343,7 +343,7 @@ export class MvccStore {
     if (this.listener !== undefined) this.listener.changed(entry, version);
   }
 
-  #placeInCalendar(entry: KeyEntry): void {
+  #updateCalendar(entry: KeyEntry): void {
     const { key, live } = entry;
     this.calendar.update(entry);
     if (live !== undefined && live.expiresAt === undefined) this.unplanned.add(key);
@@ -355,7 +355,7 @@ export class MvccStore {
     this.#table.add(entry);
     this.#index.insert(entry);
     this.memory.entry(1);
-    if (this.locks.isPlace(version)) {
+    if (this.locks.isQueueEntry(version)) {
       this.locks.track(entry);
       this.memory.place(1);
     }
@@ -365,7 +365,7 @@ export class MvccStore {
   #createdOrDeleted(entry: KeyEntry, isDeleted: boolean): void {
     this.#liveKeys += isDeleted ? -1 : 1;
     this.memory.live.entry(isDeleted ? -1 : 1);
-    if (this.locks.isPlace(entry.latest)) {
+    if (this.locks.isQueueEntry(entry.latest)) {
       this.memory.live.place(isDeleted ? -1 : 1);
       if (isDeleted) this.locks.left(entry);
       else this.locks.joined(entry);

@@ -1,7 +1,7 @@
 import { ByteReader, type ByteWriter } from '../../base/index.ts';
 import type { ByteString, KeyRecord } from '../schema/basics.ts';
 import { readRecord, skipRecordBody } from '../schema/codec/record.ts';
-import { mayBePlace } from '../schema/lock-queue-keys.ts';
+import { mayBeQueueKey } from '../schema/lock-queue-keys.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
 import { copyVersion, KeyEntry, SlabValue, type Slab } from './key-version.ts';
 import type { NodeNames } from './node-names.ts';
@@ -134,7 +134,8 @@ export class PackedKeys {
  * their value bytes.
  */
 function mayBePacked({ key, value, session, expiresAt }: KeyRecord): boolean {
-  const isPlain = session === 0 && expiresAt === undefined && !isReserved(key) && !mayBePlace(key);
+  const isPlain =
+    session === 0 && expiresAt === undefined && !isReserved(key) && !mayBeQueueKey(key);
   return isPlain && fitsSlab(value);
 }
 

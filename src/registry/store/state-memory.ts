@@ -16,7 +16,7 @@ const MAX_HEAP_VALUE = 256;
 const LONG_VALUE_BYTES = 180;
 const SESSION_BYTES = 900;
 /** The heap bytes of a lock queue entry, without its key. */
-const PLACE_BYTES = 700;
+const QUEUE_ENTRY_BYTES = 700;
 
 type Sized = Pick<KeyVersion, 'key' | 'valueLength'>;
 
@@ -38,7 +38,7 @@ class Usage {
   }
 
   place(by: 1 | -1): void {
-    this.heapBytes += by * PLACE_BYTES;
+    this.heapBytes += by * QUEUE_ENTRY_BYTES;
   }
 }
 

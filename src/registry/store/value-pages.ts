@@ -64,7 +64,7 @@ export class ValuePages {
     const { slotBytes, pages } = this.#classOf(length);
     const slot = from / slotBytes;
     invariant(page.versions[slot] === version, 'a slot belongs to one version', version.key);
-    version.stored = version.isKept ? storeValue(version.value) : EMPTY_VALUE;
+    version.stored = version.isReferenced ? storeValue(version.value) : EMPTY_VALUE;
     const lastPage = pages.at(-1)!;
     const last = lastPage.versions.pop()!;
     if (last !== version) {

@@ -41,7 +41,7 @@ function newSlab(bytes: Uint8Array): Slab {
  * them in a third of the time.
  *
  * Reuse has two conditions: each value belongs to one version, and `wanted` must be exact. Code
- * that keeps a version for longer sets `results` or `isLent`, and then its value is copied.
+ * that keeps a version for longer sets `results` or `isBorrowed`, and then its value is copied.
  */
 export class ValueSlabs {
   readonly #pages = new ValuePages();
@@ -101,7 +101,7 @@ export class ValueSlabs {
     const { slab } = version;
     if (slab === undefined) return;
     if (slab instanceof Page) return this.#pages.drop(version, slab);
-    if (version.isKept) version.stored = storeValue(version.value);
+    if (version.isReferenced) version.stored = storeValue(version.value);
     slab.wanted -= version.valueLength;
     this.#evacuateIfSparse(slab);
   }
@@ -125,8 +125,8 @@ export class ValueSlabs {
   #keepEmpty(slab: Slab): void {
     this.#inUse--;
     this.#spare.push(slab);
-    const most = Math.max(MIN_SPARE, this.#inUse);
-    while (this.#spare.length > most) {
+    const max = Math.max(MIN_SPARE, this.#inUse);
+    while (this.#spare.length > max) {
       const { bytes } = this.#spare.pop()!;
       if (bytes.buffer instanceof ArrayBuffer) this.#ordinary--;
     }

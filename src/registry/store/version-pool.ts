@@ -34,7 +34,7 @@ export class VersionPool {
   give(version: KeyVersion, keys: number): void {
     // Pool fewer versions with long values: a pooled version still references its value's memory.
     const isLong = version.valueLength > MAX_SLAB_VALUE;
-    const most = isLong ? MIN_SPARE : Math.max(MIN_SPARE, keys / KEYS_PER_SPARE);
-    if (!version.isKept && this.#spare.length < most) this.#spare.push(version);
+    const max = isLong ? MIN_SPARE : Math.max(MIN_SPARE, keys / KEYS_PER_SPARE);
+    if (!version.isReferenced && this.#spare.length < max) this.#spare.push(version);
   }
 }

@@ -31,7 +31,7 @@ export class LoginExpiry {
    * Checks for expired logins. Call it after each applied batch, before its watch events are sent.
    */
   check(): void {
-    const ends = this.#logins.registry.loginEnds.sorted;
+    const ends = this.#logins.registry.loginExpiry.sorted;
     if (ends === this.#ends && this.#nextDate === Infinity) return;
     const now = this.#logins.date;
     if (this.#isStopped || (ends === this.#ends && now < this.#nextDate)) return;

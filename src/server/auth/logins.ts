@@ -23,7 +23,7 @@ import { PasswordThrottle } from './password-throttle.ts';
 
 export interface LoginsOptions {
   readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
-  readonly registry: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>;
+  readonly registry: Pick<RegistryStateMachine, 'level' | 'loginExpiry' | 'rights'>;
   readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
   /** The option of the same name in `RegistryServiceOptions`, which explains it. */
   readonly peerRule?: PeerCertificates | undefined;
@@ -91,7 +91,7 @@ export class Logins {
   /** Whether a login's end date has passed by this node's clock. The leader removes it later. */
   hasExpired(login: number): boolean {
     if (login <= NODE) return false;
-    const date = this.registry.loginEnds.dateOf(login);
+    const date = this.registry.loginExpiry.dateOf(login);
     return date !== Infinity && date <= this.date;
   }
 

@@ -1,6 +1,6 @@
 import { createHmac, randomBytes } from 'node:crypto';
 
-const KEPT_MS = 10 * 60_000;
+const TTL_MS = 10 * 60_000;
 
 /** The cache entry for a password that is being verified, or was found to be correct. */
 export interface Known<Found> {
@@ -29,7 +29,7 @@ export class PasswordCache<Found> {
   ): Promise<Known<Found>> {
     const now = performance.now();
     for (const [code, { at }] of this.#known) {
-      if (now - at < KEPT_MS) break;
+      if (now - at < TTL_MS) break;
       this.#known.delete(code);
     }
     const text = JSON.stringify([name, password]);

@@ -51,11 +51,11 @@ export class GatewayBackpressure {
     const eventBytes = unreadBytes + tally.eventBytes;
     const holdsEvents = eventBytes >= (this.#holdsEvents ? fullBytes / 2 : fullBytes);
     const holdsQueries = unreadBytes >= maxOutputBytes;
-    const goesOn = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
+    const resumes = (this.#holdsEvents && !holdsEvents) || (this.#holdsQueries && !holdsQueries);
     this.#holdsEvents = holdsEvents;
     this.#holdsQueries = holdsQueries;
     // Wake the handlers later: `#update` may be running inside a handler's own `send`.
-    if (goesOn) setImmediate(() => this.#wake());
+    if (resumes) setImmediate(() => this.#wake());
   }
 
   #wake(): void {

@@ -115,7 +115,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
    * Whether reading is paused until a later event loop iteration, because this iteration's budget
    * of requests is spent.
    */
-  #waitsForTurn = false;
+  #waitsForIteration = false;
   #closed = false;
 
   constructor(context: HandlerContext, connection: ClientConnection, hooks: SocketClientHooks) {
@@ -154,11 +154,11 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
       frame: (frame) => this.#receive(frame),
       violated: (reason) => this.abandon(reason),
       closed: (reason) => this.#end(reason),
-      isFull: () => this.#full || this.#waitsForTurn,
+      isFull: () => this.#full || this.#waitsForIteration,
       partial: (reservedBytes) => {
         if (reservedBytes < LONG_REQUEST_BYTES) return;
         this.#sendHeartbeat();
-        this.#pace(CHUNK_COST);
+        this.#chargeBudget(CHUNK_COST);
       },
     });
     // Registered after `receiveFrames`, so this runs once the frames of each chunk have been
@@ -183,7 +183,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
 
   activity(): Activity {
     const step = this.#received;
-    if (this.#full || this.#waitsForTurn) return { phase: 'busy', step };
+    if (this.#full || this.#waitsForIteration) return { phase: 'busy', step };
     if (this.#decoder.isInsideFrame) {
       return { phase: 'body', step, progressBytes: this.#socket.bytesRead };
     }
@@ -194,7 +194,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
     return describeClient(this.client);
   }
 
-  onCut(): void {
+  onForcedClose(): void {
     this.#end(undefined);
   }
 
@@ -274,7 +274,7 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
 
   #receive(frame: Frame): void {
     this.#uncounted += 1;
-    if (this.#uncounted === GROUP_SIZE) this.#pace(GROUP_SIZE);
+    if (this.#uncounted === GROUP_SIZE) this.#chargeBudget(GROUP_SIZE);
     this.#received += 1;
     if (frame.kind === FrameKind.ping) {
       this.#frames.begin();
@@ -308,21 +308,21 @@ export class SocketClient implements ClientEnd, ResponseSink, ProtocolHandler {
    */
   #diagnose(request: Request): void {
     this.connection.pace.measure(() => this.handler.handle(request));
-    this.#pace(0);
+    this.#chargeBudget(0);
   }
 
   /**
    * Charges `cost` requests to this event loop iteration's budget, and pauses reading once the
    * budget is spent.
    */
-  #pace(cost: number): void {
+  #chargeBudget(cost: number): void {
     const { pace } = this.connection;
     this.#uncounted = 0;
-    if (pace.hasCapacityAfterGroup(cost) || this.#waitsForTurn) return;
-    this.#waitsForTurn = true;
+    if (pace.hasCapacityAfterGroup(cost) || this.#waitsForIteration) return;
+    this.#waitsForIteration = true;
     this.#socket.pause();
     pace.wait(() => {
-      this.#waitsForTurn = false;
+      this.#waitsForIteration = false;
       if (!this.#closed) this.#flow?.resume();
     });
   }

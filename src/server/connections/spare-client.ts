@@ -49,7 +49,7 @@ export function serveAsSpare(
     outputBytes: 0,
     heapBytes: 0,
     activity: () => ({ phase: decoder.isInsideFrame ? 'body' : 'idle', step }),
-    onCut: () => undefined,
+    onForcedClose: () => undefined,
   });
   const { id: nodeId, clusterName, clusterId, leaderAddress, members } = status();
   const welcome = { nodeId, clusterName, clusterId, leaderAddress, clientProtocolVersion };

@@ -44,11 +44,11 @@ export class ClientLimiter {
   /** This client's usage. It includes cancelled requests that the node still works on. */
   readonly #held = nothingHeld();
   /**
-   * The combined usage of all clients of this client's user, including `#held`. `#joinedAs` is the
-   * login by which that user was looked up.
+   * The combined usage of all clients of this client's user, including `#held`. `#usageLogin` is
+   * the login by which that user was looked up.
    */
   #user: UserShare;
-  #joinedAs: number;
+  #usageLogin: number;
 
   /** `login.id` is the client's current login, which may change. */
   constructor(
@@ -61,8 +61,8 @@ export class ClientLimiter {
     this.#limits = limits;
     this.#users = users;
     this.#login = login;
-    this.#joinedAs = login.id;
-    this.#user = users.join(this.#joinedAs, this.#held);
+    this.#usageLogin = login.id;
+    this.#user = users.join(this.#usageLogin, this.#held);
   }
 
   /**
@@ -76,10 +76,10 @@ export class ClientLimiter {
 
   #follow(): void {
     const { id } = this.#login;
-    if (id === this.#joinedAs) return;
+    if (id === this.#usageLogin) return;
     this.#users.leave(this.#user, this.#held);
     this.#user = this.#users.join(id, this.#held);
-    this.#joinedAs = id;
+    this.#usageLogin = id;
   }
 
   /** Counts a watch or lock wait, from its request until its final response. */
@@ -175,8 +175,8 @@ export class ClientLimiter {
       );
     }
     if (watchBytes > maxWatchBytesPerClient) {
-      const most = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
-      return overloaded(most, 'maxWatchBytesPerClient', maxWatchBytesPerClient);
+      const limitText = `watches of keys of ${maxWatchBytesPerClient} bytes together`;
+      return overloaded(limitText, 'maxWatchBytesPerClient', maxWatchBytesPerClient);
     }
     const full = this.#connection?.checkHeap();
     if (full === undefined) return undefined;

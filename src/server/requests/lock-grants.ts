@@ -2,7 +2,7 @@
  * Clients that wait for a lock. Each gets one response: when its lock queue entry (`place`) is
  * granted or removed. The lock queue reports which entries are affected.
  */
-import type { FencingToken, LockPlaceRef, RegistryStateMachine } from '../../registry/index.ts';
+import type { FencingToken, QueueEntryRef, RegistryStateMachine } from '../../registry/index.ts';
 
 /**
  * The most clients that one call of `respondToDecided` responds to, so that the caller can check
@@ -12,7 +12,7 @@ const RESPONSE_BATCH_SIZE = 256;
 
 /** One client that waits for one lock queue entry. */
 export interface GrantWait {
-  readonly place: LockPlaceRef;
+  readonly place: QueueEntryRef;
   /** Called when the queue entry is granted or removed. Not called after `drop`. */
   readonly decided: () => void;
   /** Called when the node stops serving, so that the client can wait at another node. */
@@ -27,7 +27,7 @@ export class Grants {
 
   constructor(registry: RegistryStateMachine) {
     this.#registry = registry;
-    registry.onPlaceDecided((token) => {
+    registry.onQueueEntryDecided((token) => {
       const waits = token === undefined ? this.#all() : this.#waits.get(token);
       for (const wait of waits ?? []) this.#due.add(wait);
     });

@@ -2,7 +2,7 @@ import type { Environment } from '../../node/index.ts';
 import type { RegistryStateMachine, Steps } from '../../registry/index.ts';
 
 /** The approximate time budget of long queries per event loop iteration. */
-const TURN_MS = 5;
+const MS_PER_ITERATION = 5;
 
 export interface LongQuery {
   /** The query's generator, not yet started. */
@@ -46,7 +46,7 @@ export class LongQueries {
 
   readonly #run = (): void => {
     const environment = this.#environment;
-    const endsAt = environment.now() + TURN_MS;
+    const endsAt = environment.now() + MS_PER_ITERATION;
     while (this.#step()) {
       if (environment.now() >= endsAt || environment.endsTurn?.() === true) break;
     }

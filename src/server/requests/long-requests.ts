@@ -12,7 +12,7 @@ import { eventFilter, withBrokenLocks, type WatchSelection } from '../watches/ev
 import type { GrantWait } from './lock-grants.ts';
 import type { OpenRequest } from './open-request.ts';
 import { denialOf } from './permission.ts';
-import { callOptions, concernsPlaces, errorOfRejection } from './request-rules.ts';
+import { callOptions, concernsLockQueues, errorOfRejection } from './request-rules.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
 
 /** A rejection as plain data: error code, message and fields. */
@@ -98,10 +98,10 @@ export class LongRequests {
     const { start, end } = request;
     const filter = eventFilter(request.filter);
     if (request.isPlace === true) {
-      const key = this.#context.registry.keyOfPlace(start, request.from);
+      const key = this.#context.registry.keyOfQueueEntry(start, request.from);
       return { start: key, end: `${key}\0`, filter };
     }
-    const isOfLocks = concernsPlaces(request) && this.#context.registry.level > FIRST_LEVEL;
+    const isOfLocks = concernsLockQueues(request) && this.#context.registry.level > FIRST_LEVEL;
     return isOfLocks ? withBrokenLocks({ start, end, filter }) : { start, end, filter };
   }
 

@@ -7,12 +7,12 @@ import { readCommand } from './read-command.ts';
  * From cluster level 4 on, `apply` shortens the new token's lifetime instead.
  */
 export function checkNewToken(
-  { level, loginEnds, rights }: Pick<RegistryStateMachine, 'level' | 'loginEnds' | 'rights'>,
+  { level, loginExpiry, rights }: Pick<RegistryStateMachine, 'level' | 'loginExpiry' | 'rights'>,
   creator: number,
   bytes: Uint8Array,
 ): HoldfastError | undefined {
   if (level >= LOGIN_TERMS_LEVEL || rights.isOpen) return undefined;
-  const end = loginEnds.sorted.find(({ id }) => id === creator);
+  const end = loginExpiry.sorted.find(({ id }) => id === creator);
   const command = end && readCommand(bytes)?.command;
   if (end === undefined || command?.type !== 'putLogin') return undefined;
   const { method, endsAt } = command.login;

@@ -4,7 +4,7 @@ import type { CallStages } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import type { Backup } from './backups.ts';
 import type { GrantWait } from './lock-grants.ts';
-import { concernsPlaces } from './request-rules.ts';
+import { concernsLockQueues } from './request-rules.ts';
 import type { Watcher } from '../watches/watcher.ts';
 
 /** A request that gets one response. */
@@ -27,7 +27,7 @@ export type OpenRequest =
   | OpenCall
   | {
       readonly type: 'watch';
-      readonly isOfPlaces: boolean;
+      readonly isOfLockQueues: boolean;
       readonly bytes: number;
       watcher: Watcher | undefined;
     }
@@ -42,7 +42,12 @@ export function openRequest(request: Request, now: number): OpenRequest {
   switch (request.type) {
     case 'watch': {
       const bytes = request.start.length + (request.end?.length ?? 0);
-      return { type: 'watch', isOfPlaces: concernsPlaces(request), bytes, watcher: undefined };
+      return {
+        type: 'watch',
+        isOfLockQueues: concernsLockQueues(request),
+        bytes,
+        watcher: undefined,
+      };
     }
     case 'awaitGrant':
       return { type: 'grant', bytes: request.name.length, wait: undefined };

@@ -32,7 +32,7 @@ export function denialOf(
   if (rights.isOpen || login === NODE) return undefined;
   const required = permissionsForRequest(request, {
     isOpen: (session) => registry.openedWith(session) !== undefined,
-    keyOfPlace: (name, from) => registry.keyOfPlace(name, from),
+    keyOfQueueEntry: (name, from) => registry.keyOfQueueEntry(name, from),
   });
   const rejection = authorize(rights, login, required);
   return rejection && errorOfRejection(rejection);

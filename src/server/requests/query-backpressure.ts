@@ -5,7 +5,7 @@ import type { LongQueries, LongQuery } from './long-queries.ts';
 import type { OpenRequest } from './open-request.ts';
 
 /** The bytes of query results after which a client yields to other waiting clients. */
-const TURN_BYTES = 1024 * 1024;
+const BYTES_PER_ITERATION = 1024 * 1024;
 
 export interface HeldQuery {
   readonly id: number;
@@ -26,7 +26,7 @@ export class HeldQueries {
   readonly #long: LongQuery[] = [];
   #hasLongRunning = false;
   #resultBytes = 0;
-  #waitsForTurn = false;
+  #waitsForIteration = false;
 
   constructor(sink: ResponseSink, longQueries: LongQueries, respond: (query: HeldQuery) => void) {
     this.#longQueries = longQueries;
@@ -76,7 +76,7 @@ export class HeldQueries {
 
   hold(query: HeldQuery): void {
     this.#queries.push(query);
-    this.#awaitTurn();
+    this.#awaitIteration();
   }
 
   /**
@@ -85,15 +85,15 @@ export class HeldQueries {
    */
   release(): void {
     this.#releaseLong();
-    if (this.#waitsForTurn) return;
+    if (this.#waitsForIteration) return;
     const pace = this.#sink.connection?.pace;
-    const untilBytes = this.#resultBytes + TURN_BYTES;
+    const untilBytes = this.#resultBytes + BYTES_PER_ITERATION;
     while (this.#queries.length > 0 && this.#sink.writable) {
       if (pace === undefined) this.#runNext();
       else if (pace.hasCapacity && this.#resultBytes < untilBytes) pace.measure(this.#runNext);
       else break;
     }
-    if (this.#queries.length > 0) this.#awaitTurn();
+    if (this.#queries.length > 0) this.#awaitIteration();
   }
 
   readonly #runNext = (): void => this.#respond(this.#queries.shift()!);
@@ -107,12 +107,12 @@ export class HeldQueries {
    * Schedules `release` for a later event loop iteration. That is not needed while the client's
    * output buffer is full: draining the buffer triggers `release`.
    */
-  #awaitTurn(): void {
+  #awaitIteration(): void {
     const { connection, writable } = this.#sink;
-    if (this.#waitsForTurn || !writable || connection === undefined) return;
-    this.#waitsForTurn = true;
+    if (this.#waitsForIteration || !writable || connection === undefined) return;
+    this.#waitsForIteration = true;
     connection.pace.wait(() => {
-      this.#waitsForTurn = false;
+      this.#waitsForIteration = false;
       this.release();
     });
   }

@@ -159,9 +159,9 @@ export class RequestHandler implements RequestEnds {
   }
 
   /** Ends watches of lock queues, whose keys a new cluster level has moved. Clients reopen them. */
-  placesMoved(): void {
+  queueKeysMoved(): void {
     for (const [, open] of this.#open.entries()) {
-      if (open.type === 'watch' && open.isOfPlaces) this.#long.endWatch(open);
+      if (open.type === 'watch' && open.isOfLockQueues) this.#long.endWatch(open);
     }
   }
 

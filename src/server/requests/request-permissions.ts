@@ -8,7 +8,7 @@ import {
   NOTHING,
   OPERATE,
   own,
-  placeInKey,
+  parseQueueKey,
   READ_ALL,
   readKey,
   readRange,
@@ -20,8 +20,8 @@ import {
 
 /** The registry state on which the required permissions of watches depend. */
 export interface WatchedState extends OpenSessions {
-  /** See `RegistryStateMachine.keyOfPlace`. */
-  keyOfPlace(name: ByteString, from: number): ByteString;
+  /** See `RegistryStateMachine.keyOfQueueEntry`. */
+  keyOfQueueEntry(name: ByteString, from: number): ByteString;
 }
 
 /**
@@ -71,9 +71,9 @@ function permissionsForWatch(
   now: WatchedState,
 ): Requirements {
   const { start, from, isPlace, filter } = request;
-  if (isPlace === true) return permissionsForPlace(start, now.keyOfPlace(start, from), now);
+  if (isPlace === true) return permissionsForEntry(start, now.keyOfQueueEntry(start, from), now);
   const required = readRange(request, now);
-  const lock = filter.causes.includes('broken') ? PARTS_OF_PLACE.exec(start)?.[1] : undefined;
+  const lock = filter.causes.includes('broken') ? QUEUE_KEY_PARTS.exec(start)?.[1] : undefined;
   return lock === undefined ? required : [...required, seeLock(lock)];
 }
 
@@ -82,13 +82,13 @@ function permissionsForWatch(
  * 1, entries had ordinary keys, which a client may have reused for data, so such a key must be
  * readable too.
  */
-function permissionsForPlace(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
-  const place = placeInKey(name);
-  const required = place !== undefined && isReserved(key) ? [] : readKey(key, now);
-  return place === undefined ? required : [seeLock(place.name), ...required];
+function permissionsForEntry(name: ByteString, key: ByteString, now: OpenSessions): Requirements {
+  const queueEntry = parseQueueKey(name);
+  const required = queueEntry !== undefined && isReserved(key) ? [] : readKey(key, now);
+  return queueEntry === undefined ? required : [seeLock(queueEntry.name), ...required];
 }
 
-const PARTS_OF_PLACE = /^([^]+)\/[0-9a-f]{0,16}$/;
+const QUEUE_KEY_PARTS = /^([^]+)\/[0-9a-f]{0,16}$/;
 
 /** Diagnostics that HTTP serves without authentication need no permission here either. */
 function permissionsForDiagnostics(diagnostic: Diagnostic): Requirements {

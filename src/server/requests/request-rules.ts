@@ -15,7 +15,10 @@ import { isQuickQuery, isTreeQuery } from '../../registry/index.ts';
  * Whether the watch depends on the keys under which lock queue entries are stored: it watches one
  * entry, or requests the cause `broken`, which only these entries have.
  */
-export function concernsPlaces({ isPlace, filter }: Extract<Request, { type: 'watch' }>): boolean {
+export function concernsLockQueues({
+  isPlace,
+  filter,
+}: Extract<Request, { type: 'watch' }>): boolean {
   return isPlace === true || filter.causes.includes('broken');
 }
 
@@ -64,8 +67,8 @@ export function queryOptions({
 /**
  * Builds the error for a client that has reached the service limit `name`, which is set to `value`.
  */
-export function overloaded(most: string, name: string, value: number): HoldfastError {
-  const rule = `this client has ${most}, the limit (${name})`;
+export function overloaded(limitText: string, name: string, value: number): HoldfastError {
+  const rule = `this client has ${limitText}, the limit (${name})`;
   return new HoldfastError('overloaded', `${rule}: wait until some have ended`, {
     fields: limitFields(name, value),
   });

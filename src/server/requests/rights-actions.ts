@@ -43,8 +43,12 @@ export function rightsAction(command: RightsCommand, rights: Rights): string {
       return accessAction(command.roles, rights);
     case 'putQuota': {
       const { prefix, maxKeys, maxBytes } = command.quota;
-      const most = [maxKeys > 0 ? `${maxKeys} keys` : '', maxBytes > 0 ? `${maxBytes} bytes` : ''];
-      const limit = most.filter((one) => one !== '').join(' and ') || 'all that there is room for';
+      const limitText = [
+        maxKeys > 0 ? `${maxKeys} keys` : '',
+        maxBytes > 0 ? `${maxBytes} bytes` : '',
+      ];
+      const limit =
+        limitText.filter((one) => one !== '').join(' and ') || 'all that there is room for';
       return `let keys that begin with ${shownBytes(prefix)} take ${limit}`;
     }
     default:

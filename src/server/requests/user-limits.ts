@@ -163,11 +163,11 @@ export class UserLimiter {
     if (rate === undefined) this.#rates.set(share.id, (rate = new WriteRate(writesPerSecond, now)));
     const waitMs = rate.at(writesPerSecond, now).take(commandsInBatch(command)?.length ?? 1);
     if (waitMs === 0) return undefined;
-    const most = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
+    const limitText = `${writesPerSecond} writes a second, the limit (writesPerSecond)`;
     const fields = { ...limitFields('writesPerSecond', writesPerSecond), retryAfterMs: waitMs };
     // Clients of release 0.3.0 read the wait from the end of this message.
     return overloaded(
-      `${this.#nameOf(share.id)} has made ${most}: try again in ${waitMs} ms`,
+      `${this.#nameOf(share.id)} has made ${limitText}: try again in ${waitMs} ms`,
       fields,
     );
   }

@@ -13,7 +13,7 @@ export class WriteRate {
    * The earliest retry time that has not been given to a rejected write yet. It spreads retries
    * out.
    */
-  #promisedAt = 0;
+  #reservedUntil = 0;
 
   constructor(perSecond: number, now: number) {
     this.#perSecond = perSecond;
@@ -48,8 +48,8 @@ export class WriteRate {
     }
     const eachMs = SECOND_MS / this.#perSecond;
     const earliest = this.#at + (1 - this.#tokens) * eachMs;
-    const promised = Math.max(this.#promisedAt, earliest);
-    this.#promisedAt = promised + writes * eachMs;
+    const promised = Math.max(this.#reservedUntil, earliest);
+    this.#reservedUntil = promised + writes * eachMs;
     return Math.max(1, Math.ceil(promised - this.#at));
   }
 }

@@ -37,14 +37,14 @@ const EVENT_OVERHEAD_BYTES = 64;
 export function splitChunks(
   revisions: readonly RevisionEvents[],
   withPrevious: boolean,
-  pieceBytes: number,
+  chunkBytes: number,
 ): EventChunk[] {
   const chunks: EventChunk[] = [];
   let from = 0;
   let bytes = 0;
   revisions.forEach((revision, i) => {
     bytes += revisionBytes(revision, withPrevious);
-    if (bytes < pieceBytes && i < revisions.length - 1) return;
+    if (bytes < chunkBytes && i < revisions.length - 1) return;
     chunks.push(chunkOf(revisions.slice(from, i + 1), withPrevious, bytes));
     from = i + 1;
     bytes = 0;

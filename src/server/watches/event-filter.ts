@@ -6,8 +6,8 @@ import type { WatchFilter } from '../../protocol/index.ts';
 import {
   causeNumber,
   isReserved,
-  PLACE_PREFIX,
-  placeInKey,
+  QUEUE_KEY_PREFIX,
+  parseQueueKey,
   queueKey,
   type KeyEvent,
   type KeyRange,
@@ -57,7 +57,7 @@ export function wantsPrevious(filter: EventFilter): boolean {
  * under the key that the entry had at level 1.
  */
 export function withBrokenLocks({ start, end, filter }: WatchSelection): WatchSelection {
-  return { start: PLACE_PREFIX + start, end, filter: (filter | BROKEN_LOCKS) as EventFilter };
+  return { start: QUEUE_KEY_PREFIX + start, end, filter: (filter | BROKEN_LOCKS) as EventFilter };
 }
 
 /**
@@ -66,12 +66,13 @@ export function withBrokenLocks({ start, end, filter }: WatchSelection): WatchSe
  */
 function shownWithLocks({ start, end }: KeyRange, event: KeyEvent): KeyEvent | undefined {
   const { record, previous, cause } = event;
-  const place = isReserved(record.key) && cause === 'broken' ? placeInKey(record.key) : undefined;
-  if (place === undefined && isReserved(record.key)) return undefined;
-  const key = place === undefined ? record.key : queueKey(place.name, place.session);
-  const isWithin = key >= start.slice(PLACE_PREFIX.length) && (end === undefined || key < end);
+  const queueEntry =
+    isReserved(record.key) && cause === 'broken' ? parseQueueKey(record.key) : undefined;
+  if (queueEntry === undefined && isReserved(record.key)) return undefined;
+  const key = queueEntry === undefined ? record.key : queueKey(queueEntry.name, queueEntry.session);
+  const isWithin = key >= start.slice(QUEUE_KEY_PREFIX.length) && (end === undefined || key < end);
   if (!isWithin) return undefined;
-  if (place === undefined) return event;
+  if (queueEntry === undefined) return event;
   return { ...event, record: renamed(record, key), previous: previous && renamed(previous, key) };
 }
 

@@ -35,7 +35,7 @@ export interface WatchHubOptions {
 }
 
 /** The number of history slices to read in one event loop iteration. */
-const SLICES_PER_TURN = 4;
+const SLICES_PER_ITERATION = 4;
 /**
  * The minimum bytes that one history read is charged against an event loop iteration's catch-up
  * budget. `SCAN_COST_BYTES` is the charge for each scanned change.
@@ -65,7 +65,7 @@ export class WatchHub {
   /** The compaction revision when the last progress notification (`#marked`) was sent. */
   #compactedAtMark: number;
   /** Watchers that asked for a mark and have not received it. */
-  readonly #owedMarks = new Set<Watcher>();
+  readonly #pendingMarks = new Set<Watcher>();
   /** The large revision that is being dispatched in parts, with the events read so far. */
   #large: GatheredRevision | undefined;
   #catchUpScheduled = false;
@@ -142,8 +142,8 @@ export class WatchHub {
   markAt(watcher: Watcher, revision: number): void {
     if (watcher.state === 'ended') return;
     watcher.markWanted = Math.max(watcher.markWanted, revision, 1);
-    this.#owedMarks.add(watcher);
-    this.#sendOwedMark(watcher);
+    this.#pendingMarks.add(watcher);
+    this.#sendPendingMark(watcher);
   }
 
   /** Grants flow control credit for bytes that the client has read. */
@@ -155,7 +155,7 @@ export class WatchHub {
   /** Resumes a watcher whose client may be writable again. */
   wake(watcher: Watcher): void {
     if (watcher.state === 'blocked') this.#proceed(watcher);
-    else if (watcher.markWanted > 0) this.#sendOwedMark(watcher);
+    else if (watcher.markWanted > 0) this.#sendPendingMark(watcher);
   }
 
   /** Cancels a watch at its client's request. Sends `watchEnded` unless it has already ended. */
@@ -169,7 +169,7 @@ export class WatchHub {
     this.#detach(watcher);
     watcher.state = 'ended';
     this.#watchers.delete(watcher);
-    this.#owedMarks.delete(watcher);
+    this.#pendingMarks.delete(watcher);
   }
 
   /** Ends every watch because the node stops serving, and reports the revision to resume from. */
@@ -247,9 +247,9 @@ export class WatchHub {
    * that were live before its first part was read, since `events` is complete only for them.
    */
   #sendInSteps({ group, selection, revision, events }: GroupEvents): void {
-    const owed = [...group.watchers].filter(({ next }) => next <= revision);
-    for (const watcher of owed) this.#fallBehind(watcher, revision);
-    if (!owed.some(({ state }) => state === 'queued')) return;
+    const behind = [...group.watchers].filter(({ next }) => next <= revision);
+    for (const watcher of behind) this.#fallBehind(watcher, revision);
+    if (!behind.some(({ state }) => state === 'queued')) return;
     // Start encoding now: that pins the slice in the cache, even if the revision is compacted.
     const chunk = this.#history.keepChanges(selection, { revision, events });
     encodeChunk(chunk, this.#options.maxPayloadBytes);
@@ -262,7 +262,7 @@ export class WatchHub {
 
   #advanceTo(revision: number): void {
     this.#revision = revision;
-    for (const watcher of this.#owedMarks) this.#sendOwedMark(watcher);
+    for (const watcher of this.#pendingMarks) this.#sendPendingMark(watcher);
     if (this.isBehind || !this.#dropped.hasNewDrops()) return;
     for (const watcher of this.#watchers) if (watcher.state === 'live') this.#mayWait(watcher);
   }
@@ -416,15 +416,15 @@ export class WatchHub {
     if (!this.#mayWait(watcher)) return;
     watcher.state = 'live';
     this.#live.addWatcher(watcher);
-    if (watcher.markWanted > 0) this.#sendOwedMark(watcher);
+    if (watcher.markWanted > 0) this.#sendPendingMark(watcher);
   }
 
   /** Sends a requested mark, but only to a live watcher: one that is behind may lack events. */
-  #sendOwedMark(watcher: Watcher): void {
+  #sendPendingMark(watcher: Watcher): void {
     const reached = Math.max(this.#revision, watcher.next - 1);
     if (watcher.state !== 'live' || reached < watcher.markWanted || !mayBeSent(watcher)) return;
     watcher.markWanted = 0;
-    this.#owedMarks.delete(watcher);
+    this.#pendingMarks.delete(watcher);
     this.#sendMark(watcher, reached);
   }
 
@@ -439,7 +439,7 @@ export class WatchHub {
   /** Sends history round-robin, one slice per watcher, within this iteration's budget. */
   #catchUp(): void {
     this.#catchUpScheduled = false;
-    let budget = this.#options.sliceBytes * SLICES_PER_TURN;
+    let budget = this.#options.sliceBytes * SLICES_PER_ITERATION;
     for (const watcher of this.#queue) {
       if (budget <= 0) break;
       this.#queue.delete(watcher);

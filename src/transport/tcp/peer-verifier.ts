@@ -40,7 +40,7 @@ export interface CertificateSource<Connection> {
   readonly own: () => NodeCertificate | undefined;
   readonly authorities: () => readonly X509Certificate[];
   /** The certificate of the other side; undefined unless it presents a trusted one. */
-  readonly shownBy: (connection: Connection) => NodeCertificate | undefined;
+  readonly peerCertificate: (connection: Connection) => NodeCertificate | undefined;
 }
 
 export interface PeerVerifierOptions<Connection> extends CertificateSource<Connection> {
@@ -130,7 +130,7 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
     }
     if (this.#rule === undefined) return undefined;
     // Require a certificate here, since the listener may admit clients without one.
-    const certificate = this.#options.shownBy(connection);
+    const certificate = this.#options.peerCertificate(connection);
     if (certificate === undefined) return rejection('a node needs a certificate, and shows none');
     if (this.#rule === 'any') return undefined;
     if (this.#hasOwnNames(certificate)) return undefined;

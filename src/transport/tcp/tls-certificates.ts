@@ -28,7 +28,7 @@ export function tlsCertificates(
     joinToken: tls?.joinToken,
     own: () => certificatesIn(tls?.cert ?? '')[0],
     authorities: () => certificatesIn(tls?.ca ?? ''),
-    shownBy: (socket) => {
+    peerCertificate: (socket) => {
       const known = shown.get(socket);
       if (known !== undefined) return known;
       if (!(socket instanceof TLSSocket) || !socket.authorized) return undefined;

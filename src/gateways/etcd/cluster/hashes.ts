@@ -8,7 +8,7 @@ import type { KeyRecord, RangeQuery, Revision } from '../../../registry/schema/i
 import type { Draft, Message } from '../api/index.ts';
 import { keyRange } from '../kv/key-ranges.ts';
 import { readPage, type Page } from '../kv/pages.ts';
-import { checkKept, oldestKept, ofRevision } from '../kv/revisions.ts';
+import { checkRetained, oldestRetained, ofRevision } from '../kv/revisions.ts';
 import type { Client } from '../node/index.ts';
 
 const ALL_KEYS = keyRange(new Uint8Array(1), new Uint8Array(1));
@@ -31,25 +31,25 @@ export async function hashKv(
   { revision: wanted }: Message<'HashKVRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'HashKVResponse'>> {
-  const moment = { consistency: 'local', timeoutMs } as const;
+  const readOptions = { consistency: 'local', timeoutMs } as const;
   const { stats } = await client.calls.query('stats', { type: 'stats' }, 'local', timeoutMs);
   const revision = (wanted > 0 ? wanted : stats.revision) as Revision;
   const whole = createHash('sha256');
   const query = { type: 'range', ...ALL_KEYS, limit: 0, keysOnly: false, revision } as const;
   try {
     for (let rest: RangeQuery | undefined = query; rest !== undefined;) {
-      const page: Page = await readPage(client, rest, moment);
+      const page: Page = await readPage(client, rest, readOptions);
       for (const record of page.records) add(whole, record);
       rest = page.rest;
     }
   } catch (error) {
     throw ofRevision(error);
   }
-  await checkKept(client, revision, timeoutMs);
+  await checkRetained(client, revision, timeoutMs);
   return {
     header: client.headers.at(),
     hash: whole.digest().readUInt32BE(0),
-    compact_revision: oldestKept(stats),
+    compact_revision: oldestRetained(stats),
     hash_revision: revision,
   };
 }

@@ -19,13 +19,13 @@ export async function snapshot(
   const backup = new Backup(calls);
   try {
     const origin = await backup.begun();
-    const pieces = sealBackup(encodeBackup({ ...origin, savedAt: dateNow() }, backup.chunks()));
+    const chunks = sealBackup(encodeBackup({ ...origin, savedAt: dateNow() }, backup.chunks()));
     const header = headers.at(origin.revision);
     // The bytes left to send. This is an estimate, since the backup is made while it is sent.
     let remaining = node.stateBytes();
-    for await (const piece of pieces) {
-      for (let at = 0; at < piece.length; at += BLOB_BYTES) {
-        const blob = piece.subarray(at, at + BLOB_BYTES);
+    for await (const chunk of chunks) {
+      for (let at = 0; at < chunk.length; at += BLOB_BYTES) {
+        const blob = chunk.subarray(at, at + BLOB_BYTES);
         remaining = Math.max(1, remaining - blob.length);
         await send({ header, remaining_bytes: remaining, blob, version: node.version });
         if (gone.aborted) return;

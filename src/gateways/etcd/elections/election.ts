@@ -3,7 +3,13 @@ import type { Draft, Message } from '../api/index.ts';
 import { StatusCode, StatusError } from '../grpc/index.ts';
 import { changed } from '../locks/changes.ts';
 import { readRange } from '../locks/kv-client.ts';
-import { changePlace, leavePlace, oldest, queueRange, type Place } from '../locks/wait-queue.ts';
+import {
+  updateQueueEntry,
+  leaveQueue,
+  oldest,
+  queueRange,
+  type QueueEntry,
+} from '../locks/wait-queue.ts';
 import { acquire } from '../locks/acquire.ts';
 import type { Client } from '../node/index.ts';
 import { serverStreaming, unary, waiting, type Send, type Service } from '../services/index.ts';
@@ -37,7 +43,7 @@ async function proclaim(
   client: Client,
   { leader: given, value }: Message<'ProclaimRequest'>,
 ): Promise<Draft<'HeaderResponse'>> {
-  const header = await changePlace(client, placeOf(given), given?.lease ?? 0n, value);
+  const header = await updateQueueEntry(client, queueEntryOf(given), given?.lease ?? 0n, value);
   if (header === undefined) throw notLeader();
   return { header };
 }
@@ -46,10 +52,10 @@ async function resign(
   client: Client,
   { leader: given }: Message<'ResignRequest'>,
 ): Promise<Draft<'HeaderResponse'>> {
-  return { header: await leavePlace(client, placeOf(given)) };
+  return { header: await leaveQueue(client, queueEntryOf(given)) };
 }
 
-function placeOf(leaderKey: Message<'LeaderKey'> | undefined): Place {
+function queueEntryOf(leaderKey: Message<'LeaderKey'> | undefined): QueueEntry {
   if (leaderKey === undefined) throw failure('"leader" field must be provided');
   return { key: leaderKey.key, created: leaderKey.rev };
 }

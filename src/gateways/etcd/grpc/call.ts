@@ -27,13 +27,13 @@ export interface Call {
    */
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void;
   /**
-   * Begins the call's only message, whose bytes follow by `sendPiece`. The client has to read them
+   * Begins the call's only message, whose bytes follow by `sendChunk`. The client has to read them
    * within the response deadline.
    *
    * @param length the length from `encodeInChunks` of the call's format
    */
   beginMessage(length: number | undefined): void;
-  sendPiece(piece: Uint8Array, sent?: () => void): void;
+  sendChunk(chunk: Uint8Array, sent?: () => void): void;
   /** Ends the call. Nothing can be sent afterwards. */
   end(status: Status): void;
 }

@@ -9,7 +9,7 @@ const NOTHING = new Uint8Array(0);
 const MAX_MESSAGE_BYTES = 2 ** 32 - 1;
 
 export function frameMessage(message: Uint8Array): Uint8Array {
-  return frameFirstPiece(message, message.length);
+  return frameFirstChunk(message, message.length);
 }
 
 /**
@@ -17,7 +17,7 @@ export function frameMessage(message: Uint8Array): Uint8Array {
  *
  * @throws StatusError if the length does not fit into the header
  */
-export function frameFirstPiece(first: Uint8Array, length: number): Uint8Array {
+export function frameFirstChunk(first: Uint8Array, length: number): Uint8Array {
   if (length > MAX_MESSAGE_BYTES) {
     const text = `grpc: message too large (${length} bytes): read the range with a limit`;
     throw new StatusError(StatusCode.resourceExhausted, text);

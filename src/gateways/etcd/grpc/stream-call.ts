@@ -4,7 +4,7 @@ import type { Stream, StreamHandler } from '../../http2/index.ts';
 import type { Call, CallHandler, Peer } from './call.ts';
 import { lastHeaders, RESPONSE, timeoutOf } from './headers.ts';
 import type { LargeMessages } from './large-messages.ts';
-import { frameFirstPiece, frameMessage, MessageReader } from './messages.ts';
+import { frameFirstChunk, frameMessage, MessageReader } from './messages.ts';
 import { StatusCode, StatusError, type Status } from './status.ts';
 
 /** The flow control window of a stream: how much a client may send before the node reads it. */
@@ -76,24 +76,24 @@ export class StreamCall implements Call, StreamHandler {
   }
 
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
-    if (message instanceof Uint8Array) return this.sendPiece(frameMessage(message), sent);
-    const length = message.reduce((sum, piece) => sum + piece.length, 0);
+    if (message instanceof Uint8Array) return this.sendChunk(frameMessage(message), sent);
+    const length = message.reduce((sum, chunk) => sum + chunk.length, 0);
     for (let i = 0; i < message.length; i++) {
-      const piece = i === 0 ? frameFirstPiece(message[0]!, length) : message[i]!;
-      this.sendPiece(piece, i === message.length - 1 ? sent : undefined);
+      const chunk = i === 0 ? frameFirstChunk(message[0]!, length) : message[i]!;
+      this.sendChunk(chunk, i === message.length - 1 ? sent : undefined);
     }
   }
 
   beginMessage(length: number | undefined): void {
     this.#stream.isEnding = true;
-    this.sendPiece(frameFirstPiece(new Uint8Array(0), length!));
+    this.sendChunk(frameFirstChunk(new Uint8Array(0), length!));
   }
 
-  sendPiece(piece: Uint8Array, sent?: () => void): void {
+  sendChunk(chunk: Uint8Array, sent?: () => void): void {
     if (this.#hasEnded) return;
     if (!this.#hasResponded) this.#stream.respond(RESPONSE);
     this.#hasResponded = true;
-    this.#stream.send(piece, sent);
+    this.#stream.send(chunk, sent);
   }
 
   end(status: Status): void {

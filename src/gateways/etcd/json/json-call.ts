@@ -47,26 +47,26 @@ export class JsonCall implements Call {
 
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
     if (this.hasEnded) return;
-    const pieces = message instanceof Uint8Array ? [message] : message;
+    const chunks = message instanceof Uint8Array ? [message] : message;
     if (!this.#isStream) {
       return respond(
         this.#response,
         200,
-        pieces.length === 1 ? pieces[0]! : Buffer.concat(pieces),
+        chunks.length === 1 ? chunks[0]! : Buffer.concat(chunks),
         sent,
       );
     }
     if (!this.#response.hasBegun) this.#response.begin(200, HEADERS, true);
     // Send the message as one HTTP chunk, since some clients parse each chunk as a whole message.
-    this.sendPiece(Buffer.concat([BEFORE_MESSAGE, ...pieces, AFTER_MESSAGE]), sent);
+    this.sendChunk(Buffer.concat([BEFORE_MESSAGE, ...chunks, AFTER_MESSAGE]), sent);
   }
 
   beginMessage(): void {
     this.#response.begin(200, HEADERS);
   }
 
-  sendPiece(piece: Uint8Array, sent?: () => void): void {
-    this.#response.write(piece, sent);
+  sendChunk(chunk: Uint8Array, sent?: () => void): void {
+    this.#response.write(chunk, sent);
   }
 
   end(status: Status): void {

@@ -100,10 +100,10 @@ function jsonMessage(message: MessagePlan): JsonMessage {
   });
   const byName = fields.flatMap((field): [string, JsonField][] => {
     const { name } = field.plan;
-    const joined = name.replace(/_([a-z])/g, (_all, letter: string) => letter.toUpperCase());
+    const camelCase = name.replace(/_([a-z])/g, (_all, letter: string) => letter.toUpperCase());
     return [
       [name, field],
-      [joined, field],
+      [camelCase, field],
     ];
   });
   return { fields, byName: new Map(byName) };
@@ -267,9 +267,9 @@ function readNumber({ plan, names, numberType }: JsonField, value: unknown): num
   const index = names?.indexOf(value as string) ?? -1;
   if (index >= 0) return index;
   const number = wholeNumberIn(value);
-  const [least, most] = RANGES[numberType];
-  if (number === undefined || number < least || number > most) {
-    const whole = `a whole number from ${least} to ${most}`;
+  const [min, max] = RANGES[numberType];
+  if (number === undefined || number < min || number > max) {
+    const whole = `a whole number from ${min} to ${max}`;
     throw malformed(`${plan.name} has to be ${names ? `one of ${names.join(', ')}` : whole}`);
   }
   if (plan.type === 'long') return BigInt.asIntN(64, number);

@@ -8,7 +8,7 @@ import { hasChanged, mayHaveUnknownLease, translateTxn, type Reading } from './o
 import { rangeStream } from './range-stream.ts';
 import { range } from './read-range.ts';
 import { onlyRanges, readRanges } from './read-txn.ts';
-import { oldestKept, ofRevision } from './revisions.ts';
+import { oldestRetained, ofRevision } from './revisions.ts';
 
 /**
  * The size from which a transaction's result is decoded in steps, and counts against the
@@ -135,9 +135,9 @@ async function compact(
       header: client.headers.at((await calls.propose('done', command, timeoutMs)).revision),
     };
   }
-  if (stats.compactRevision > 0 && revision <= oldestKept(stats)) throw etcdError('compacted');
+  if (stats.compactRevision > 0 && revision <= oldestRetained(stats)) throw etcdError('compacted');
   // Compact up to `revision - 1`, so that `revision` is the oldest that etcd clients can read: see
-  // `oldestKept`.
+  // `oldestRetained`.
   const before = (revision - 1) as Revision;
   if (before > stats.compactRevision) {
     await calls.propose('done', { type: 'compact', revision: before }, timeoutMs);

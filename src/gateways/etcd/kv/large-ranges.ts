@@ -8,7 +8,7 @@ import type { CallScope, Client, RangeReader } from '../node/index.ts';
 import { countAt } from './pages.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { keyValuesOnDemand } from './records.ts';
-import { checkKept, ofRevision } from './revisions.ts';
+import { checkRetained, ofRevision } from './revisions.ts';
 
 /**
  * Heap bytes per record: a reference in the result, and one in each of a merge sort's two lists.
@@ -80,7 +80,7 @@ async function openReader(
 
 async function authorize(client: Client, query: RangeQuery, timeoutMs: number): Promise<void> {
   await client.calls.query('count', countQuery(query, query.revision), 'local', timeoutMs);
-  await checkKept(client, query.revision, timeoutMs);
+  await checkRetained(client, query.revision, timeoutMs);
 }
 
 function rejectFor({ revision }: RangeQuery): (error: unknown) => never {

@@ -7,7 +7,7 @@ import { countAt, readPage, type Page } from './pages.ts';
 import { countQuery, leavesOut, rangeQuery } from './range-queries.ts';
 import { smallRange } from './read-range.ts';
 import { keyValue } from './records.ts';
-import { checkKept, ofRevision } from './revisions.ts';
+import { checkRetained, ofRevision } from './revisions.ts';
 
 const TIMEOUT_MS = 7_000;
 /**
@@ -45,7 +45,7 @@ export async function rangeStream(
   try {
     let page = await readPage(client, pageOf(query, 0), { ...local, consistency });
     const { latest, revision } = page;
-    await checkKept(client, query.revision, TIMEOUT_MS);
+    await checkRetained(client, query.revision, TIMEOUT_MS);
     let count = page.records.length;
     while (page.rest !== undefined && count < (query.limit || Infinity)) {
       await send({ range_response: { kvs: kvsOf(page) } });

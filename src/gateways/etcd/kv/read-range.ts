@@ -7,7 +7,7 @@ import { readLargeRanges } from './large-ranges.ts';
 import { countAt, readPage, type ReadSettings, type Page } from './pages.ts';
 import { countQuery, rangeQuery } from './range-queries.ts';
 import { FEW_RECORDS, keyValue } from './records.ts';
-import { checkKept, ofRevision } from './revisions.ts';
+import { checkRetained, ofRevision } from './revisions.ts';
 
 /** Serves `Range`. The response is valid only while the call's scope is open. */
 export async function range(
@@ -44,7 +44,7 @@ export async function smallRange(
     const page = await readPage(client, { ...query, limit }, settings).catch(unlessTooLarge);
     if (page === undefined || !isWhole(page, query)) return undefined;
     const { records, more, revision, latest } = page;
-    if (query.revision > 0) await checkKept(client, query.revision, timeoutMs);
+    if (query.revision > 0) await checkRetained(client, query.revision, timeoutMs);
     const local = { consistency: 'local', timeoutMs } as const;
     const { count } =
       more || query.select !== undefined
@@ -76,6 +76,6 @@ async function countOnly(
   settings: ReadSettings,
 ): Promise<SmallRange> {
   const { count, latest } = await countAt(client, countQuery(query, query.revision), settings);
-  await checkKept(client, query.revision, settings.timeoutMs);
+  await checkRetained(client, query.revision, settings.timeoutMs);
   return { header: client.headers.at(latest), count };
 }

@@ -13,24 +13,24 @@ export function ofRevision(error: unknown): unknown {
 }
 
 /**
- * Throws `compacted` for a revision before `oldestKept`. The registry can read one revision more
- * than etcd's clients may: in etcd, nothing before the compacted revision is readable.
+ * Throws `compacted` for a revision before `oldestRetained`. The registry can read one revision
+ * more than etcd's clients may: in etcd, nothing before the compacted revision is readable.
  */
-export async function checkKept(
+export async function checkRetained(
   client: Client,
   revision: Revision,
   timeoutMs: number,
 ): Promise<void> {
   if (revision === 0) return;
   const { stats } = await client.calls.query('stats', { type: 'stats' }, 'local', timeoutMs);
-  if (revision < oldestKept(stats)) throw etcdError('compacted');
+  if (revision < oldestRetained(stats)) throw etcdError('compacted');
 }
 
 /**
  * Returns the oldest revision that etcd clients may read: the one after the registry's
  * `compactRevision`, but at most the latest.
  */
-export function oldestKept(stats: {
+export function oldestRetained(stats: {
   readonly revision: number;
   readonly compactRevision: number;
 }): number {

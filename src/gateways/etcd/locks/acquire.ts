@@ -7,13 +7,13 @@ import { STEP_MS } from './kv-client.ts';
 import {
   giveUp,
   lookAhead,
-  placeKey,
-  takePlace,
+  queueEntryKey,
+  joinQueue,
   type Ahead,
-  type Place,
+  type QueueEntry,
   type Taken,
 } from './wait-queue.ts';
-import { sharePlace } from './shared-queue-entries.ts';
+import { shareQueueEntry } from './shared-queue-entries.ts';
 
 /**
  * The TTL of the lease that the node grants if the client sent none. The node renews that lease
@@ -32,7 +32,7 @@ export interface Wanted {
 /**
  * The client's queue entry once it is first in the queue, and so holds the lock or the leadership.
  */
-export interface Acquired extends Place {
+export interface Acquired extends QueueEntry {
   readonly lease: bigint;
   readonly header: Draft<'ResponseHeader'> | undefined;
 }
@@ -74,12 +74,12 @@ async function awaitWith(
   lost: Error,
   gone: AbortSignal,
 ): Promise<Acquired> {
-  const sharing = sharePlace(client.node, placeKey(name, lease));
+  const sharing = shareQueueEntry(client.node, queueEntryKey(name, lease));
   try {
     while (!gone.aborted) {
       // Await the enqueue's result even if the connection ends. Without the result, the entry could
       // not be removed, and would block the queue until its lease ends.
-      const taken = await client.calls.holding(() => takePlace(client, name, lease, value));
+      const taken = await client.calls.holding(() => joinQueue(client, name, lease, value));
       sharing.took(taken);
       const { key, created, isFirst } = taken;
       const first = isFirst ? taken : await awaitFirst(client, name, taken, lost, gone);
@@ -104,20 +104,28 @@ async function awaitWith(
 async function awaitFirst(
   client: Client,
   name: Uint8Array,
-  place: Taken,
+  queueEntry: Taken,
   lost: Error,
   gone: AbortSignal,
 ): Promise<Ahead | undefined> {
-  for (let seenAt = place.written; !gone.aborted;) {
-    const ahead = await lookAhead(client, name, place);
+  for (let seenAt = queueEntry.written; !gone.aborted;) {
+    const ahead = await lookAhead(client, name, queueEntry);
     if (ahead.isLost) {
-      const { cause, previous } = (await deletionOf(client.calls, place.key, seenAt, gone)) ?? {};
-      if (cause === 'request' && (previous?.modRevision ?? 0) > place.written) return undefined;
+      const { cause, previous } =
+        (await deletionOf(client.calls, queueEntry.key, seenAt, gone)) ?? {};
+      if (cause === 'request' && (previous?.modRevision ?? 0) > queueEntry.written)
+        return undefined;
       break;
     }
     if (ahead.next === undefined) return ahead;
     seenAt = ahead.header?.revision ?? seenAt;
-    await changed(client.calls, [{ key: ahead.next }, { key: place.key }], 'delete', seenAt, gone);
+    await changed(
+      client.calls,
+      [{ key: ahead.next }, { key: queueEntry.key }],
+      'delete',
+      seenAt,
+      gone,
+    );
   }
   throw lost;
 }

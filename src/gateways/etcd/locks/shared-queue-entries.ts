@@ -3,35 +3,35 @@ import { bytesToByteString } from '../../../base/index.ts';
 import type { EtcdNode } from '../node/index.ts';
 import type { Taken } from './wait-queue.ts';
 
-interface SharedPlace {
+interface SharedEntry {
   calls: number;
   /** The entry as seen by the call that wrote the key last. */
   latest: Taken | undefined;
 }
 
-export interface PlaceShare {
+export interface EntryShare {
   took(taken: Taken): void;
   /** Ends this call's share of the queue entry. Returns the entry if no other call waits for it. */
   leave(): Taken | undefined;
 }
 
-const placesOfNodes = new WeakMap<EtcdNode, Map<string, SharedPlace>>();
+const entriesOfNodes = new WeakMap<EtcdNode, Map<string, SharedEntry>>();
 
-export function sharePlace(node: EtcdNode, key: Uint8Array): PlaceShare {
-  const places = placesOfNodes.get(node) ?? new Map<string, SharedPlace>();
-  placesOfNodes.set(node, places);
+export function shareQueueEntry(node: EtcdNode, key: Uint8Array): EntryShare {
+  const queueEntries = entriesOfNodes.get(node) ?? new Map<string, SharedEntry>();
+  entriesOfNodes.set(node, queueEntries);
   const name = bytesToByteString(key);
-  const place = places.get(name) ?? { calls: 0, latest: undefined };
-  places.set(name, place);
-  place.calls += 1;
+  const queueEntry = queueEntries.get(name) ?? { calls: 0, latest: undefined };
+  queueEntries.set(name, queueEntry);
+  queueEntry.calls += 1;
   return {
     took(taken) {
-      if (taken.written > (place.latest?.written ?? 0)) place.latest = taken;
+      if (taken.written > (queueEntry.latest?.written ?? 0)) queueEntry.latest = taken;
     },
     leave() {
-      if (--place.calls > 0) return undefined;
-      places.delete(name);
-      return place.latest;
+      if (--queueEntry.calls > 0) return undefined;
+      queueEntries.delete(name);
+      return queueEntry.latest;
     },
   };
 }

@@ -13,13 +13,13 @@ const [EQUAL, GREATER] = [0, 1];
 const [CREATED, MODIFIED] = [1, 2];
 
 /** A queue entry: the key of one lease. */
-export interface Place {
+export interface QueueEntry {
   readonly key: Uint8Array;
   readonly created: number;
 }
 
 /** The result of enqueueing. */
-export interface Taken extends Place {
+export interface Taken extends QueueEntry {
   readonly isFirst: boolean;
   /** True if the lease already had this queue entry, so that another call may rely on it. */
   readonly wasFound: boolean;
@@ -33,7 +33,7 @@ export function queueRange(name: Uint8Array): { key: Uint8Array; range_end: Uint
   return { key: join(name, '/'), range_end: join(name, '0') };
 }
 
-export function placeKey(name: Uint8Array, lease: bigint): Uint8Array {
+export function queueEntryKey(name: Uint8Array, lease: bigint): Uint8Array {
   return join(name, `/${lease.toString(16)}`);
 }
 
@@ -50,13 +50,13 @@ export function oldest(name: Uint8Array): Draft<'RangeRequest'> {
  * Appends an entry, unless the lease already has one. The key is written in any case, so that a
  * call that gives up can detect whether another call relies on the entry. See `giveUp`.
  */
-export async function takePlace(
+export async function joinQueue(
   client: Client,
   name: Uint8Array,
   lease: bigint,
   value: Uint8Array,
 ): Promise<Taken> {
-  const key = placeKey(name, lease);
+  const key = queueEntryKey(name, lease);
   const take = [{ request_put: { key, value, lease } }, { request_range: oldest(name) }];
   const { succeeded, responses, header } = await commit(client, {
     compare: [{ key, target: CREATED, result: EQUAL }],
@@ -103,16 +103,20 @@ export interface Ahead {
   readonly header: Message<'ResponseHeader'> | undefined;
 }
 
-export async function lookAhead(client: Client, name: Uint8Array, place: Place): Promise<Ahead> {
+export async function lookAhead(
+  client: Client,
+  name: Uint8Array,
+  queueEntry: QueueEntry,
+): Promise<Ahead> {
   const { kvs, header } = await readRange(client, {
     ...queueRange(name),
-    max_create_revision: place.created,
+    max_create_revision: queueEntry.created,
     sort_target: BY_CREATION,
     sort_order: DESCENDING,
     limit: 2,
     keys_only: true,
   });
-  const isLost = kvs[0]?.create_revision !== place.created;
+  const isLost = kvs[0]?.create_revision !== queueEntry.created;
   return { isLost, next: kvs[1]?.key, header };
 }
 
@@ -120,9 +124,9 @@ export async function lookAhead(client: Client, name: Uint8Array, place: Place):
  * Changes a queue entry's value, and its lease unless `lease` is 0. Returns undefined if the entry
  * no longer exists.
  */
-export async function changePlace(
+export async function updateQueueEntry(
   client: Client,
-  { key, created }: Place,
+  { key, created }: QueueEntry,
   lease: bigint,
   value: Uint8Array,
 ): Promise<Message<'ResponseHeader'> | undefined> {
@@ -134,9 +138,9 @@ export async function changePlace(
 }
 
 /** Deletes the queue entry, unless its key was deleted or created again meanwhile. */
-export async function leavePlace(
+export async function leaveQueue(
   client: Client,
-  { key, created }: Place,
+  { key, created }: QueueEntry,
 ): Promise<Message<'ResponseHeader'> | undefined> {
   const { header } = await commit(client, {
     compare: [{ key, target: CREATED, create_revision: created, result: EQUAL }],

@@ -162,7 +162,7 @@ class ObservedCall implements Call, CallHandler {
 
   send(message: Uint8Array | readonly Uint8Array[], sent?: () => void): void {
     if (message instanceof Uint8Array) this.#traffic.sent.add(message.length);
-    else for (const piece of message) this.#traffic.sent.add(piece.length);
+    else for (const chunk of message) this.#traffic.sent.add(chunk.length);
     this.#call.send(message, sent);
   }
 
@@ -170,9 +170,9 @@ class ObservedCall implements Call, CallHandler {
     this.#call.beginMessage(length);
   }
 
-  sendPiece(piece: Uint8Array, sent?: () => void): void {
-    this.#traffic.sent.add(piece.length);
-    this.#call.sendPiece(piece, sent);
+  sendChunk(chunk: Uint8Array, sent?: () => void): void {
+    this.#traffic.sent.add(chunk.length);
+    this.#call.sendChunk(chunk, sent);
   }
 
   end(status: Status): void {

@@ -5,7 +5,7 @@ import { codec, maxRequestItems, statusOf, type MessageFormat } from '../api/ind
 import { OK, StatusCode, type Call, type CallHandler, type Status } from '../grpc/index.ts';
 import { CallScope, type Client } from '../node/index.ts';
 import { isLong } from '../protobuf/index.ts';
-import { sendInPieces } from './long-response.ts';
+import { sendInChunks } from './long-response.ts';
 import type { StreamMethod, UnaryMethod } from './method.ts';
 
 /** The upper limit for the timeout of a unary call, even if the client allows more. */
@@ -40,15 +40,15 @@ export function later<T>(
   ready: Promise<T>,
   begin: (value: T) => CallHandler,
 ): CallHandler {
-  let isGivenUp = false;
+  let isAbandoned = false;
   const begun = ready
-    .then((value) => (isGivenUp ? NO_OP_HANDLER : begin(value)))
+    .then((value) => (isAbandoned ? NO_OP_HANDLER : begin(value)))
     .catch((error: unknown) => reject(call, statusOf(error)));
   return {
     message: async (message) => (await begun).message(message),
     halfClosed: () => void begun.then((handler) => handler.halfClosed()),
     closed: () => {
-      isGivenUp = true;
+      isAbandoned = true;
       void begun.then((handler) => handler.closed());
     },
   };
@@ -92,7 +92,7 @@ class UnaryHandler implements CallHandler {
         ? this.#respond(bytes)
         : Promise.resolve(call.pace(bytes.length, () => this.#respond(bytes))));
       if (isLong(codec.plans.get(response)!, result)) {
-        await sendInPieces(this.#any, response, result, this.#scope);
+        await sendInChunks(this.#any, response, result, this.#scope);
       } else {
         call.send(format.encode(response, result));
       }

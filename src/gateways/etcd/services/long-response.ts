@@ -5,11 +5,11 @@ import type { CallScope } from '../node/index.ts';
 import { itemsIn } from '../protobuf/index.ts';
 
 /** The length at which a part of the response is complete, and is sent. */
-const PIECE_BYTES = 32 * 1024;
+const CHUNK_BYTES = 32 * 1024;
 /** The heap size of a list item, such as a lease or a key. */
 const ITEM_HEAP_BYTES = 100;
 
-export async function sendInPieces(
+export async function sendInChunks(
   { call, format }: { readonly call: Call; readonly format: MessageFormat },
   name: MessageName,
   response: object,
@@ -17,21 +17,21 @@ export async function sendInPieces(
 ): Promise<void> {
   scope.count('heapBytes', ITEM_HEAP_BYTES * itemsIn(codec.plans.get(name)!, response));
   const { length, chunks } = await scope.run(format.encodeInChunks(name, response));
-  let piece = await scope.step(() => nextPiece(chunks));
-  if (piece.isLast) return call.send(piece.bytes);
+  let chunk = await scope.step(() => nextChunk(chunks));
+  if (chunk.isLast) return call.send(chunk.bytes);
   call.beginMessage(length);
-  while (!piece.isLast) {
-    const { bytes } = piece;
-    await scope.until((sent) => call.sendPiece(bytes, sent));
-    piece = await scope.step(() => nextPiece(chunks));
+  while (!chunk.isLast) {
+    const { bytes } = chunk;
+    await scope.until((sent) => call.sendChunk(bytes, sent));
+    chunk = await scope.step(() => nextChunk(chunks));
   }
-  if (piece.bytes.length > 0) call.sendPiece(piece.bytes);
+  if (chunk.bytes.length > 0) call.sendChunk(chunk.bytes);
 }
 
-function nextPiece(chunks: Iterator<Uint8Array, void>): { bytes: Uint8Array; isLast: boolean } {
+function nextChunk(chunks: Iterator<Uint8Array, void>): { bytes: Uint8Array; isLast: boolean } {
   const taken: Uint8Array[] = [];
   let length = 0;
-  while (length < PIECE_BYTES) {
+  while (length < CHUNK_BYTES) {
     const chunk = chunks.next();
     if (chunk.done === true) return { bytes: Buffer.concat(taken), isLast: true };
     taken.push(chunk.value);

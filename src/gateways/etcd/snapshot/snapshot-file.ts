@@ -66,14 +66,14 @@ function onDisk(descriptor: number): RandomAccess {
 }
 
 /** Keeps the bytes in blocks, since a snapshot may be larger than a buffer can be. */
-async function inMemory(pieces: AsyncIterable<Uint8Array>): Promise<RandomAccess> {
+async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess> {
   const blocks: Buffer[] = [];
   let size = 0;
-  for await (const piece of pieces) {
-    for (let done = 0; done < piece.length;) {
+  for await (const chunk of chunks) {
+    for (let done = 0; done < chunk.length;) {
       const at = size % BLOCK_BYTES;
       if (at === 0) blocks.push(Buffer.alloc(BLOCK_BYTES));
-      const part = piece.subarray(done, done + BLOCK_BYTES - at);
+      const part = chunk.subarray(done, done + BLOCK_BYTES - at);
       blocks.at(-1)!.set(part, at);
       done += part.length;
       size += part.length;

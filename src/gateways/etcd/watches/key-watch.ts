@@ -169,13 +169,13 @@ export class KeyWatch implements WatchReceiver {
    * Handles a watch that fell behind the compaction. Resumes it if it has lost no events, and
    * otherwise cancels it.
    */
-  async #resume(oldestKept: number): Promise<void> {
+  async #resume(oldestRetained: number): Promise<void> {
     const from = Math.max(this.#from, this.sentUpTo + 1);
     try {
       const watch = { ...this.#range, from, wantsPuts: this.#eventOptions.put };
       const resumption = await resumptionOf(this.#owner.client, watch);
       if (this.#isOver) return;
-      if (resumption === undefined) return this.#lostUpTo(oldestKept);
+      if (resumption === undefined) return this.#lostUpTo(oldestRetained);
       this.#create(Math.max(1, from - 1));
       if (resumption.payload !== undefined) await this.#events(resumption.payload);
       this.sentUpTo = resumption.next - 1;

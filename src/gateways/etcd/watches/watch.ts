@@ -111,7 +111,7 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
     if (this.#requests === 0) return;
     const watches = [...this.#watches.values()];
     const ahead = watches.reduce(
-      (most, { reportedUpTo }) => Math.max(most, reportedUpTo),
+      (max, { reportedUpTo }) => Math.max(max, reportedUpTo),
       this.#wanted,
     );
     if (ahead > this.client.node.revision()) {

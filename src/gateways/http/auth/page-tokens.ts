@@ -1,4 +1,4 @@
-const KEPT_MS = 10 * 60_000;
+const TTL_MS = 10 * 60_000;
 
 interface Made {
   readonly at: number;
@@ -22,7 +22,7 @@ export class PageTokens {
   ): Promise<string> {
     const now = performance.now();
     for (const [one, { at }] of this.#made) {
-      if (now - at < KEPT_MS) break;
+      if (now - at < TTL_MS) break;
       this.#made.delete(one);
     }
     const old = this.#made.get(owner);

@@ -200,15 +200,15 @@ export interface LockView {
   /** A semaphore's total number of permits. `permits` is the number that are taken. */
   readonly limit?: number;
   readonly permits?: number;
-  readonly holders: readonly PlaceView[];
+  readonly holders: readonly QueueEntryView[];
   /** The first sessions that wait, in order. */
-  readonly waiting: readonly PlaceView[];
+  readonly waiting: readonly QueueEntryView[];
   /** The total number of waiting sessions. */
   readonly waitingCount: number;
 }
 
 /** A session that holds a lock or waits for it. */
-export interface PlaceView {
+export interface QueueEntryView {
   readonly session: number;
   readonly client?: ClientView;
   readonly label?: string;

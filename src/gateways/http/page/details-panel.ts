@@ -6,7 +6,7 @@ import { changeId, changeText, subjectOf } from './lists.ts';
 import { MachineDetails } from './machine-details.ts';
 import type { Model } from './model.ts';
 import { NoResponse, Rejection } from './server.ts';
-import { lineText, momentText } from './text.ts';
+import { lineText, pointInTimeText } from './text.ts';
 import { button, draw, find, h, type Child } from './tree.ts';
 
 export class DetailsPanel {
@@ -76,7 +76,7 @@ function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
     return h(
       'li',
       {},
-      h('span', { class: 'more' }, momentText(change.at, now)),
+      h('span', { class: 'more' }, pointInTimeText(change.at, now)),
       h('a', { href: address }, subjectOf(change)),
       h('span', { class: 'more' }, `${changeText(change)}${by}`),
     );
@@ -88,7 +88,7 @@ function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
     return [h('p', { class: 'more' }, 'Choose a machine to see its state and its work.')];
   }
   const title =
-    route.at === undefined ? 'Last changes' : `Changes until ${momentText(route.at, now)}`;
+    route.at === undefined ? 'Last changes' : `Changes until ${pointInTimeText(route.at, now)}`;
   const none = h('p', { class: 'more' }, deniedChanges || 'None yet.');
   return [h('h2', {}, title), items.length === 0 ? none : h('ol', { class: 'recent' }, ...items)];
 }

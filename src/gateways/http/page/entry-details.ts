@@ -6,16 +6,23 @@ import type {
   KeyResponse,
   LocksView,
   LockView,
-  PlaceView,
+  QueueEntryView,
   SessionsView,
   SessionView,
   Text,
 } from './data.ts';
 import { changedBy, changeId, changeText, subjectOf } from './lists.ts';
 import type { Model } from './model.ts';
-import { holderText, isLate, placeText, renewalText, waitText } from './reasons.ts';
+import { holderText, isLate, queueEntryText, renewalText, waitText } from './reasons.ts';
 import { ask, Rejection, type Fields } from './server.ts';
-import { clientText, countText, durationText, lineText, momentText, nameText } from './text.ts';
+import {
+  clientText,
+  countText,
+  durationText,
+  lineText,
+  pointInTimeText,
+  nameText,
+} from './text.ts';
 import { h, type Child } from './tree.ts';
 
 /** The details of one entry. `load` fetches them again, and `content` draws the last response. */
@@ -53,7 +60,7 @@ export class LockDetails implements Details {
     const rest = lock.waitingCount - lock.waiting.length;
     const queue = lock.waiting.map((waiting, i) => {
       const since = `for ${durationText(at - waiting.since)}`;
-      return this.#placeItem(waiting, `${since}; ${waitText(lock, i)}`);
+      return this.#queueItem(waiting, `${since}; ${waitText(lock, i)}`);
     });
     const more = rest > 0 ? [h('li', { class: 'more' }, `and ${countText(rest)} more`)] : [];
     return [
@@ -70,22 +77,22 @@ export class LockDetails implements Details {
     ];
   }
 
-  #holderItem(holder: PlaceView, at: number): Child {
+  #holderItem(holder: QueueEntryView, at: number): Child {
     const renewal = renewalText(holder);
     const since = `for ${durationText(at - holder.since)}, token ${holder.token}`;
-    return this.#placeItem(holder, renewal === '' ? since : `${since}; ${renewal}`, holder);
+    return this.#queueItem(holder, renewal === '' ? since : `${since}; ${renewal}`, holder);
   }
 
-  #placeItem(place: PlaceView, text: string, holder?: PlaceView): Child {
-    const { remainingMs = 0, ttlMs } = place;
-    const address = addressOfEntry('sessions', `${place.session}`, this.#model.route.at);
-    const isTimed = holder !== undefined && ttlMs !== undefined && !place.delayed;
+  #queueItem(queueEntry: QueueEntryView, text: string, holder?: QueueEntryView): Child {
+    const { remainingMs = 0, ttlMs } = queueEntry;
+    const address = addressOfEntry('sessions', `${queueEntry.session}`, this.#model.route.at);
+    const isTimed = holder !== undefined && ttlMs !== undefined && !queueEntry.delayed;
     const share = isTimed ? Math.max(0, Math.min(1, remainingMs / ttlMs)) : 0;
     const bar = h('i', { style: `width: ${(share * 100).toFixed(1)}%` });
     return h(
       'li',
-      { class: isLate(place) ? 'late' : '' },
-      h('a', { href: address }, placeText(place)),
+      { class: isLate(queueEntry) ? 'late' : '' },
+      h('a', { href: address }, queueEntryText(queueEntry)),
       h('span', { class: 'more' }, text),
       ...(isTimed ? [h('span', { class: 'left', 'aria-hidden': 'true' }, bar)] : []),
     );
@@ -115,8 +122,8 @@ export class SessionDetails implements Details {
     this.#isLoaded = true;
   }
 
-  #has(places: readonly PlaceView[]): boolean {
-    return places.some(({ session }) => String(session) === this.#id);
+  #has(queueEntries: readonly QueueEntryView[]): boolean {
+    return queueEntries.some(({ session }) => String(session) === this.#id);
   }
 
   content(): readonly Child[] {
@@ -139,7 +146,7 @@ export class SessionDetails implements Details {
         ['Client', client === undefined ? 'unknown' : clientText(client)],
         ['Address', client?.address ?? ''],
         ['Label', lineText(label)],
-        ['Opened', `${momentText(openedAt, at)}, ${durationText(at - openedAt)} before`],
+        ['Opened', `${pointInTimeText(openedAt, at)}, ${durationText(at - openedAt)} before`],
         ['TTL', durationText(ttlMs)],
         ['Keys', countText(keys)],
       ]),
@@ -183,7 +190,7 @@ export class ChangeDetails implements Details {
     const link = h(
       'a',
       { href: addressOfEntry(tab, key, at) },
-      `See it as of ${momentText(at, now)}`,
+      `See it as of ${pointInTimeText(at, now)}`,
     );
     const values = this.#values.flatMap((value, i) => [
       h('h3', {}, i === 0 ? 'Before' : 'After'),
@@ -193,7 +200,7 @@ export class ChangeDetails implements Details {
       h('h2', { class: 'name' }, subjectOf(change)),
       facts([
         ['Change', changeText(change)],
-        ['Time', momentText(at, now)],
+        ['Time', pointInTimeText(at, now)],
         ['By', changedBy(change)],
         ['Revision', countText(revision)],
       ]),

@@ -13,7 +13,7 @@ import {
   countText,
   durationText,
   lineText,
-  momentText,
+  pointInTimeText,
   nameText,
 } from './text.ts';
 import { button, h, type Child } from './tree.ts';
@@ -113,7 +113,7 @@ export class KeyDetails implements Details {
     const ends = expiresAt === undefined ? '' : `in ${durationText(expiresAt - at)}`;
     const owner = session === undefined ? '' : `session ${session}, whose end deletes the key`;
     return facts([
-      ['Changed', `${momentText(changedAt, at)}, ${agoText(changedAt, at)}`],
+      ['Changed', `${pointInTimeText(changedAt, at)}, ${agoText(changedAt, at)}`],
       ['By', by],
       ['Revision', `${countText(modRevision)}, version ${countText(record.version)}`],
       ['Size', bytesText(record.bytes)],

@@ -7,7 +7,7 @@ import { LISTS, type Entry, type List } from './lists.ts';
 import type { Model } from './model.ts';
 import { itemsIn, Pages } from './pages.ts';
 import { DENIED_MS, NoResponse, Rejection } from './server.ts';
-import { countText, momentText } from './text.ts';
+import { countText, pointInTimeText } from './text.ts';
 import { draw, find, h, type Tree } from './tree.ts';
 
 const SPARE_ROWS = 8;
@@ -170,7 +170,7 @@ export class ListView {
     const none = pages.hasMore ? 'Searching …' : this.#list.emptyText(route);
     const empty = items.length === 0 && this.#message === '' ? none : '';
     draw(find('list-message'), this.#message || empty);
-    const shown = route.at === undefined ? '' : ` as of ${momentText(route.at, now)}`;
+    const shown = route.at === undefined ? '' : ` as of ${pointInTimeText(route.at, now)}`;
     draw(find('list-count'), `${countedText(items.length, count)}${shown}`);
   }
 

@@ -23,7 +23,7 @@ import {
   countText,
   durationText,
   lineText,
-  momentText,
+  pointInTimeText,
   nameText,
   plural,
   previewText,
@@ -246,7 +246,7 @@ function changeEntry(change: ChangeView, id: string, isNear: boolean): Entry {
     id,
     tone: isNear ? 'near' : '',
     cells: (now) => [
-      momentText(at, now),
+      pointInTimeText(at, now),
       changeText(change),
       subjectOf(change),
       previewText(preview),

@@ -11,7 +11,7 @@ import type {
 } from './machine-data.ts';
 import type { Model } from './model.ts';
 import { ask, DENIED_MS, NoResponse, Rejection, send } from './server.ts';
-import { bytesText, lineText, momentText, nameText, plural } from './text.ts';
+import { bytesText, lineText, pointInTimeText, nameText, plural } from './text.ts';
 import { button, h, type Child } from './tree.ts';
 
 const PAGE = 50;
@@ -100,7 +100,7 @@ export class MachineDetails implements Details {
       note === undefined ? '' : lineText(note),
       entries === undefined ? '' : plural(entries, 'entry', 'entries'),
       bytes === undefined ? '' : bytesText(bytes),
-      at === undefined ? '' : `${when} ${momentText(at, this.#model.now)}`,
+      at === undefined ? '' : `${when} ${pointInTimeText(at, this.#model.now)}`,
       attempts === 0 ? '' : plural(attempts, 'failed attempt'),
     ];
     const open = (): void => void this.#choose({ part, property: id, cursors: [] });

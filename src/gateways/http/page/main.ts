@@ -24,7 +24,7 @@ const details = new DetailsPanel(model);
 const login = new Login();
 
 function pause(ms: number): () => number {
-  return () => (model.isCut || model.rejection !== '' ? OFFLINE_MS : ms);
+  return () => (model.isUnreachable || model.rejection !== '' ? OFFLINE_MS : ms);
 }
 
 function hasRegistry(): boolean {

@@ -33,7 +33,7 @@ export class Model {
   /** When the node last responded, by this computer's clock; undefined if never. */
   respondedAt: number | undefined;
   /** Whether the last request got no response. */
-  isCut = false;
+  isUnreachable = false;
   /**
    * The error with which the node rejected the request for the cluster's status; undefined if that
    * request succeeded.
@@ -151,13 +151,13 @@ export class Model {
       await work();
     } catch (error) {
       if (error instanceof NoResponse) {
-        this.isCut = true;
+        this.isUnreachable = true;
         return undefined;
       }
       if (!(error instanceof Rejection)) throw error;
       rejection = error;
     }
-    this.isCut = false;
+    this.isUnreachable = false;
     this.respondedAt = Date.now();
     return rejection;
   }

@@ -4,7 +4,7 @@ import type { LockView, MachineView, NodeView, PulsePoint, ReplicaView } from '.
 import { entriesBehind, headlineOf, problemOf, type Headline } from './health.ts';
 import type { Model } from './model.ts';
 import { plot, type Series } from './plot.ts';
-import { isLate, placeText, renewalText } from './reasons.ts';
+import { isLate, queueEntryText, renewalText } from './reasons.ts';
 import {
   bytesText,
   clockText,
@@ -36,7 +36,7 @@ export function drawOverview(model: Model): void {
   find('lamp').className = `lamp ${severity}`;
   draw(find('title'), title);
   draw(find('sentence'), sentence, ...otherPages(model));
-  document.body.classList.toggle('cut', model.isCut);
+  document.body.classList.toggle('cut', model.isUnreachable);
   document.body.classList.toggle('refused', model.rejection !== '');
   if (cluster === undefined) return;
   draw(
@@ -54,8 +54,8 @@ export function drawOverview(model: Model): void {
 }
 
 function currentHeadline(model: Model): Headline {
-  const { cluster, isCut, rejection, respondedAt } = model;
-  if (isCut) {
+  const { cluster, isUnreachable, rejection, respondedAt } = model;
+  if (isUnreachable) {
     const node = cluster === undefined ? 'The node' : `Node ${lineText(cluster.node)}`;
     const stale =
       respondedAt === undefined ? '' : ` You see its last answers, of ${clockText(respondedAt)}.`;
@@ -74,8 +74,8 @@ function currentHeadline(model: Model): Headline {
  * Renders links to the same view on other nodes, for when the node that served the page does not
  * respond.
  */
-function otherPages({ cluster, isCut, route }: Model): Child[] {
-  if (!isCut || cluster === undefined) return [];
+function otherPages({ cluster, isUnreachable, route }: Model): Child[] {
+  if (!isUnreachable || cluster === undefined) return [];
   return (cluster.replicas?.all ?? cluster.nodes)
     .filter(({ id, pageUrl }) => id !== cluster.node && /^https?:\/\//.test(pageUrl ?? ''))
     .flatMap(({ id, pageUrl }, i) => [
@@ -107,7 +107,7 @@ function notesOf({ cluster, queues }: Model): Tree[] {
 function blockedText(lock: LockView): string {
   const waiting = plural(lock.waitingCount, 'session waits', 'sessions wait');
   const late = lock.holders.find(isLate)!;
-  return `${waiting} for ${placeText(late)}: ${renewalText(late)}`;
+  return `${waiting} for ${queueEntryText(late)}: ${renewalText(late)}`;
 }
 
 function nodeRow(model: Model, node: NodeView): Tree {

@@ -65,8 +65,8 @@ export class Pages<T> {
     const after = i === 0 ? undefined : this.#pages[i - 1]!.next;
     const page = { ...(await this.#ask(after)), after };
     const later = this.#pages.slice(i + 1);
-    const isJoined = later.length > 0 && later[0]!.after === page.next;
-    this.#pages = [...this.#pages.slice(0, i), page, ...(isJoined ? later : [])];
+    const isContiguous = later.length > 0 && later[0]!.after === page.next;
+    this.#pages = [...this.#pages.slice(0, i), page, ...(isContiguous ? later : [])];
     this.#items = this.#pages.flatMap(({ items }) => items);
   }
 }

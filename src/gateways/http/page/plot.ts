@@ -22,7 +22,7 @@ export function plot(
   least = 1,
 ): Tree {
   const all = series.flatMap(({ values }) => values.map(([, value]) => value ?? 0));
-  const top = roundTop(all.reduce((most, value) => Math.max(most, value), least));
+  const top = roundTop(all.reduce((max, value) => Math.max(max, value), least));
   const x = (at: number): number => ((at - fromMs) / (toMs - fromMs)) * WIDTH;
   const lines = series.map(({ className, values, isArea = false }) => {
     const path = pathOf(values, x, (value) => HEIGHT - (value / top) * (HEIGHT - 4), isArea);

@@ -1,5 +1,5 @@
 /** Why a lock is not free, and why each session in its queue waits. */
-import type { LockView, PlaceView } from './data.ts';
+import type { LockView, QueueEntryView } from './data.ts';
 import { clientText, countText, durationText, lineText, plural } from './text.ts';
 
 /**
@@ -11,22 +11,22 @@ const LATE_SHARE = 0.5;
 const UNLESS = ' unless renewed';
 
 /** Describes a lock holder or waiter, such as `session 81 of nightly.js on host db-3, pid 4711`. */
-export function placeText({ session, client, label }: PlaceView): string {
+export function queueEntryText({ session, client, label }: QueueEntryView): string {
   if (client !== undefined) return `session ${session} of ${clientText(client)}`;
   const isLabelled = label !== undefined && label !== '';
   return `session ${session}${isLabelled ? ` (${lineText(label)})` : ''}`;
 }
 
 /** Whether the client has missed renewals, so that it may have stopped or lost its network. */
-export function isLate({ remainingMs, ttlMs, delayed }: PlaceView): boolean {
+export function isLate({ remainingMs, ttlMs, delayed }: QueueEntryView): boolean {
   if (delayed) return true;
   if (remainingMs === undefined || ttlMs === undefined) return false;
   return ttlMs - remainingMs > ttlMs * LATE_SHARE;
 }
 
 /** When the session was last renewed and when it ends; '' when that is unknown. */
-export function renewalText(place: PlaceView): string {
-  const { remainingMs, ttlMs, delayed } = place;
+export function renewalText(queueEntry: QueueEntryView): string {
+  const { remainingMs, ttlMs, delayed } = queueEntry;
   if (delayed) {
     const rest = remainingMs === undefined ? '' : `, for another ${durationText(remainingMs)}`;
     return `its session has ended, and its lock delay keeps the lock taken${rest}`;
@@ -35,7 +35,7 @@ export function renewalText(place: PlaceView): string {
   const end = `ends in ${durationText(remainingMs)}${UNLESS}`;
   if (ttlMs === undefined) return end;
   const renewedMs = Math.max(0, ttlMs - remainingMs);
-  if (isLate(place)) return `not renewed for ${durationText(renewedMs)}, ${end}`;
+  if (isLate(queueEntry)) return `not renewed for ${durationText(renewedMs)}, ${end}`;
   return renewedMs < 1000 ? 'just renewed' : `renewed ${durationText(renewedMs)} ago`;
 }
 
@@ -47,7 +47,7 @@ export function holderText(lock: LockView, now: number): string {
   if (lock.holders.length === 1 && lock.mode !== 'semaphore') {
     const verb = lock.mode === 'shared' ? 'Shared' : 'Held';
     const renewal = renewalText(first);
-    const held = `${verb} by ${placeText(first)}, for ${durationText(now - since)}`;
+    const held = `${verb} by ${queueEntryText(first)}, for ${durationText(now - since)}`;
     return renewal === '' ? held : `${held}; ${renewal}`;
   }
   const holders = plural(lock.holders.length, 'session');
@@ -72,11 +72,11 @@ export function shortHolderText(lock: LockView, now: number): string {
 /** Why the session at this position of the queue still waits. */
 export function waitText(lock: LockView, position: number): string {
   if (position > 0) return `behind ${plural(position, 'other')}`;
-  const place = lock.waiting[0];
+  const queueEntry = lock.waiting[0];
   if (lock.holders.length === 0) return 'gets it now';
   if (lock.mode === 'semaphore') {
     const free = (lock.limit ?? 0) - (lock.permits ?? 0);
-    return `next; needs ${plural(place?.permits ?? 1, 'permit')}, ${countText(free)} free`;
+    return `next; needs ${plural(queueEntry?.permits ?? 1, 'permit')}, ${countText(free)} free`;
   }
   const holders = lock.holders.length;
   if (lock.mode === 'shared') {

@@ -37,7 +37,7 @@ export function clockText(at: number): string {
 }
 
 /** The time of day; with the date when it was on another day. */
-export function momentText(at: number, now: number): string {
+export function pointInTimeText(at: number, now: number): string {
   const day = dayText(at);
   return day === dayText(now) ? clockText(at) : `${day} ${clockText(at)}`;
 }

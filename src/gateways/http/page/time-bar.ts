@@ -2,7 +2,7 @@
 import type { Model } from './model.ts';
 import { parseTime } from './parse-time.ts';
 import { plot } from './plot.ts';
-import { agoText, clockText, momentText } from './text.ts';
+import { agoText, clockText, pointInTimeText } from './text.ts';
 import { draw, find, findAs } from './tree.ts';
 
 const STEP_MS = 1000;
@@ -62,7 +62,7 @@ export class TimeBar {
     } else if (at === 'live' || at > now - PRESENT_MS) {
       this.#go(undefined);
     } else if (timeline !== undefined && at < timeline.oldest.at) {
-      const oldest = momentText(timeline.oldest.at, now);
+      const oldest = pointInTimeText(timeline.oldest.at, now);
       this.#showMessage(`History goes back to ${oldest}, and no further.`);
     } else this.#go(at);
   }
@@ -75,7 +75,7 @@ export class TimeBar {
   #show(): void {
     const { at } = this.#model.route;
     document.body.classList.toggle('past', at !== undefined);
-    this.#field.value = at === undefined ? '' : momentText(at, this.#model.now);
+    this.#field.value = at === undefined ? '' : pointInTimeText(at, this.#model.now);
     this.draw();
   }
 
@@ -91,7 +91,7 @@ export class TimeBar {
     const text =
       route.at === undefined ? 'now' : `${clockText(route.at)}, ${agoText(route.at, now)}`;
     this.#slider.setAttribute('aria-valuetext', text);
-    find('oldest').textContent = momentText(oldest, now);
+    find('oldest').textContent = pointInTimeText(oldest, now);
     const writes = points
       .filter(({ at }) => at >= oldest)
       .map(({ at, writes: value }) => [at, value] as const);

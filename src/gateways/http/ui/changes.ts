@@ -19,8 +19,9 @@ export async function changesView(
   query: URLSearchParams,
   reads: readonly KeyRange[],
 ): Promise<ChangesView> {
-  const moment = query.has('at') ? await pointInTimeIn(query, registry) : undefined;
-  const before = moment?.revision === undefined ? numberIn(query, 'before') : moment.revision + 1;
+  const pointInTime = query.has('at') ? await pointInTimeIn(query, registry) : undefined;
+  const before =
+    pointInTime?.revision === undefined ? numberIn(query, 'before') : pointInTime.revision + 1;
   const after = numberIn(query, 'after');
   const options = {
     ...LOCAL,

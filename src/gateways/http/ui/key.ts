@@ -12,19 +12,19 @@ const TIMEOUT = '5s';
 
 export async function keyResponse(
   registry: Registry,
-  moment: PointInTime,
+  pointInTime: PointInTime,
   query: URLSearchParams,
   { seesSessions }: Pick<LoginAccess, 'seesSessions'>,
 ): Promise<KeyResponse> {
   const key = requireKey(query);
-  const revision = moment.revision ?? moment.timeline.newest.revision;
+  const revision = pointInTime.revision ?? pointInTime.timeline.newest.revision;
   // No key existed at revision 0. Do not query, since the registry reads 0 as the latest revision.
   if (revision === 0) return { revision };
-  const record = await registry.get(key, readAt(moment));
+  const record = await registry.get(key, readAt(pointInTime));
   if (record === undefined) return { revision };
   const [author] = seesSessions ? await registry.authors([record.modRevision], LOCAL) : [];
   const client = author?.client;
-  const view = { ...keyViewOf(record, moment), value: textOf(record.value) };
+  const view = { ...keyViewOf(record, pointInTime), value: textOf(record.value) };
   return { revision, record: client === undefined ? view : { ...view, client } };
 }
 

@@ -11,12 +11,12 @@ const PREVIEW_BYTES = 64;
 /**
  * The number of keys that a search reads per query. It scans at most `MAX_SEARCHED` for one page.
  */
-const PIECE = 1_000;
+const PAGE_SIZE = 1_000;
 const MAX_SEARCHED = 20_000;
 
 export async function keysView(
   registry: Registry,
-  moment: PointInTime,
+  pointInTime: PointInTime,
   query: URLSearchParams,
   reads: readonly KeyRange[],
 ): Promise<KeysView> {
@@ -28,7 +28,7 @@ export async function keysView(
     partsOf(reads, folder),
     { after, limit: limitIn(query) },
     (part, limit) => {
-      const reader = new KeyReader({ registry, moment, folder, part, limit });
+      const reader = new KeyReader({ registry, pointInTime, folder, part, limit });
       if (part.isKey) return reader.one(search, fold);
       if (search !== '') return reader.search(search, after);
       return fold === '' ? reader.page(after) : reader.folders(fold, after);
@@ -40,7 +40,7 @@ export async function keysView(
   return {
     revision: first?.revision ?? 0,
     keys: views.flatMap(({ keys }) => keys),
-    ...(fold === '' ? {} : { folders: joined(views.flatMap(({ folders = [] }) => folders)) }),
+    ...(fold === '' ? {} : { folders: mergeFolders(views.flatMap(({ folders = [] }) => folders)) }),
     ...(next && { next }),
   };
 }
@@ -49,7 +49,7 @@ export async function keysView(
  * Merges folders with the same prefix. A folder is listed once for each key range in it that the
  * user may read.
  */
-function joined(folders: readonly FolderView[]): FolderView[] {
+function mergeFolders(folders: readonly FolderView[]): FolderView[] {
   const counts = new Map<string, FolderView>();
   for (const { prefix, count = 0 } of folders) {
     const name = JSON.stringify(prefix);
@@ -58,7 +58,7 @@ function joined(folders: readonly FolderView[]): FolderView[] {
   return [...counts.values()];
 }
 
-export function keyViewOf(record: RegistryRecord, moment: PointInTime): KeyView {
+export function keyViewOf(record: RegistryRecord, pointInTime: PointInTime): KeyView {
   const { value, createRevision, modRevision, version, time, expiresAt, session, node } = record;
   const text = plainText(value);
   return {
@@ -69,8 +69,8 @@ export function keyViewOf(record: RegistryRecord, moment: PointInTime): KeyView 
     createRevision,
     modRevision,
     version,
-    changedAt: dateIn(moment, time),
-    ...(expiresAt === undefined ? {} : { expiresAt: dateIn(moment, expiresAt) }),
+    changedAt: dateIn(pointInTime, time),
+    ...(expiresAt === undefined ? {} : { expiresAt: dateIn(pointInTime, expiresAt) }),
     ...(session === undefined ? {} : { session }),
     node,
   };
@@ -82,7 +82,7 @@ function hexOf(bytes: Uint8Array): string {
 
 interface ReaderOptions {
   readonly registry: Registry;
-  readonly moment: PointInTime;
+  readonly pointInTime: PointInTime;
   /** The folder that is listed; undefined for all keys. */
   readonly folder: Uint8Array | undefined;
   /**
@@ -94,14 +94,14 @@ interface ReaderOptions {
 
 class KeyReader {
   readonly #registry: Registry;
-  readonly #moment: PointInTime;
+  readonly #pointInTime: PointInTime;
   readonly #folder: Uint8Array;
   readonly #prefix: Uint8Array;
   readonly #limit: number;
 
-  constructor({ registry, moment, folder, part, limit }: ReaderOptions) {
+  constructor({ registry, pointInTime, folder, part, limit }: ReaderOptions) {
     this.#registry = registry;
-    this.#moment = moment;
+    this.#pointInTime = pointInTime;
     this.#folder = folder ?? new Uint8Array(0);
     this.#prefix = part.name;
     this.#limit = limit;
@@ -111,18 +111,18 @@ class KeyReader {
    * Lists the one key, for a user whose read permission covers a single key instead of a prefix.
    */
   async one(search: string, separator: string): Promise<KeysView> {
-    const record = await this.#registry.get(this.#prefix, readAt(this.#moment));
-    const revision = this.#moment.revision ?? this.#moment.timeline.newest.revision;
+    const record = await this.#registry.get(this.#prefix, readAt(this.#pointInTime));
+    const revision = this.#pointInTime.revision ?? this.#pointInTime.timeline.newest.revision;
     if (record === undefined || !record.key.includes(search)) return { revision, keys: [] };
     const isFolded = search === '' && separator !== '';
     const folder = isFolded ? this.#folderOf(this.#prefix, separator) : undefined;
-    if (folder === undefined) return { revision, keys: [keyViewOf(record, this.#moment)] };
+    if (folder === undefined) return { revision, keys: [keyViewOf(record, this.#pointInTime)] };
     return { revision, keys: [], folders: [{ prefix: textOf(folder), count: 1 }] };
   }
 
   async page(after: Uint8Array | undefined): Promise<KeysView> {
     const { records, revision, more } = await this.#list(after, this.#limit, false);
-    const keys = records.map((record) => keyViewOf(record, this.#moment));
+    const keys = records.map((record) => keyViewOf(record, this.#pointInTime));
     const count = await this.#count(this.#prefix);
     return { revision, count, keys, ...nextAfter(more ? records.at(-1)?.keyBytes : undefined) };
   }
@@ -131,7 +131,7 @@ class KeyReader {
     const keys: KeyView[] = [];
     let last = after;
     for (let searched = 0; ;) {
-      const { records, revision, more } = await this.#list(last, PIECE, true);
+      const { records, revision, more } = await this.#list(last, PAGE_SIZE, true);
       for (const record of records) {
         last = record.keyBytes;
         searched++;
@@ -179,7 +179,7 @@ class KeyReader {
 
   #list(after: Uint8Array | undefined, limit: number, keysOnly: boolean): Promise<ListPage> {
     return this.#registry.list({
-      ...readAt(this.#moment),
+      ...readAt(this.#pointInTime),
       ...(this.#prefix.length === 0 ? {} : { prefix: this.#prefix }),
       ...(after === undefined ? {} : { after }),
       limit,
@@ -189,15 +189,15 @@ class KeyReader {
 
   /** Fetches a listed key with its value. The result is empty if the key was deleted meanwhile. */
   async #read({ keyBytes }: RegistryRecord): Promise<KeyView[]> {
-    const record = await this.#registry.get(keyBytes, readAt(this.#moment));
-    return record === undefined ? [] : [keyViewOf(record, this.#moment)];
+    const record = await this.#registry.get(keyBytes, readAt(this.#pointInTime));
+    return record === undefined ? [] : [keyViewOf(record, this.#pointInTime)];
   }
 
   /** Counts the keys in `folder` that lie within this reader's `part`, which the user may read. */
   #count(folder: Uint8Array): Promise<number> {
     const prefix = folder.length > this.#prefix.length ? folder : this.#prefix;
     return this.#registry.count({
-      ...readAt(this.#moment),
+      ...readAt(this.#pointInTime),
       ...(prefix.length === 0 ? {} : { prefix }),
     });
   }

@@ -5,14 +5,14 @@ import { readAt, type PointInTime } from './point-in-time.ts';
 /** Looks up the sessions that one response names, each only once. */
 export class KnownSessions {
   readonly #registry: Registry;
-  readonly #moment: PointInTime;
+  readonly #pointInTime: PointInTime;
   readonly #isAllowed: boolean;
   readonly #asked = new Map<number, Promise<SessionDetails | undefined>>();
 
   /** @param isAllowed if false, only the ids of sessions are shown */
-  constructor(registry: Registry, moment: PointInTime, isAllowed = true) {
+  constructor(registry: Registry, pointInTime: PointInTime, isAllowed = true) {
     this.#registry = registry;
-    this.#moment = moment;
+    this.#pointInTime = pointInTime;
     this.#isAllowed = isAllowed;
   }
 
@@ -20,7 +20,7 @@ export class KnownSessions {
     if (!this.#isAllowed) return undefined;
     let asked = this.#asked.get(id);
     asked ??= this.#registry
-      .sessions({ ...readAt(this.#moment), after: id - 1, limit: 1 })
+      .sessions({ ...readAt(this.#pointInTime), after: id - 1, limit: 1 })
       .then(([session]) => (session?.id === id ? session : undefined));
     this.#asked.set(id, asked);
     return await asked;

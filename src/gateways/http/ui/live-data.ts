@@ -43,7 +43,7 @@ export class LiveData {
   async ask<T>(
     principal: Principal,
     query: URLSearchParams,
-    read: (registry: Registry, moment: PointInTime) => Promise<T>,
+    read: (registry: Registry, pointInTime: PointInTime) => Promise<T>,
   ): Promise<T> {
     const registry = this.registryOf(principal);
     const leader = query.has('at') ? registry : (this.#node.throughLeader?.(principal) ?? registry);

@@ -1,5 +1,5 @@
 import type { LockDetails, LockPlace, Registry } from '../../../client/index.ts';
-import type { LocksView, LockView, PlaceView } from '../page/data.ts';
+import type { LocksView, LockView, QueueEntryView } from '../page/data.ts';
 import { KnownSessions, mentions, namesOf } from './known-sessions.ts';
 import type { LoginAccess } from '../http-node.ts';
 import { foldersOf, readParts, type Part } from './readable-ranges.ts';
@@ -13,12 +13,12 @@ const MAX_SEARCHED = 2_000;
 
 export async function locksView(
   registry: Registry,
-  moment: PointInTime,
+  pointInTime: PointInTime,
   query: URLSearchParams,
   { seesLocks, seesSessions }: LoginAccess,
 ): Promise<LocksView> {
-  const sessions = new KnownSessions(registry, moment, seesSessions);
-  const source = { registry, moment, sessions };
+  const sessions = new KnownSessions(registry, pointInTime, seesSessions);
+  const source = { registry, pointInTime, sessions };
   const name = keyIn(query, 'name');
   if (name !== undefined) return oneLock(name, source);
   const { views, next } = await readParts(
@@ -27,7 +27,7 @@ export async function locksView(
     (part, limit) => locksIn(part, source, query, limit),
     ({ locks }) => locks.length,
   );
-  const revision = views[0]?.revision ?? moment.timeline.newest.revision;
+  const revision = views[0]?.revision ?? pointInTime.timeline.newest.revision;
   return { revision, locks: views.flatMap(({ locks }) => locks), ...(next && { next }) };
 }
 
@@ -37,7 +37,7 @@ async function locksIn(
   query: URLSearchParams,
   limit: number,
 ): Promise<LocksView> {
-  const { registry, moment } = source;
+  const { registry, pointInTime } = source;
   const isWanted = wantedIn(query);
   const onlyWaited = query.has('waited');
   const locks: LockView[] = [];
@@ -45,8 +45,8 @@ async function locksIn(
   let after = keyAt(query.get('after'));
   for (let searched = 0; ;) {
     const place = { ...within, limit, ...(after && { after }) };
-    const page = await registry.locks({ ...readAt(moment), ...place });
-    const revision = moment.revision ?? page.revision;
+    const page = await registry.locks({ ...readAt(pointInTime), ...place });
+    const revision = pointInTime.revision ?? page.revision;
     const next = (): LocksView => ({ revision, locks, ...(after && { next: markOf(after) }) });
     for (const lock of page.locks) {
       if (locks.length >= limit) return next();
@@ -63,12 +63,12 @@ async function locksIn(
 
 /** A list with only this lock; empty if the lock is not held. */
 async function oneLock(name: Uint8Array, source: Source): Promise<LocksView> {
-  const { registry, moment } = source;
+  const { registry, pointInTime } = source;
   // The lock is the first under its own name as a prefix, since a name sorts before longer ones.
-  const page = await registry.locks({ ...readAt(moment), prefix: name, limit: 1 });
+  const page = await registry.locks({ ...readAt(pointInTime), prefix: name, limit: 1 });
   const found = page.locks.filter(({ nameBytes }) => Buffer.compare(nameBytes, name) === 0);
   const locks = await Promise.all(found.map((lock) => viewOf(lock, source)));
-  return { revision: moment.revision ?? page.revision, locks };
+  return { revision: pointInTime.revision ?? page.revision, locks };
 }
 
 /** Returns the query's filter for locks: by a session in the queue, or by a search text. */
@@ -76,46 +76,49 @@ function wantedIn(query: URLSearchParams): (lock: LockDetails, view: LockView) =
   const search = (query.get('search') ?? '').toLowerCase();
   const session = numberIn(query, 'session');
   return (lock, view) => {
-    const places = [...view.holders, ...view.waiting];
-    if (session !== undefined) return places.some((place) => place.session === session);
+    const queueEntries = [...view.holders, ...view.waiting];
+    if (session !== undefined) return queueEntries.some((place) => place.session === session);
     return (
       lock.name.toLowerCase().includes(search) ||
-      places.some((place) => mentions(search, { ...place, id: place.session }))
+      queueEntries.some((place) => mentions(search, { ...place, id: place.session }))
     );
   };
 }
 
 interface Source {
   readonly registry: Registry;
-  readonly moment: PointInTime;
+  readonly pointInTime: PointInTime;
   readonly sessions: KnownSessions;
 }
 
 async function viewOf(lock: LockDetails, source: Source): Promise<LockView> {
   const { mode, limit, permits } = lock;
-  const places = await placesOf(lock, source);
-  const views = await Promise.all(places.map((place) => placeOf(place, source)));
+  const queueEntries = await queueEntriesOf(lock, source);
+  const views = await Promise.all(queueEntries.map((place) => queueEntryOf(place, source)));
   return {
     name: textOf(lock.nameBytes),
     mode,
     ...(mode === 'semaphore' ? { limit, permits } : {}),
-    holders: views.filter((_, i) => places[i]!.held),
-    waiting: views.filter((_, i) => !places[i]!.held),
+    holders: views.filter((_, i) => queueEntries[i]!.held),
+    waiting: views.filter((_, i) => !queueEntries[i]!.held),
     waitingCount: lock.waiting,
   };
 }
 
 /** The holders, and the first sessions that wait. */
-async function placesOf(
+async function queueEntriesOf(
   { nameBytes, holders, waiting }: LockDetails,
-  { registry, moment }: Source,
+  { registry, pointInTime }: Source,
 ): Promise<readonly LockPlace[]> {
   if (waiting === 0) return holders;
-  const queue = await registry.lockQueue(nameBytes, readAt(moment));
+  const queue = await registry.lockQueue(nameBytes, readAt(pointInTime));
   return [...holders, ...queue.filter(({ held }) => !held).slice(0, MAX_WAITING)];
 }
 
-async function placeOf(place: LockPlace, { moment, sessions }: Source): Promise<PlaceView> {
+async function queueEntryOf(
+  place: LockPlace,
+  { pointInTime, sessions }: Source,
+): Promise<QueueEntryView> {
   const { session, token, mode, permits, delayed, remainingMs, since } = place;
   const known = await sessions.find(session);
   return {
@@ -123,7 +126,7 @@ async function placeOf(place: LockPlace, { moment, sessions }: Source): Promise<
     token,
     mode,
     ...(mode === 'semaphore' ? { permits } : {}),
-    since: dateIn(moment, since),
+    since: dateIn(pointInTime, since),
     ...(remainingMs === undefined ? {} : { remainingMs }),
     ...(known === undefined ? {} : { ttlMs: known.ttlMs }),
     delayed,

@@ -3,7 +3,7 @@ import type { PulsePoint, PulseView } from '../page/data.ts';
 import { HistogramDelta, valueOf, type Metrics } from './quantile.ts';
 
 const EVERY_MS = 1_000;
-const KEPT_POINTS = 600;
+const MAX_POINTS = 600;
 
 /** Rates and latencies of the last ten minutes, one point a second. */
 export class RateHistory {
@@ -28,7 +28,7 @@ export class RateHistory {
   note(at: number): void {
     const metrics: Metrics = new Map(this.#read().map((metric) => [metric.name, metric]));
     if (this.#last !== undefined) this.#points.push(pointOf(this.#last, { at, metrics }));
-    if (this.#points.length > KEPT_POINTS) this.#points.shift();
+    if (this.#points.length > MAX_POINTS) this.#points.shift();
     this.#last = { at, metrics };
   }
 

@@ -12,7 +12,7 @@ const COUNT_WITHIN_MS = 1_000;
 export class NearlyFull {
   readonly #node: HttpNode;
   #countedAt = -Infinity;
-  #most: SessionUse['most'] = undefined;
+  #topClient: SessionUse['most'] = undefined;
 
   constructor(node: HttpNode) {
     this.#node = node;
@@ -30,12 +30,12 @@ export class NearlyFull {
     if (performance.now() > this.#countedAt + COUNT_EVERY_MS) {
       this.#countedAt = performance.now();
       // Ignore errors: a quarantined node rejects reads, but its page must still show the status.
-      this.#most = await this.#findMost().catch(() => undefined);
+      this.#topClient = await this.#findTopClient().catch(() => undefined);
     }
-    return { open, limit, ...(this.#most === undefined ? {} : { most: this.#most }) };
+    return { open, limit, ...(this.#topClient === undefined ? {} : { most: this.#topClient }) };
   }
 
-  async #findMost(): Promise<SessionUse['most']> {
+  async #findTopClient(): Promise<SessionUse['most']> {
     const counts = new Map<string, number>();
     let most: SessionUse['most'];
     const options = { ...LOCAL, timeout: COUNT_WITHIN_MS };

@@ -5,41 +5,41 @@ import { dateIn, readAt, type PointInTime } from './point-in-time.ts';
 import { limitIn, numberIn } from './parameters.ts';
 
 /** The number of sessions read per query. */
-const PIECE = 1_000;
+const PAGE_SIZE = 1_000;
 /** The most sessions that a search scans for one page. */
 const MAX_SEARCHED = 20_000;
 
 export async function sessionsView(
   registry: Registry,
-  moment: PointInTime,
+  pointInTime: PointInTime,
   query: URLSearchParams,
 ): Promise<SessionsView> {
   const search = (query.get('search') ?? '').toLowerCase();
   const wanted = numberIn(query, 'session');
   const limit = limitIn(query);
-  const revision = moment.revision ?? moment.timeline.newest.revision;
+  const revision = pointInTime.revision ?? pointInTime.timeline.newest.revision;
   if (wanted !== undefined) {
-    const found = await new KnownSessions(registry, moment).find(wanted);
-    return { revision, sessions: found === undefined ? [] : [viewOf(found, moment)] };
+    const found = await new KnownSessions(registry, pointInTime).find(wanted);
+    return { revision, sessions: found === undefined ? [] : [viewOf(found, pointInTime)] };
   }
   const sessions: SessionView[] = [];
   let after = numberIn(query, 'after') ?? 0;
   for (let searched = 0; searched < MAX_SEARCHED;) {
-    const piece = await registry.sessions({ ...readAt(moment), after, limit: PIECE });
-    for (const session of piece) {
+    const page = await registry.sessions({ ...readAt(pointInTime), after, limit: PAGE_SIZE });
+    for (const session of page) {
       if (sessions.length >= limit) return { revision, sessions, next: String(after) };
       after = session.id;
       searched++;
-      if (search === '' || mentions(search, session)) sessions.push(viewOf(session, moment));
+      if (search === '' || mentions(search, session)) sessions.push(viewOf(session, pointInTime));
     }
-    if (piece.length < PIECE) return { revision, sessions };
+    if (page.length < PAGE_SIZE) return { revision, sessions };
   }
   return { revision, sessions, next: String(after) };
 }
 
-function viewOf(session: SessionDetails, moment: PointInTime): SessionView {
+function viewOf(session: SessionDetails, pointInTime: PointInTime): SessionView {
   const { id, label, openedAt, ttlMs, keys } = session;
-  return { id, label, openedAt: dateIn(moment, openedAt), ttlMs, keys, ...clientOf(session) };
+  return { id, label, openedAt: dateIn(pointInTime, openedAt), ttlMs, keys, ...clientOf(session) };
 }
 
 function clientOf(session: SessionDetails): Pick<SessionView, 'client'> {

@@ -88,9 +88,9 @@ export class HeaderDecoder {
 
   /** Reads an integer whose prefix is the last `bits` of the first byte (RFC 7541, 5.1). */
   #number(bits: number): number {
-    const most = (1 << bits) - 1;
-    let value = this.#byte() & most;
-    if (value < most) return value;
+    const max = (1 << bits) - 1;
+    let value = this.#byte() & max;
+    if (value < max) return value;
     for (let i = 0; i < MAX_NUMBER_BYTES; i++) {
       const byte = this.#byte();
       value += (byte & 0x7f) * 2 ** (7 * i);

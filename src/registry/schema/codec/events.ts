@@ -72,12 +72,12 @@ export function decodeEvents(bytes: Uint8Array): RevisionEvents[] {
 }
 
 /**
- * Like `decodeEvents`, but yields one revision at a time. A revision with more than `most` events
+ * Like `decodeEvents`, but yields one revision at a time. A revision with more than `max` events
  * is yielded in parts.
  */
 export function* decodeEventsInParts(
   bytes: Uint8Array,
-  most: number,
+  max: number,
 ): Generator<RevisionEvents, void> {
   const reader = openReader(bytes, 'events');
   for (let left = readCount(reader, 2); left > 0; left--) {
@@ -85,7 +85,7 @@ export function* decodeEventsInParts(
     let more = readCount(reader, 9);
     do {
       const events: KeyEvent[] = [];
-      for (; more > 0 && events.length < most; more--) events.push(readEvent(reader));
+      for (; more > 0 && events.length < max; more--) events.push(readEvent(reader));
       yield { revision, events };
     } while (more > 0);
   }
