@@ -1,9 +1,13 @@
 /**
- * Runs the tests of the tree, or those whose path contains one of the arguments:
- * `node test/run.mjs raft registry`. The list comes from the sources, so a stale compiled test
- * never runs. With `--long` it runs what takes long, at full length: the files in `LONG`, and those
- * that do less unless HOLDFAST_LONG is set. `--extremes` does so for those in `EXTREMES`.
- * Properties are tried with the same values each time; `PROPERTY_SEED=17` tries others.
+ * Runs test files. The list comes from the sources, so a stale compiled test never runs.
+ *
+ * - Without arguments: all files except those in `LONG`.
+ * - `raft registry`: the files whose path contains one of these words, even if they are in `LONG`.
+ * - `--long`: the files in `LONG` and those that read HOLDFAST_LONG, except those in `EXTREMES`.
+ * - `--extremes`: the files in `EXTREMES`.
+ *
+ * Both flags set HOLDFAST_LONG, which gives tests their full length. Property tests draw the same
+ * values in each run; `PROPERTY_SEED=17` draws others.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -12,12 +16,11 @@ import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { pathToFileURL } from 'node:url';
 
-const roots = ['test', 'jepsen-lite'];
 const wanted = process.argv.slice(2).filter((one) => !['--long', '--extremes'].includes(one));
 const isLong = process.argv.includes('--long');
 const isExtreme = process.argv.includes('--extremes');
 if (isLong || isExtreme) process.env.HOLDFAST_LONG = '1';
-/** These run with `--long`, or when an argument chooses them. */
+/** Slow files, which `npm test` leaves out. */
 const LONG = [
   'test/cli/access.test.ts',
   'test/cli/admin-file.test.ts',
@@ -149,8 +152,8 @@ const EXTREMES = [
 const PROCESSES = isExtreme ? 1 : 4;
 /** What takes longest begins first, or one process would work alone at the end. */
 const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli', 'embed'];
-/** The files of these areas take long, or count what their process has open. */
-const APART = ['process', 'examples'];
+/** Each file of these areas gets its own process: it takes long, or counts open handles. */
+const ISOLATED_AREAS = ['process', 'examples'];
 /** Areas with many files. The files of all other areas share processes with each other. */
 const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
 /**
@@ -158,9 +161,9 @@ const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
  * one. Slow files need smaller groups, or the last process would run alone for minutes.
  */
 const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 6 : 30;
-/** A heap that a file measures is for its own tests. */
-const ALONE = /--expose-gc/;
-/** The tests that are still to come would not be missed. */
+/** A file that measures the heap gets its own process, too. */
+const MEASURES_HEAP = /--expose-gc/;
+/** `process.exit` would silently skip the remaining tests of a shared process. */
 const NO_EXIT = `process.exit = () => {
   throw new Error('a test must not end the process it shares with others');
 };
@@ -177,8 +180,8 @@ function* testFiles(directory) {
 const compiled = (path) => resolve('dist', path.replace(/\.ts$/, '.js'));
 const areaOf = (path) => path.split('/')[1];
 
-function alone(path) {
-  return APART.includes(areaOf(path)) || ALONE.test(readFileSync(path, 'utf8'));
+function isIsolated(path) {
+  return ISOLATED_AREAS.includes(areaOf(path)) || MEASURES_HEAP.test(readFileSync(path, 'utf8'));
 }
 
 function rank([path]) {
@@ -188,8 +191,8 @@ function rank([path]) {
 
 /** Groups of files, each for a process: starting one takes longer than most files' tests. */
 function planned(paths) {
-  const groups = paths.filter(alone).map((path) => [path]);
-  const sharing = paths.filter((path) => !alone(path));
+  const groups = paths.filter(isIsolated).map((path) => [path]);
+  const sharing = paths.filter((path) => !isIsolated(path));
   for (const area of [...LARGE, undefined]) {
     const files = sharing.filter((path) => LARGE.find((one) => one === areaOf(path)) === area);
     const count = Math.ceil(files.length / FILES_PER_PROCESS);
@@ -230,11 +233,7 @@ function isWanted(path) {
   return wanted.length > 0 || !LONG.includes(path);
 }
 
-const here = new Set(readdirSync('.'));
-const paths = roots
-  .filter((root) => here.has(root))
-  .flatMap((root) => [...testFiles(root)])
-  .filter(isWanted);
+const paths = [...testFiles('test')].filter(isWanted);
 if (paths.length === 0) {
   console.error(`no test file matches: ${wanted.join(' ')}`);
   process.exit(2);

@@ -1,4 +1,4 @@
-/** Names and values of a record as words. */
+/** Formats a run's coverage counters and settings for the report. */
 import { SITUATIONS } from '../simulation/sometimes.ts';
 
 const SITUATION_TEXTS: Readonly<Record<string, string>> = SITUATIONS;

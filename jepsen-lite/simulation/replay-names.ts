@@ -5,7 +5,7 @@ import { lastClient, type Configuration } from './configuration.ts';
 import { neighbourNames } from './neighbour.ts';
 import type { WholeSchedule } from './run.ts';
 
-/** The location of an error in the file, and the rule. */
+/** An unknown node or client in a replay file: its JSON path, and the error message. */
 export interface AbsentName {
   readonly path: readonly (string | number)[];
   readonly rule: string;

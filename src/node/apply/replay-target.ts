@@ -39,8 +39,8 @@ export class ReplayTarget {
    */
   get target(): number {
     const { index } = this.#applier;
-    // Wait until the snapshot's index is applied: for a lower index, `membershipAt` would return
-    // the snapshot's membership too early.
+    // Below the snapshot's index, `membershipAt` returns the snapshot's membership, which is not
+    // applied yet and must not admit this store.
     this.#isAdmitted ||=
       index >= this.#raft.snapshotIndex && this.#namesStore(this.#raft.membershipAt(index));
     return this.#isAdmitted ? this.#raft.inheritedIndex : Infinity;

@@ -14,7 +14,7 @@ export function encodeNote(note: Uint8Array): Uint8Array {
   return data;
 }
 
-/** The note in an entry; undefined if it has none. */
+/** Returns the data that a leader attached to a no-op entry, such as the date, if there is any. */
 export function noteIn({ type, data }: Pick<Entry, 'type' | 'data'>): Uint8Array | undefined {
   return type === 'noop' && data.length > 0 && data[0] === NOTE ? data.subarray(1) : undefined;
 }

@@ -36,11 +36,9 @@ export interface WatchHubOptions {
 
 /** The number of history slices to read in one event loop iteration. */
 const SLICES_PER_ITERATION = 4;
-/**
- * The minimum bytes that one history read is charged against an event loop iteration's catch-up
- * budget. `SCAN_COST_BYTES` is the charge for each scanned change.
- */
+/** Each read of history costs at least this much of an iteration's byte budget for catching up. */
 const MIN_STEP_BYTES = 4096;
+/** Each change that a read of history scans costs this much of that budget. */
 const SCAN_COST_BYTES = 16;
 /** Cost charged for a step that only prepares part of a large revision and sends nothing. */
 const ENCODING_COST_BYTES = 128 * 1024;

@@ -15,9 +15,7 @@ export interface Call {
    * The work is dropped if the connection ends first.
    */
   pace<T>(bytes: number, work: () => T | Promise<T>): T | Promise<T>;
-  /**
-   * Turns off the deadline between messages, for a stream whose client may send any number of them.
-   */
+  /** Lets the client delay its first message indefinitely. A partial message keeps its deadline. */
   allowSilence(): void;
   /** Charges the connection's memory budget with bytes that stay in use until the call ends. */
   retain(bytes: number): void;

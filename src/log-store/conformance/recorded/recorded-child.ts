@@ -96,8 +96,8 @@ class Run {
 
   /**
    * Runs a step with an injected fault, then a write without a fault. Then reopens the store and
-   * checks its content. Returns false if no fault was injected, because each system call of the
-   * step has already had one under this label.
+   * checks its content. Returns false if no fault was injected: for each `label`, the shim fails
+   * only the first three system calls of each kind, once each.
    */
   async playWithFault(step: Step, fault: Fault, label: string): Promise<boolean> {
     this.control(`fault ${fault} ${label}`);
