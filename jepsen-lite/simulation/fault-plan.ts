@@ -1,7 +1,7 @@
 /** All faults of a run, drawn from its seed. */
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import { drawAddressChanges } from '../faults/addresses.ts';
-import { drawApplyFaults } from '../faults/apply-faults.ts';
+import { drawApplyFaults } from '../faults/failing-apply.ts';
 import { drawBackups } from '../faults/backups.ts';
 import { drawCertificateFaults } from '../faults/certificates.ts';
 import { drawCopies } from '../faults/copies.ts';

@@ -11,7 +11,7 @@ import type { HandlerContext, ResponseSink } from './handler-context.ts';
 import { eventFilter, withBrokenLocks, type WatchSelection } from '../watches/event-filter.ts';
 import type { GrantWait } from './lock-grants.ts';
 import type { OpenRequest } from './open-request.ts';
-import { denialOf } from './permission.ts';
+import { denialOf } from './authorize-request.ts';
 import { callOptions, concernsLockQueues, errorOfRejection } from './request-rules.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
 

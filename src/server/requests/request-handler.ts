@@ -32,7 +32,7 @@ import { LongRequests, type RequestEnds } from './long-requests.ts';
 import { withoutErrorFields } from './older-clients.ts';
 import { operatorAction } from './operator-actions.ts';
 import { isWatch, openRequest, type OpenRequest } from './open-request.ts';
-import { authorizeLatest, denialOf, isAuthorizedLocally } from './permission.ts';
+import { authorizeLatest, denialOf, isAuthorizedLocally } from './authorize-request.ts';
 import {
   asHoldfast,
   callOptions,
