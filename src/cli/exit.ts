@@ -40,12 +40,12 @@ export class ExitError extends Error {
   }
 }
 
-/** A mistake on the command line. */
+/** Returns the error for a mistake on the command line (exit code 2). */
 export function usageError(message: string): ExitError {
   return new ExitError(EXIT.usage, message, USAGE);
 }
 
-/** The cluster rejected the command, or its state did not allow it. */
+/** Returns the error for a command that was rejected or could not be carried out (exit code 1). */
 export function rejected(code: string, message: string): ExitError {
   return new ExitError(EXIT.rejected, message, code);
 }

@@ -29,7 +29,10 @@ export function withLoginOptions(program: Command): Command {
     );
 }
 
-/** Reads the secret that the options name, or prompts for it. Options override all variables. */
+/**
+ * Returns the credentials for a command: reads the token or password from its file, or prompts for
+ * the password. With `--user` or `--user-token-file`, the variables of both options are ignored.
+ */
 export async function readLogin(command: Command, target: ConnectOptions): Promise<LoginOptions> {
   const flags = command.optsWithGlobals<LoginFlags>();
   if (flags.user !== undefined && flags.userTokenFile !== undefined) {

@@ -9,7 +9,7 @@ import { usageError } from './exit.ts';
 
 type Machines = NonNullable<RegistryNodeOptions['machines']>;
 
-/** What the file exports. */
+/** The exports of a `--machines` file. */
 export interface MachinesFile {
   readonly machines: Machines;
   /** Called with the running node, to register the handlers of effects. */
@@ -17,7 +17,7 @@ export interface MachinesFile {
 }
 
 const FORM = 'write `export const machines = { orders }`, with what defineStateMachine returned';
-/** How long timers and connections that the file has opened may delay the end of the process. */
+/** How long timers and connections opened by the `--machines` file may delay the process's exit. */
 const LINGER_MS = 1_000;
 
 /**
@@ -57,7 +57,10 @@ export async function loadMachines(file: string): Promise<MachinesFile> {
   return { machines, start };
 }
 
-/** Calls the file's `start`. A failure does not stop the node, which the cluster may need. */
+/**
+ * Calls the function `start` of a `--machines` file. A failure is logged but does not stop the
+ * node, which the cluster may need.
+ */
 export async function startMachines({ start }: MachinesFile, node: HoldfastNode): Promise<void> {
   try {
     await start?.(node);

@@ -1,11 +1,11 @@
-/** Whether this process was started with `nohup`. */
+/** Detects whether this process was started with `nohup`. */
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 
 /**
  * Whether this process was started with SIGHUP ignored. Node.js resets that at startup, so it is
- * inferred from the traces of `nohup`: its name in the environment, a write-only stdin (GNU), and a
- * parent that also ignores the signal.
+ * inferred from any one of three traces of `nohup`: its name in the variable `_`, a write-only
+ * stdin (GNU), or a parent that also ignores the signal.
  */
 export function ignoresHangUp(): boolean {
   if (basename(process.env['_'] ?? '') === 'nohup') return true;

@@ -123,7 +123,7 @@ export function valueText(value: Uint8Array): string | undefined {
   }
 }
 
-/** The value as text, or else the number of its bytes. */
+/** Returns the value as text, or `<N bytes>` if it is not UTF-8. */
 export function valueAsText(value: Uint8Array): string {
   return valueText(value) ?? `<${value.length} bytes>`;
 }
@@ -138,7 +138,10 @@ export type Row = readonly (string | number | null | undefined)[];
 
 const WIDEST_CELL = 60;
 
-/** Draws rows under a header, with columns as wide as their longest cell. */
+/**
+ * Draws rows under a header. Cells are truncated to `WIDEST_CELL` characters, and each column is as
+ * wide as its longest cell.
+ */
 export function table(columns: readonly string[], rows: readonly Row[]): string {
   return [
     ...tableLines(

@@ -4,7 +4,7 @@ import { parseDuration } from '../client/values/arguments.ts';
 import type { Registry, Timeline } from '../client/index.ts';
 import { rejected, usageError } from './exit.ts';
 
-/** The option, for `command.option(...AT)`. */
+/** The flag and help text of `--at`, for `command.option(...AT)`. */
 export const AT = [
   '--at <time>',
   'as of a time: 03:12 (the end of that minute), 2026-12-20T03:12:00Z, or 5m for 5 minutes ago',

@@ -5,11 +5,11 @@ const TERMINAL_INTERVAL_MS = 200;
 const PLAIN_INTERVAL_MS = 5000;
 
 export interface Progress {
-  /** Draws `line` if enough time has passed since the last one. */
+  /** Shows `line()` as the progress line, unless the previous update was too recent. */
   update(line: () => string): void;
-  /** Replaces the line by a final one. */
+  /** Prints the final progress line. On a terminal it replaces the previous one. */
   end(line: string): void;
-  /** On a terminal, removes the line. */
+  /** On a terminal, erases the progress line. */
   clear(): void;
 }
 

@@ -5,8 +5,8 @@ import { replicasIn, withoutLogin } from './cluster-status.ts';
 import { printJson, printLine, printText, table, type Format } from './output.ts';
 
 /**
- * Prints the replicas and returns true. For a cluster with fixed peers, prints nothing and returns
- * false.
+ * Prints the replicas and returns true. Returns false without printing a list if the cluster has
+ * fixed peers, or if no node reports any replicas.
  */
 export async function listReplicas(
   target: ConnectOptions,

@@ -29,7 +29,10 @@ function isLostSpare({ status, listed }: StatusRow): boolean {
 const FIRST_LEADER_MS = 3000;
 const ASK_AGAIN_MS = 100;
 
-/** Returns the rows at once, unless the cluster is about to elect its first leader. */
+/**
+ * Returns the rows of `status` at once, unless the cluster is about to elect its first leader. Then
+ * it polls for up to `FIRST_LEADER_MS`.
+ */
 export async function settledRows(
   target: ConnectOptions,
   all: boolean,

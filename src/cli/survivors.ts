@@ -4,7 +4,7 @@
 import { HoldfastError } from '../base/index.ts';
 import type { StoreBackup } from '../index.ts';
 
-/** The data directory of one node. */
+/** A surviving node's data directory, with the result of backing it up. */
 export interface Survivor extends StoreBackup {
   /** The directory as the user named it. */
   readonly data: string;
@@ -36,7 +36,10 @@ export function furthest(survivors: readonly Survivor[]): Survivor {
 const isAhead = (one: Survivor, other: Survivor): boolean =>
   one.term > other.term || (one.term === other.term && one.index > other.index);
 
-/** The summary that `recover` prints before it changes anything. */
+/**
+ * Returns the summary that `recover` prints without `--abandon`: where each log ends, and what to
+ * do next.
+ */
 export function survey(survivors: readonly Survivor[], best: Survivor): string[] {
   const { clusterId, members } = best;
   const lines = survivors.map(({ data, node, term, index, revision, file }) => {

@@ -1,4 +1,4 @@
-/** The statements of `holdfast txn`. */
+/** Parses the statements of `holdfast txn`. */
 import {
   compare,
   op,
@@ -8,7 +8,7 @@ import {
 } from '../client/index.ts';
 import { usageError } from './exit.ts';
 
-/** The result of an operation. */
+/** The result of one operation in a transaction. */
 export type OpOutcome =
   RegistryRecord | number | undefined | { readonly records: readonly RegistryRecord[] };
 

@@ -20,7 +20,7 @@ import {
   type DurableKind,
 } from '../store-choice.ts';
 
-/** The folder to which a store is moved before it is deleted. */
+/** The folder in the data directory to which the old store is moved before it is deleted. */
 const FORMER = 'former-store';
 
 interface ChangeStoreFlags {
@@ -87,8 +87,9 @@ async function changeLocked(
 }
 
 /**
- * Checks that both stores hold the same data. Two complete stores remain if an earlier run was
- * interrupted before it removed the old one. A node does not start on such a directory.
+ * Checks that both stores have the same store id, term, vote and last log index. Two complete
+ * stores remain if an earlier run was interrupted before it removed the old one. A node does not
+ * start on such a directory.
  */
 async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<void> {
   const contents: string[] = [];

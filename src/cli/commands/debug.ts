@@ -91,7 +91,10 @@ async function expectWritable(file: string): Promise<void> {
   }
 }
 
-/** Only its owner may read the file, since the logs may contain key and host names. */
+/**
+ * Writes the archive to a new file. Only its owner may read the file, since the logs may contain
+ * key and host names.
+ */
 async function save(file: string, archive: Uint8Array): Promise<void> {
   try {
     await writeFile(file, archive, { flag: 'wx', mode: 0o600 });

@@ -93,8 +93,8 @@ export function addServeCommand(program: Command): void {
 }
 
 /**
- * Starts a replica, or resolves to the reason if it is stopped first. A replica may hold data
- * before it is ready, so even a stop during its start hands the data over.
+ * Starts a replica. If a stop request ends the start, resolves to the request's reason instead. A
+ * replica may hold data before it is ready, so even a stop during its start hands the data over.
  */
 async function startReplica(
   config: Config,

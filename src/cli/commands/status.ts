@@ -210,7 +210,7 @@ function statusTable(endpoints: readonly StatusRow[]): string {
 }
 
 /**
- * Prints the table, and then the replicas' warnings in full on stderr, since a cell truncates them.
+ * Prints the table. Each replica's warning then follows on stderr, since a table cell truncates it.
  */
 function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));

@@ -1,4 +1,6 @@
-/** The lines of `holdfast table notices`. */
+/**
+ * Prints the output of `holdfast table notices`: a line for each notice that a session receives.
+ */
 import { unreachable, printable } from '../../base/index.ts';
 import type { Notice, NoticeReason, Registry } from '../../client/index.ts';
 import { outputTaken, printJson, printLine, type Format } from '../output.ts';

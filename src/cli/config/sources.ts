@@ -50,8 +50,8 @@ function isFlag(name: string): boolean {
 }
 
 /**
- * Matches `HOLDFAST_` variables that are not settings of `serve`, but belong to other commands or
- * to tests.
+ * Matches the `HOLDFAST_` variables that are not settings of `serve`: `HOLDFAST_CONFIG`, and those
+ * of other commands and of tests.
  */
 const OTHERS = new RegExp(
   '^HOLDFAST_(?:CONFIG|ENDPOINTS|USER(?:_TOKEN_FILE)?|PASSWORD_FILE|' +

@@ -86,7 +86,7 @@ function pick(values: ConfigValues, names: readonly string[]): object {
   return Object.fromEntries(given);
 }
 
-/** The names of the PEM files. */
+/** Returns the paths of the PEM files in the settings `tls-ca`, `tls-cert` and `tls-key`. */
 export function tlsFiles(values: ConfigValues): TlsFlags {
   const { 'tls-ca': tlsCa, 'tls-cert': tlsCert, 'tls-key': tlsKey } = values;
   const files = Object.entries({ tlsCa, tlsCert, tlsKey }).filter(([, file]) => file !== undefined);

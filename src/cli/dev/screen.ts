@@ -1,4 +1,7 @@
-/** Log lines above one status line that is redrawn in place; without a terminal, plain lines. */
+/**
+ * The output of `holdfast dev`: log lines above one status line that is redrawn in place. Without a
+ * terminal, all are plain lines.
+ */
 import { LogOutput } from '../broken-output.ts';
 
 const PREFIX_COLOURS = [36, 33, 35, 32, 34, 31];

@@ -8,7 +8,10 @@ interface Part {
   readonly text: string;
 }
 
-/** Reads all records, or none if the text is damaged anywhere. */
+/**
+ * Returns all records in a JSON text. If the text is malformed anywhere, returns only one bad
+ * record, with the line of the error.
+ */
 export function jsonTextRecords(text: string): Numbered[] {
   const parts = partsOf(text);
   const damaged = parts.find((part) => !isJson(part.text));

@@ -16,7 +16,7 @@ const TOKENS = /"(?:[^"\\]|\\.)*"|-?\d[\d.eE+-]*/g;
 /** A JavaScript number holds up to this many decimal digits without rounding. */
 const SAFE_DIGITS = 15;
 
-/** Reads the JSON texts of one input. */
+/** Converts the JSON texts of one import, such as the lines of a file, to records. */
 export class JsonRecords {
   /**
    * Whether a Consul or etcd record was seen, in which case other records may have base64 values

@@ -1,4 +1,4 @@
-/** Lines of `key TAB value` or with a JSON object each. */
+/** Parses import input with one record per line: `key TAB value`, or a JSON object. */
 import { missingTabError } from './headerless.ts';
 import { JsonRecords } from './json.ts';
 import { bad, NOT_UTF8, textOf, type Numbered, type Parsed } from './record.ts';

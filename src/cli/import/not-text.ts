@@ -16,7 +16,10 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
   ['SQLite format 3\0', 'the input is a database: export its rows as CSV'],
 ];
 
-/** The error for an input that begins with `bytes`; undefined for text. */
+/**
+ * Returns a usage error if `bytes`, the start of an input, show a known binary format; otherwise
+ * undefined.
+ */
 export function notText(bytes: Buffer): ExitError | undefined {
   const head = bytes.toString('latin1', 0, 16);
   const found = SIGNATURES.find(([signature]) => head.startsWith(signature));

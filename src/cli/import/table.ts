@@ -1,4 +1,7 @@
-/** Tables as spreadsheets save them: cells between separators, in quotes where they need it. */
+/**
+ * Parses import input in CSV or TSV, as spreadsheets save it: cells between separators, quoted
+ * where necessary.
+ */
 import { parse, type CsvError } from 'csv-parse';
 import { suggestsForeign, isEncodedText, MAY_BE_ENCODED } from './foreign.ts';
 import { suspectKeyError, missingTabError, type Preamble } from './headerless.ts';
@@ -98,7 +101,8 @@ function parseRow(cells: readonly Buffer[], { columns, header, delimiter }: Tabl
   const texts = cells.map(textOf);
   if (texts.includes(undefined)) return bad(NOT_UTF8);
   const cell = (name: keyof Fields): string | undefined => texts[columns[name] ?? -1];
-  // Concatenated files each have a header, and maybe a byte order mark before it.
+  // Reject a repeated header line, which concatenated files have. `trim` also removes a byte order
+  // mark before it.
   if (header?.every((name, at) => name === texts[at]?.trim()) === true) {
     return bad('this repeats the header line: remove it');
   }
