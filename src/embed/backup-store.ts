@@ -30,14 +30,14 @@ export interface StoreBackup {
   /** The ids of all members in the stored membership. */
   readonly members: readonly string[];
   /**
-   * Term and index of the last log entry. Of several surviving stores, restore the most up-to-date
-   * one: highest term first, then highest index. It has every write that any of them knows to be
-   * acknowledged. Do not choose by `revision`.
+   * The term of the last log entry; `index` is that entry's index. Of several surviving stores,
+   * restore the most up-to-date one: highest term first, then highest index. It has every write
+   * that any of them knows to be acknowledged. Do not choose by `revision`.
    */
   readonly term: number;
   readonly index: number;
   readonly revision: number;
-  /** The size of the file. */
+  /** The size of the backup file, in bytes. */
   readonly bytes: number;
 }
 

@@ -30,7 +30,7 @@ export interface WaitOptions {
 /** One member of a cluster, in this process. */
 export interface EmbeddedNode extends AsyncDisposable {
   readonly id: string;
-  /** Where other nodes and clients reach it, `host:port`. */
+  /** Where other nodes and clients reach this node, `host:port`. */
   readonly address: string;
   /**
    * Resolves when the node has ended: to undefined after `stop`, or to the error that stopped it.
@@ -244,7 +244,10 @@ export function renewCertificates(
   present.renew(next, owner);
 }
 
-/** Converts the options of a call into those of the node. */
+/**
+ * Converts a public call's `timeout` to the `CallOptions` of `RaftNode`. Throws for an option that
+ * is not in `known`.
+ */
 export function callOptions(
   options: WaitOptions | undefined,
   known: OptionNames = WAIT_NAMES,

@@ -294,7 +294,10 @@ function singleNodePeers(id: string, address: string): Readonly<Record<string, s
 
 /** The effective options of a node, with all defaults filled in. */
 export interface CheckedOptions {
-  /** Where other nodes and clients reach it, `host:port`; '' if discovery will determine it. */
+  /**
+   * Where other nodes and clients reach the node, `host:port`; '' for a replica without
+   * `advertise`.
+   */
   readonly address: string;
   readonly settings: NodeSettings;
   readonly serviceLimits: ServiceLimits;

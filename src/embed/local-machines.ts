@@ -69,7 +69,7 @@ interface HostRegistry {
   serves(name: string): boolean;
 }
 
-/** Finds the machines of one node. */
+/** Provides the `LocalMachine` handles of one node, and awaits their work when the node stops. */
 export class LocalMachines {
   readonly #registry: () => HostRegistry;
   readonly #leaderships: Leaderships;

@@ -260,7 +260,10 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     return this.#parts.replicas.reinstall(id, options);
   }
 
-  /** Ends the registry's session first, while the cluster can still be reached. */
+  /**
+   * Closes the node's own registry client before the server, so that its session ends while the
+   * cluster can still be reached.
+   */
   protected async shutDown(): Promise<void> {
     const finishing = this.#machines.stop();
     // Await only if needed: any `await` delays closing the registry, which would then accept calls

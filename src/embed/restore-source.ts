@@ -85,7 +85,7 @@ async function loadEtcdSnapshot(
   return { ...SnapshotImage.imported(state), ...origin, sessions: leases.length, etcd };
 }
 
-/** Peeks at the first bytes. The returned source still includes them. */
+/** Peeks at the first bytes of the file to restore. The returned source still includes them. */
 async function opened(file: BackupSource): Promise<{ head: Uint8Array; source: BackupSource }> {
   if (typeof file !== 'string') return await peeked(file);
   if (!(await stat(file)).isFile()) return await peeked(createReadStream(file));

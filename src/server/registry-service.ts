@@ -76,7 +76,7 @@ export interface RegistryServiceOptions {
   readonly replica?: (() => ReplicaStatus) | undefined;
   /** The audit log; undefined without the option `audit`. */
   readonly audit?: AuditLog | undefined;
-  /** Metrics of users' state machines; undefined if there are none. */
+  /** Collects the metrics of users' state machines. Without it, `metrics` omits them. */
   readonly activity?: MachineActivity;
   /** The state machines that have pending effects but no handler for them. */
   readonly unhandled?: Pick<UnhandledEffects, 'has'>;

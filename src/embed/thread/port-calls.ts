@@ -36,7 +36,10 @@ export function receivedError({ code, message, ...options }: SentError): Error {
   return code === undefined ? new Error(message) : new HoldfastError(code, message, options);
 }
 
-/** One side of a port. It serves its own functions, and calls `Theirs`. */
+/**
+ * One side of an RPC connection over a `MessagePort`. It serves the functions of the object `own`,
+ * and calls those of the other side, `Theirs`.
+ */
 export class PortCalls<Theirs extends Functions<Theirs>> {
   /** Resolves when either side has closed the port, or the other thread has ended. */
   readonly closed: Promise<void>;

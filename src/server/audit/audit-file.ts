@@ -15,7 +15,10 @@ type FileEnvironment = Pick<Environment, 'now' | 'defer' | 'log'>;
 const MODE = 0o600;
 /** The most characters to buffer while the disk is slow. Further lines are dropped. */
 const MAX_WAITING_CHARS = 16 * 1024 * 1024;
-/** How often the node checks whether the file was renamed or deleted, for example by logrotate. */
+/**
+ * The minimum interval between checks whether the audit file was renamed or deleted, for example by
+ * logrotate. A check runs only before a write.
+ */
 const CHECK_INTERVAL_MS = 1_000;
 const LINE_END = 10;
 const NOTHING = Buffer.alloc(0);

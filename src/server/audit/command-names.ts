@@ -49,7 +49,10 @@ export function changedNames(
   return namedFields(command);
 }
 
-/** A transaction that only deletes is logged as `delete`, since operators search for that. */
+/**
+ * Returns a command's name in the audit log. A transaction without compares that deletes ranges,
+ * and at most also reads ranges, is logged as `delete`, since operators search for that.
+ */
 export function requestName(command: RegistryCommand): string {
   if (command.type !== 'txn') return command.type;
   const { compares, success, failure } = command;

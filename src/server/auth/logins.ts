@@ -107,7 +107,10 @@ export class Logins {
     return this.registry.rights.userOf(this.effective(login));
   }
 
-  /** Whether this node has just started, and may lack logins that other nodes have. */
+  /**
+   * Whether no `catchUp` has succeeded since this node's start, so that it may lack logins that
+   * other nodes have.
+   */
   get isNew(): boolean {
     return !this.#hasCaughtUp;
   }

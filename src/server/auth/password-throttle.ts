@@ -12,7 +12,7 @@ export class PasswordThrottle {
    */
   readonly #times = new Map<string, readonly number[]>();
 
-  /** The delay of a response to this address. */
+  /** Returns the delay of a login response to this IP address, in ms; 0 unless it is throttled. */
   delayMs(address: string, now: number): number {
     const [first, ...others] = this.#times.get(address) ?? [];
     const isFull = first !== undefined && others.length === MAX_FAILURES - 1;

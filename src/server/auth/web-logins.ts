@@ -61,7 +61,10 @@ export interface WebAccess {
   /** The user's name; undefined for guests and nodes. */
   readonly user: string | undefined;
   readonly seesSessions: boolean;
-  /** Sorted ranges of the keys that the login may read, and of the locks that it may see. */
+  /**
+   * The sorted key ranges that the login may read. `seesLocks` has the ranges of the lock names
+   * that it may see.
+   */
   readonly reads: readonly KeyRange[];
   readonly seesLocks: readonly KeyRange[];
 }
@@ -99,7 +102,10 @@ export class WebLogins {
     return this.#logins.registry.rights.at;
   }
 
-  /** The login that matches the connection's certificate. */
+  /**
+   * Returns the login id for the connection's certificate: `NODE` for a member's certificate, and
+   * `GUEST` if no login matches.
+   */
   byCertificate(socket: Socket): number {
     return this.#isMember(socket) ? NODE : (this.#ofCertificate(socket)?.id ?? GUEST);
   }

@@ -46,8 +46,8 @@ export interface SocketClientHooks {
   readonly writes: PacedWrites;
   readonly now: () => number;
   /**
-   * Called once when the connection ends. `fault` describes its error, and is undefined if the node
-   * disconnected the client.
+   * Called once when the connection ends. `fault` describes its error, and is undefined if the
+   * client closed it cleanly or the node disconnected the client.
    */
   readonly onClosed: (end: ClientEnd, fault: string | undefined) => void;
   /** Returns an error if this client may not make the membership change, otherwise undefined. */

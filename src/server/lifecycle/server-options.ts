@@ -49,7 +49,8 @@ export interface ServerTls {
    * - `address`: a certificate that contains the host of the node's address in the membership.
    * - `any`: every certificate, including those of clients. The default otherwise; `status` warns.
    *
-   * A certificate with the same names as this node's own is always accepted.
+   * A certificate with the same names as this node's own is accepted too, unless this node has a
+   * `joinToken`.
    */
   readonly peerCertificates?: PeerCertificates;
   /**
@@ -94,8 +95,8 @@ export interface ServerOptions {
   /**
    * Limits that differ from the registry's `defaultLimits`. A new cluster begins with the limits
    * that all its initial members were started with. After that they are cluster state: change them
-   * with `setLimits`, or by restarting all nodes with the same new limits. Existing data that
-   * exceeds a lowered limit is kept.
+   * with `registry.limits.set`, or by restarting all nodes with the same new limits. Existing data
+   * that exceeds a lowered limit is kept.
    */
   readonly limits?: Partial<RegistryLimits>;
   /** Limits that differ from `DEFAULT_SERVICE_LIMITS`. */
@@ -256,7 +257,7 @@ export function checkSkipEntries(skipEntries: readonly string[] | undefined): re
   return skipEntries ?? [];
 }
 
-/** The same options with a free port instead of port 0. */
+/** Returns the options with `port` instead of port 0, in `listen` and in the node's own address. */
 export function withPort(options: ResolvedOptions, port: number): ResolvedOptions {
   const listen = { host: options.listen.host, port };
   const own = parseAddress(options.address);

@@ -36,7 +36,7 @@ export interface RunningServer extends AsyncDisposable {
   readonly node: RaftNode;
   readonly service: RegistryService;
   readonly registry: RegistryStateMachine;
-  /** Where other nodes and clients reach it, `host:port`. */
+  /** Where other nodes and clients reach this node, `host:port`. */
   readonly address: string;
   /**
    * Resolves when the server has ended: to undefined after `stop`, or to the error that stopped it.
@@ -278,7 +278,10 @@ const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
   ENOSPC: ['disk-full', 'the disk is full'],
 };
 
-/** Converts a startup error to a `HoldfastError`, unless it already is one. */
+/**
+ * Converts a startup error to a `HoldfastError`, unless it already is one. If `signal` is aborted,
+ * returns `aborted` for any error.
+ */
 export function startError(error: unknown, signal: AbortSignal | undefined): HoldfastError {
   if (signal?.aborted === true) {
     return new HoldfastError('aborted', 'the start was aborted', { cause: error });

@@ -3,7 +3,10 @@ import { MIB } from '../../base/index.ts';
 import { processMemory, type ProcessMemory } from '../../system/index.ts';
 import type { StateBudget } from '../../transport/index.ts';
 
-/** The heap that the program uses without any state. `PROGRAM_BYTES` is its total memory. */
+/**
+ * The heap that the process uses without any replicated state. `PROGRAM_BYTES` is the process's
+ * total memory in that case.
+ */
 const PROGRAM_HEAP_BYTES = 16 * MIB;
 const PROGRAM_BYTES = 96 * MIB;
 /**

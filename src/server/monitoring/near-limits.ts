@@ -6,7 +6,7 @@ import type { UserLimiter } from '../requests/user-limits.ts';
 
 /** The fraction of a limit from which usage is reported as near the limit. */
 const NEAR = 0.9;
-/** The most nearly reached limits that the status lists. The fullest come first. */
+/** The maximum number of nearly reached limits in the status. The fullest come first. */
 const MAX_SHOWN = 10;
 const KINDS = ['keys', 'bytes', 'sessions', 'writes', 'watches'] as const;
 

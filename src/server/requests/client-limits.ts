@@ -16,8 +16,8 @@ const COPY_FROM_REQUESTS = 1024;
  */
 const COPY_BELOW_BYTES = 8 * 1024;
 /**
- * The estimated heap size of one open request and of one watch, excluding keys and including a
- * gateway's overhead.
+ * The estimated heap size of one open request, excluding keys and including a gateway's overhead.
+ * `WATCH_HEAP_BYTES` is the same estimate for one watch.
  */
 const REQUEST_HEAP_BYTES = 768;
 const WATCH_HEAP_BYTES = 1536;

@@ -43,8 +43,8 @@ export interface HandlerContext {
   readonly limits: ServiceLimits;
   readonly users: UserLimiter;
   /**
-   * Called before each final response is sent. That includes every put, so it must be quick and
-   * allocate nothing.
+   * Called before each final response is sent, except `watchEnded`. That includes every put, so it
+   * must be quick and allocate nothing.
    */
   ended(open: OpenRequest, response: Response, client: ConnectedClient): void;
   /**

@@ -169,8 +169,8 @@ export class LongRequests {
   }
 
   /**
-   * If the request is a watch, ends it with `watchEnded` and returns true. Returns false for all
-   * other requests.
+   * If the request is a watch that has been opened, ends it with `watchEnded` and returns true.
+   * Returns false for all other requests.
    */
   endWatch(open: OpenRequest): boolean {
     if (open.type !== 'watch' || open.watcher === undefined) return false;

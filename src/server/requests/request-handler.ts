@@ -81,7 +81,7 @@ export class RequestHandler implements RequestEnds {
     this.#long = new LongRequests(context, sink, this.#share, this);
   }
 
-  /** The login of the client; `GUEST` until it logs in. See `Logins.effective`. */
+  /** The client's login id; `GUEST` if it has not authenticated. See `Logins.effective`. */
   get login(): number {
     return this.#context.logins.effective(this.#login.id);
   }
@@ -144,7 +144,7 @@ export class RequestHandler implements RequestEnds {
     if (open.type === 'call') open.begunAt = this.#context.node.clock.ticks;
   }
 
-  /** Sends a response of a watch, or a final response. The watch hub calls it, too. */
+  /** Sends a message of a watch, for the watch hub. `watchEnded` is the watch's final response. */
   send(response: Response): void {
     if (response.type === 'watchEnded') this.#settle(response.id);
     this.#sink.send(response);

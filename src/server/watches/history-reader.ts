@@ -193,7 +193,7 @@ function bytesOf(slice: HistorySlice): number {
   return slice.type === 'events' ? (slice.chunk?.bytes ?? 0) : 0;
 }
 
-/** A key for one range, filter and revision. */
+/** Returns the cache key of the history slice for this range and filter that starts at `from`. */
 function cacheKeyOf({ start, end, filter }: WatchSelection, from: number): string {
   const range = end === undefined ? start : `${start.length}-${start}${end}`;
   return `${from}/${filter}${end === undefined ? '-' : '+'}${range}`;

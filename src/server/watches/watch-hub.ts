@@ -34,15 +34,15 @@ export interface WatchHubOptions {
   readonly markEveryRevisions: number;
 }
 
-/** The number of history slices to read in one event loop iteration. */
+/** The byte budget for catching up from history per event loop iteration, in `sliceBytes`. */
 const SLICES_PER_ITERATION = 4;
 /** Each read of history costs at least this much of an iteration's byte budget for catching up. */
 const MIN_STEP_BYTES = 4096;
-/** Each change that a read of history scans costs this much of that budget. */
+/** Each change that a history read scans costs this much of the byte budget for catching up. */
 const SCAN_COST_BYTES = 16;
 /** Cost charged for a step that only prepares part of a large revision and sends nothing. */
 const ENCODING_COST_BYTES = 128 * 1024;
-/** Slices of history cached for watchers that are behind. */
+/** The size limit of the history cache for watchers that are behind, in `sliceBytes`. */
 const KEPT_SLICES = 32;
 /** The most events of a large revision sent to a group at once. More are read from history. */
 const EVENTS_AT_ONCE = 1024;
@@ -58,7 +58,7 @@ export class WatchHub {
   readonly #queue = new Set<Watcher>();
   /** The last revision that was dispatched to live watchers. */
   #revision: number;
-  /** The revision of the last mark that was sent to watches without events. */
+  /** The revision of the last progress notification (mark) sent to watches without events. */
   #marked: number;
   /** The compaction revision when the last progress notification (`#marked`) was sent. */
   #compactedAtMark: number;
@@ -156,7 +156,7 @@ export class WatchHub {
     else if (watcher.markWanted > 0) this.#sendPendingMark(watcher);
   }
 
-  /** Cancels a watch at its client's request. Sends `watchEnded` unless it has already ended. */
+  /** Ends a watch with `stopped`, as when its client cancels it. Does nothing if it has ended. */
   close(watcher: Watcher): void {
     if (watcher.state === 'ended') return;
     this.#end(watcher, 'stopped', 'the watch was cancelled');
