@@ -3,8 +3,8 @@ import type { Brand } from '../../base/index.ts';
 
 export type ByteString = string;
 /**
- * Counts the changes of the whole registry: each command that changes anything adds 1. It is 0
- * before the first change.
+ * Counts the changes of the whole registry. All changes of keys and locks that one command makes
+ * share a revision; opening a session makes none. It is 0 before the first change.
  */
 export type Revision = Brand<number, 'Revision'>;
 /** The log index of the command that opened the session; 0 stands for no session. */

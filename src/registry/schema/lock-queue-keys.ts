@@ -47,7 +47,7 @@ export function hasQueueShape(key: ByteString): boolean {
 
 /**
  * Whether a key may be that of a lock queue entry. A client's key can look like a `queueKey` by
- * chance; `LockTable.isPlace` distinguishes them.
+ * chance; `LockTable.isQueueEntry` distinguishes them.
  */
 export function mayBeQueueKey(key: ByteString): boolean {
   return isQueueKey(key) || hasQueueShape(key);

@@ -39,7 +39,8 @@ export type PastQuery =
   | { readonly type: 'timeline'; readonly time: number | undefined }
   /**
    * The changes of clients' keys and of locks whose names are in the range, newest first. A range
-   * of all clients' keys also includes the entries of maps and tables.
+   * of all clients' keys also includes the entries of maps and tables, machines' events and timers,
+   * and the records of dropped machines and skipped commands.
    */
   | (KeyRange & {
       readonly type: 'changes';

@@ -40,7 +40,7 @@ export const KIND_LENGTH = 2;
 const KEY_LENGTH_BYTES = 2;
 /** The longest key whose length fits in the two-byte `len` field of an edge's key. */
 export const MAX_KEY_BYTES = 0xffff;
-/** The longest name of a table or map. */
+/** The longest name of a table, map, machine, role or user, in bytes. */
 export const MAX_NAME_BYTES = 255;
 const RESERVED = '\0';
 /** The first key that is not reserved. */

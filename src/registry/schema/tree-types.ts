@@ -17,7 +17,7 @@ export type TreeHash = string;
 
 /**
  * Names a node of the tree: `[]` is the root, `[prefix]` and `[prefix, subPrefix]` are below it.
- * Only the last holds keys.
+ * Only a sub-prefix has keys as its children.
  */
 export type TreePath = readonly ByteString[];
 

@@ -68,9 +68,10 @@ export interface KeyView {
 }
 
 /**
- * Precedes every command. `session` is the acting session: it owns the keys that the command
- * creates, and its locks apply. A retry with the same `session` and `sequence` (above 0) gets the
- * cached result of the first attempt. Results up to `acknowledged` may be discarded.
+ * Precedes every command. `session` is the acting session: it owns the ephemeral keys and the locks
+ * that the command creates, and its locks decide whether the command may write a locked key. A
+ * retry with the same `session` and `sequence` (above 0) gets the cached result of the first
+ * attempt. Results up to `acknowledged` may be discarded.
  */
 export interface CommandHeader {
   readonly session: SessionId;
@@ -260,7 +261,7 @@ export type TxnOp =
   | ({ readonly type: 'deleteRange' } & KeyRange)
   | { readonly type: 'get'; readonly key: ByteString }
   | RangeQuery
-  /** Runs a command on a machine. The machine's key changes count as operations. */
+  /** Runs a command on a machine. The machine may not put a key that another operation changes. */
   | MachineCommand
   | TxnCommand;
 
@@ -351,7 +352,7 @@ export interface SessionInfo {
   readonly ttlMs: number;
   readonly label: ByteString;
   readonly metadata: Uint8Array;
-  /** Cluster time in ms. */
+  /** The cluster time in ms at which the session was opened. */
   readonly openedAt: number;
   readonly trapExits: boolean;
   readonly keys: number;

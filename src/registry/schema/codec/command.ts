@@ -365,8 +365,9 @@ function levelOfVersion(version: number): number {
 
 /**
  * Classifies a client's command for the node that receives it. Rejected: leader-only commands,
- * commands with a login prefix (which only nodes write), and bytes without a readable header.
- * Logged with their sender: operator commands. `apply` checks the rest of the command.
+ * commands with a login prefix (which only nodes write) or of a newer release, invalid batches, and
+ * bytes without a readable header. Logged with their sender: operator commands. `apply` checks the
+ * rest of the command.
  */
 export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged' {
   const tag = ownTagOf(bytes);

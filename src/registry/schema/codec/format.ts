@@ -8,7 +8,10 @@ import {
 import type { ByteString } from '../basics.ts';
 import { TooManyItemsError } from './item-limit.ts';
 
-/** The first byte of every encoded command, result, query, response and batch of events. */
+/**
+ * The first byte of every encoded result, query, response and batch of events, and of commands of
+ * level 1. Commands of later levels have a higher one: see `versionOfLevel`.
+ */
 export const FIRST_VERSION = 5;
 
 /**

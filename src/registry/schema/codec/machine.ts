@@ -15,7 +15,7 @@ import { readCount } from './format.ts';
 export const MACHINES_LEVEL = 3;
 /** These numbers go on the wire and into snapshots: add new ones, never change one. */
 export const MachineResultTag = { machine: 13 } as const;
-/** The type number of the query and of its response. */
+/** The type number of a machine's query, and of the response to it. */
 export const MachineQueryTag = { machine: 40 } as const;
 
 export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | DropMachineCommand> =
@@ -80,7 +80,7 @@ export function readMachineQuery(reader: ByteReader): MachineQuery {
   return { type: 'machine', machine, body: reader.bytes() };
 }
 
-/** Writes what follows the type number of a result or response. */
+/** Writes a machine's reply to a command or query, after its type tag. */
 export function writeMachineReply(writer: ByteWriter, { revision, payload }: MachineReply): void {
   writer.varint(revision).bytes(payload);
 }

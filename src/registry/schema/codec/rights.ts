@@ -26,7 +26,7 @@ export const LOGIN_TERMS_LEVEL = 4;
 export const USER_LOGINS_LEVEL = 4;
 /** The type number of a permission change's result. It goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
-/** The type number of the query and of its response. */
+/** The type number of the `rights` query, and of the response to it. */
 export const RightsQueryTag = { rights: 36 } as const;
 
 /** A kind's number is its index here: add new ones at the end. */

@@ -82,7 +82,10 @@ export function levelOfTxn({ compares, success, failure }: TxnCommand): number {
   return level;
 }
 
-/** A plain loop for speed, since this runs several times for every transaction. */
+/**
+ * Returns the level that the operations need. It is a plain loop for speed, since it runs several
+ * times for every transaction.
+ */
 function levelOfOps(ops: readonly TxnOp[]): number {
   let level = FIRST_LEVEL;
   for (const op of ops) level = Math.max(level, levelOfOp(op));
