@@ -89,7 +89,10 @@ function* limitInSteps({ compaction, limits, budget }: RegistryState): Steps<voi
   while (!compaction.enforceLimits(limits, budget)) yield;
 }
 
-/** Checks the header and deduplicates: a retry gets the cached result of the first attempt. */
+/**
+ * Checks the header and the login, and deduplicates: a retry gets the cached result of the first
+ * attempt. A new command is authorized and executed.
+ */
 function admit(
   state: RegistryState,
   decoded: DecodedCommand | RejectedCommand,
@@ -155,8 +158,8 @@ function permitted(
 }
 
 /**
- * Returns an error if the login lacks a permission for the command. The check depends only on the
- * request and the permissions, so a denial reveals no stored data.
+ * Returns an error if the login lacks a permission for the command. The check reads no client keys
+ * or values, so a denial reveals none.
  */
 function authorizeCommand(
   { state, login = GUEST }: ExecutionContext,

@@ -96,7 +96,10 @@ function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryError | 
   return undefined;
 }
 
-/** Checks the name of a table or map. A zero byte would end the name within a reserved key. */
+/**
+ * Checks the name of a table, map, machine, role or user. It must not contain a zero byte, which
+ * ends a name within a reserved key.
+ */
 export function checkName(
   what: 'table' | 'map' | 'machine' | 'role' | 'user',
   name: ByteString,

@@ -269,7 +269,7 @@ export class RegistryStateMachine {
   /** See `StateMachine.levelRaised`. */
   levelRaised(level: number, { index, time }: RegistryContext): void {
     const state = this.#state;
-    // After a restore, only this replica is notified of the current level again. That is no rise.
+    // After a start or a restore, the node announces a level that the state may already have.
     if (level <= state.level) return;
     state.store.time = Math.max(state.store.time, Math.floor(time));
     state.store.index = index;

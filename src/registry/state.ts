@@ -108,7 +108,7 @@ export class RegistryState {
     return Math.max(this.leaderClock, this.machines.lastDate);
   }
 
-  /** The oldest key or timer that is due. */
+  /** The key or timer that has been due longest. Timers with a date come after all others. */
   get dueEntry(): KeyEntry | undefined {
     const { expiry, calendar, time } = this.store;
     return expiry.due(time) ?? (calendar.size === 0 ? undefined : calendar.due(this.leaderClock));

@@ -80,7 +80,7 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
 }
 
 function permissionsForMachineQuery({ machine, body: [kind] }: MachineQuery): Requirements {
-  // A client has a command encoded only in order to propose it, so this requires write permission.
+  // An `encode` query only prepares a command for proposing, so it requires write permission.
   if (kind === QueryKind.encode) return [named('machines', 'write', machine)];
   const read = named('machines', 'read', machine);
   // Reading the raw state requires `operate`, because the machine's `query` may hide parts of the

@@ -16,9 +16,10 @@ import { NO_SESSION, type ByteString } from '../schema/basics.ts';
  */
 const MAX_PER_REVISION = 1024;
 /**
- * From level 2 on, at most this many expired keys are deleted before a command, so that no command
- * waits for the whole backlog. A `tick`, which the leader proposes repeatedly, deletes up to
- * `MAX_PER_REVISION`.
+ * From level 2 on, at most this many expired keys are deleted before a command, besides those that
+ * it names, so that it does not wait for the whole backlog. A `tick`, which the leader proposes
+ * repeatedly, deletes up to `MAX_PER_REVISION`. If `namesIn` cannot list a command's keys, all
+ * expired keys are deleted first.
  */
 const MAX_BEFORE_COMMAND = 16;
 
@@ -141,7 +142,7 @@ function namesIn(command: RegistryCommand | undefined): readonly ByteString[] | 
   return type === 'txn' && addNames(command, names) ? names : undefined;
 }
 
-/** Adds the keys that a transaction names to `names`. Returns false if it has a range. */
+/** Adds a transaction's keys to `names`. Returns false if it compares, reads or deletes a range. */
 function addNames({ compares, success, failure }: TxnCommand, names: ByteString[]): boolean {
   for (const compare of compares) {
     if (!isOfOneKey(compare)) return false;

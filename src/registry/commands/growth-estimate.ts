@@ -10,8 +10,8 @@ export const RECORD_BYTES = 800;
 const LOCK_BYTES = 2400;
 const SESSION_BYTES = 1200;
 /**
- * The share of the memory limit that is reserved for sessions in a full state, and the bytes
- * counted for each such session.
+ * `SESSION_RESERVE` is the share of the memory limit that is reserved for sessions in a full state.
+ * Each session counts for `RESERVED_SESSION_BYTES` of it.
  */
 const SESSION_RESERVE = 0.02;
 const RESERVED_SESSION_BYTES = 2 * SESSION_BYTES;
@@ -95,7 +95,7 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
     case 'dropLogin':
     case 'setGuest':
     case 'putQuota':
-    // `apply` rolls this command back if it grows the machine while memory is short.
+    // A machine command's growth is known only after it has run: `OpenMachines` checks it then.
     case 'machine':
     case 'dropTable':
     case 'tableErase':

@@ -10,7 +10,7 @@ import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { checkPut, putKey } from './keys.ts';
 import { checkHeld } from './locks.ts';
 
-/** The fields of a record that a change determines. */
+/** The fields of a key's record that a put sets. */
 type Draft = Pick<KeyRecord, 'key' | 'value' | 'session' | 'expiresAt'>;
 
 /**
@@ -155,7 +155,10 @@ export class MachineKeyChanges {
     return this.#changes;
   }
 
-  /** Writes the buffered changes up to number `count` to the store, in the pending revision. */
+  /**
+   * Writes the first `count` buffered changes to the store, as part of the pending revision.
+   * Changes that an earlier call has written are skipped.
+   */
   keep(count: number = this.count): void {
     for (; this.#kept < count; this.#kept++) this.#make(this.#left.next().value);
   }

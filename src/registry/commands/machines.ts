@@ -43,9 +43,9 @@ interface ActiveMachine {
 }
 
 /**
- * Returns an active machine with its version, or an error. Only this function decides whether a
- * machine exists. It relies on the replicated record of active machines, never on the program,
- * which may differ between replicas.
+ * Returns an active machine with its version, or an error. Whether a machine exists is decided by
+ * the replicated record of active machines, never by the program, which may differ between
+ * replicas.
  */
 function activeMachine(state: RegistryState, name: ByteString): ActiveMachine | RegistryError {
   const { machines } = state;

@@ -21,8 +21,8 @@ import { withoutOrphans, withTerms } from './login-expiry.ts';
 import { countKeys } from './quotas.ts';
 
 /**
- * The maximum number of roles. Roles, grants and users are bounded because each change copies a
- * whole list, and a snapshot begins with all of them.
+ * The maximum number of roles. Roles, a role's grants and users are all bounded, because each
+ * change copies a whole list, and a snapshot begins with all of them.
  */
 const MAX_ROLES = 1_000;
 const MAX_GRANTS = 100;
@@ -33,8 +33,9 @@ const MAX_LOGINS = 100;
 const MAX_LOGIN_METHODS = 3;
 const MAX_QUOTAS = 1_000;
 /**
- * From level 4 on, all permissions together may take this many bytes, or this share of the memory
- * limit if that is less. They have their own reserve, so that admins can log in to a full cluster.
+ * From level 4 on, all permissions together may take `MAX_BYTES`, or `MEMORY_SHARE` of the heap
+ * limit if that is less, but always `MIN_BYTES`. They have their own reserve, so that admins can
+ * log in to a full cluster.
  */
 const MAX_BYTES = 4 * MIB;
 const MEMORY_SHARE = 0.01;

@@ -18,7 +18,7 @@ import { bindsEntry, type Edge, edgeRecords, readEdge } from './table-edges.ts';
 import type { DisconnectReason, SessionEnd } from '../schema/table-types.ts';
 import type { KeyEvent } from '../schema/types.ts';
 
-/** Erases a live entry, and then its edges in the order in which they were made. */
+/** Erases a table entry, then removes its edges in order of creation, and notifies their peers. */
 export function* eraseEntry(
   endings: EndingSessions,
   entry: KeyEntry,

@@ -166,7 +166,7 @@ function disconnectAll(
   });
 }
 
-/** Removes the edges between an entry and a peer. */
+/** Removes the edges between a table entry and a peer session, and returns their ids. */
 function* removeEdges(
   { state: { store: keys }, node }: ExecutionContext,
   { table, key, peer }: CommandOf<'tableDisconnectAll'>,
@@ -223,7 +223,10 @@ function removeNotice(
   if (notice?.live !== undefined) state.store.remove(notice, 'request', node);
 }
 
-/** Runs the removals, then ends the sessions that exit notices of those removals have closed. */
+/**
+ * Runs the removals and commits. A peer of a removed edge that is due an exit notice, but does not
+ * trap exits, is ended in the same revision.
+ */
 function done(
   context: ExecutionContext,
   endings: EndingSessions,
@@ -244,7 +247,7 @@ interface EntryRef {
   readonly key: ByteString;
 }
 
-/** The live entry, if there is one. */
+/** Returns a table entry's record in the store; undefined if the table has no such entry. */
 function entryOf({ state }: ExecutionContext, { table, key }: EntryRef): KeyEntry | undefined {
   const entry = state.store.find(tableEntryKey(table, key));
   return entry?.live === undefined ? undefined : entry;

@@ -80,7 +80,10 @@ export class Planner {
   readonly #context: ExecutionContext;
   #deletes = 0;
   readonly #budget: ScanBudget;
-  /** An upper bound on the bytes that the planned gets and deletes will return. */
+  /**
+   * An upper bound on the bytes that the planned operations will return. Ranges and the values of
+   * puts are not counted.
+   */
   readBytes = 0;
   /** The heap bytes that the read results will take while the session caches them for retries. */
   #keptBytes = 0;

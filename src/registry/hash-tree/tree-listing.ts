@@ -8,7 +8,7 @@ import type { ByteString } from '../schema/basics.ts';
 const KEYS_PER_BATCH = 128;
 /** The budget cost of visiting a key, in bytes. */
 const VISIT_COST_BYTES = 64;
-/** The number of cached listings. Each holds a reference to every key of its sub-prefix. */
+/** The most listings that are cached. Each holds a reference to every key of its sub-prefix. */
 const MAX_LISTINGS = 2;
 
 /**

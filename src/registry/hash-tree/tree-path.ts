@@ -8,14 +8,20 @@ const AFTER_SLASH = '0';
 /** The byte after the zero byte that ends a name in a reserved key. */
 const AFTER_NAME = '\x01';
 
-/** The prefix of a key in the tree. */
+/**
+ * Returns a key's prefix in the hash tree: the part before its first slash, or '' without a slash.
+ * For a reserved key it is the kind.
+ */
 export function prefixOf(key: ByteString): ByteString {
   if (isReserved(key)) return key.slice(0, KIND_LENGTH);
   const slash = key.indexOf(SLASH);
   return slash < 0 ? '' : key.slice(0, slash);
 }
 
-/** The sub-prefix of a key in the tree. For a reserved key it is the name of its table or map. */
+/**
+ * Returns a key's sub-prefix in the hash tree: the part between its first two slashes, or ''. For a
+ * reserved key it is the name of its table, map or machine.
+ */
 export function subPrefixOf(key: ByteString): ByteString {
   if (isReserved(key)) return key.includes('\0', KIND_LENGTH) ? nameIn(key) : '';
   const first = key.indexOf(SLASH);

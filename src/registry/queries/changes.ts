@@ -66,8 +66,7 @@ class ChangeReader {
   readonly #state: RegistryState;
   readonly #range: KeyRange;
   /**
-   * Whether the range covers all client keys. Then map entries, table entries, events and timers
-   * are listed too.
+   * Whether the range covers all client keys. Then the reserved records in `SHOWN` are listed too.
    */
   readonly #isWhole: boolean;
   readonly #budget = new ScanBudget(MAX_QUERY_SCANNED, false);

@@ -62,12 +62,13 @@ export interface ScannedRange extends KeyRange {
 }
 
 /**
- * Passes the keys of a range as of `revision` (0: now, with pending changes) to `take`, in key
- * order, until that returns false. When the budget is spent, returns the first key that was not
- * visited; the first key of the range is always visited. It yields after some units of work.
+ * Passes the keys of a range as of `revision` (0: now, with pending changes) to `take`, until that
+ * returns false. The order is by key, reversed with `isBackwards`. When the budget is spent,
+ * returns the first key that was not visited; the scan's first key is always visited. It yields
+ * after every `ITEMS_PER_STEP` units of work.
  *
  * With a replicated budget, all replicas at the same log index spend the same. So a deleted key
- * counts only while it is in readable history: each replica removes it at its own pace after that.
+ * counts only while it is in readable history: after that, replicas remove it at different times.
  */
 export function* scanInSteps(
   { store, compaction }: RegistryState,

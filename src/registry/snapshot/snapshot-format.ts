@@ -3,11 +3,12 @@
  *
  *   u32 mark · u32 payload length · u32 CRC-32 of the payload · payload
  *
- * A payload is a sequence of whole items: a tag and fields. In order: one `meta`; the sessions,
- * each followed by its cached results; the ended leases; the keys as of the compact revision, in
- * key order; the revisions after it, each followed by its changes; the states of users' machines,
- * sorted by name; one `end`. The rest of the state is derived from these. Nothing depends on how
- * the state came about, so equal states have equal bytes.
+ * A payload is a sequence of whole items: a tag and fields. In order: one `meta`; from version 8
+ * on, one `compaction`; the sessions, each followed by its cached results; the ended leases; the
+ * keys as of the compact revision, in key order; the revisions after it, each followed by its
+ * changes; the states of users' machines, sorted by name; one `end`. The rest of the state is
+ * derived from these. Nothing depends on how the state came about, so equal states have equal
+ * bytes.
  */
 export const SnapshotVersion = {
   /** The format version that is written while the cluster is at level 1. */

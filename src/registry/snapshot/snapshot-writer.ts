@@ -57,8 +57,8 @@ interface CapturedSession {
 
 /**
  * A point-in-time view of the state, without a copy of it. Keys and history are versioned and only
- * pinned. A session's window is copied on write. Only the lists of sessions and of ended leases are
- * copied now.
+ * pinned. A session's window is copied on write. Only the lists of sessions, of ended leases and of
+ * compacted deletes are copied now.
  */
 export class SnapshotView {
   readonly revision: Revision;

@@ -12,7 +12,9 @@ import type { RegistryLimits } from '../schema/cluster-limits.ts';
 const FIRST_CAPACITY = 8;
 /** The assumed size of a cached result, without its contents. */
 const RESULT_BYTES = 96;
-/** The assumed size of a lock holder in a result, or of the result of one operation. */
+/**
+ * The assumed size of an operation's result, a record in a range or an edge id, without contents.
+ */
 const PART_BYTES = 16;
 /** The ring buffer of results is shrunk when it is mostly empty and has more slots than this. */
 const IDLE_CAPACITY = 64;

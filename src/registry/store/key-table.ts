@@ -142,7 +142,7 @@ class Shard {
     return (hash << BUCKET_BITS) & (this.#hashes.length - 1);
   }
 
-  /** The index of the key's entry; -1 when it is not in its bucket. */
+  /** The slot of the key's entry; -1 when the entry is not in the key's bucket. */
   #slotOf(hash: number, key: ByteString): number {
     const hashes = this.#hashes;
     let slot = this.#bucketOf(hash);

@@ -51,7 +51,7 @@ export function endDateOf(
  */
 export class LoginExpiryDates {
   readonly #state: DatedRights;
-  /** End dates that the state lacks, by the ids of logins. */
+  /** The end dates that this replica has computed, by login id. At level 3 the state lacks them. */
   readonly #unstored = new Map<number, number>();
   #sorted: SortedEnds | undefined = undefined;
 

@@ -246,7 +246,7 @@ export class MvccStore {
     this.#install(undefined, moved);
   }
 
-  /** Ends the command: its changes, if any, become the next revision. */
+  /** Makes the pending changes, if any, the next revision. Returns the latest revision. */
   commit(): Revision {
     const changes = this.#changes;
     if (changes === undefined) return this.history.last;

@@ -48,7 +48,7 @@ export class PackedKeys {
 
   /**
    * Packs a key whose record is encoded in `bytes`. Returns undefined for a key that needs an entry
-   * at once, because structures other than `KeyTable` and `OrderedIndex` refer to it.
+   * at once: `mayBePacked` excludes it, its record is too long, or `MAX_SLABS` is reached.
    */
   add(record: KeyRecord, bytes: Uint8Array): PackedKey | undefined {
     if (!mayBePacked(record) || bytes.length > MAX_RECORD_BYTES) return undefined;

@@ -20,7 +20,7 @@ export interface SessionFields {
   readonly ttlMs: number;
   readonly label: ByteString;
   readonly metadata: Uint8Array;
-  /** Cluster time in ms. */
+  /** The cluster time in ms at which the session was opened. */
   readonly openedAt: number;
   /** If true, exit notices are stored for the session; if false, the first one closes it. */
   readonly trapExits: boolean;

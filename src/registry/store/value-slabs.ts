@@ -13,7 +13,7 @@ import { MAX_PAGE_VALUE, ValuePages } from './value-pages.ts';
 export const SLAB_BYTES: number = 64 * 1024;
 /** The longest value in a slab. Longer ones go to `ValuePages`. */
 export const MAX_SLAB_VALUE = 1024;
-/** Empty slabs are kept for reuse: at least this many, and up to as many as are in use. */
+/** The most empty slabs that are kept for reuse. If more slabs are in use, that number applies. */
 const MIN_SPARE = 64;
 /**
  * At most this many slabs are `ArrayBuffer`s. Further ones are `SharedArrayBuffer`s, which V8 does
