@@ -12,7 +12,10 @@ export function hasCommitted(core: Core): boolean {
   return core.applicableIndex > core.appliedIndex && core.applyFetch === undefined;
 }
 
-/** Drops durable, applied entries from memory, unless a follower still needs them. */
+/**
+ * Drops durable, applied entries from memory. A leader keeps up to `maxCachedBytes` of those that a
+ * follower still lacks.
+ */
 export function releaseApplied({ log, role, appliedIndex, options }: Core): void {
   let held = appliedIndex;
   if (role.type === 'leader') {

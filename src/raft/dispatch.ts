@@ -127,8 +127,8 @@ const reactions: { readonly [R in Role]: Reactions<R> } = {
 const ofOldTerm = ignored('belongs to a term that is over');
 
 /**
- * Handlers for messages with a stale term. Requests get a response, so that the sender learns the
- * current term.
+ * Handlers for messages with a stale term. Requests other than `timeoutNowRequest` get a response,
+ * so that the sender learns the current term.
  */
 const staleReactions: {
   readonly [T in Message['type']]: ((core: Core, message: MessageOf<T>) => void) | Ignored;

@@ -1,7 +1,10 @@
 /** Constructors and helpers for log entries and indexes. */
 import type { Entry, EntryType, LogIndex, Term } from './types.ts';
 
-/** Creates a log entry. All entries are created here, so that they share one hidden class in V8. */
+/**
+ * Creates a log entry. New and decoded entries are all created here, so that they share one hidden
+ * class in V8.
+ */
 export function makeEntry(
   index: LogIndex,
   term: Term,

@@ -116,7 +116,10 @@ function tickSnapshot(core: Core, role: LeaderRole, progress: Progress): void {
   role.replicationDue = true;
 }
 
-/** Steps down at once, and asks the best successor to campaign without waiting. */
+/**
+ * Steps down at once. Asks the best successor to campaign without waiting, if that follower is in
+ * the state `replicate`.
+ */
 export function giveUpLeadership(core: Core, role: LeaderRole): void {
   const successor = bestSuccessor(core, role);
   const { state } = role.progress.get(successor!) ?? {};

@@ -14,7 +14,7 @@ interface MembershipAt {
 }
 
 export class MembershipHistory {
-  /** Invariant: never empty, and in ascending order of index. */
+  /** The memberships, each with its log index. Invariant: never empty, and ascending by index. */
   #known: MembershipAt[];
 
   constructor(recovered: RecoveredState) {

@@ -64,8 +64,8 @@ export class Raft {
   readonly #checker: InvariantChecker | undefined;
 
   /**
-   * `recovered` is the content of the log store, and empty for a new node. The caller must already
-   * have restored the state machine from its snapshot.
+   * `recovered` is the content of the log store, and empty for a new node. The caller must restore
+   * the state machine from its snapshot before it applies any `Output.committed`.
    */
   constructor(options: RaftOptions, recovered: RecoveredState) {
     this.#core = new Core(options, recovered);
@@ -318,7 +318,7 @@ export class Raft {
 
   /**
    * Allows or forbids campaigning. When it is forbidden, a leader or candidate becomes a follower
-   * at once. Used for failing disks and for shutdown.
+   * at once. Used for a failing disk, a restore, an operator's request and shutdown.
    */
   setCampaignAllowed(allowed: boolean): void {
     const core = this.#core;
@@ -364,7 +364,8 @@ export class Raft {
   }
 
   /**
-   * The term of the entry at `index`; undefined when it is compacted, or beyond the end of the log.
+   * The term of the entry at `index`; undefined beyond the end of the log, and for compacted
+   * entries other than the last one.
    */
   termAt(index: LogIndex): Term | undefined {
     return this.#core.log.termAt(index);

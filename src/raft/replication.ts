@@ -125,8 +125,9 @@ function sendBatch(
 }
 
 /**
- * Whether entries can be sent from `next` on. A follower at index 1 gets the snapshot if there is
- * one: it may have missed the bootstrap, and no log entry contains the initial membership.
+ * Whether entries can be sent from `next` on. A follower at index 1 gets the snapshot instead, if
+ * that is beyond index 0: the follower may have missed the bootstrap, and no log entry contains the
+ * initial membership.
  */
 function canSendFrom(core: Core, next: LogIndex): boolean {
   const needsMembership = next === 1 && core.snapshot !== undefined && core.snapshot.index > 0;

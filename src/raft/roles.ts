@@ -97,7 +97,10 @@ export interface LeaderRole {
    * sent: followers vote for its target at once, without waiting for an election timeout.
    */
   leaseVoid: boolean;
-  /** The commit index at the last heartbeat. A learner whose log reaches it has caught up. */
+  /**
+   * The commit index at the last heartbeat, but at least `termStart`. A learner's log must reach it
+   * before the learner counts as caught up.
+   */
   catchUpMark: LogIndex;
   /**
    * Whether a committed change has removed this leader from the voters. It steps down once it has

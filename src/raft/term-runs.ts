@@ -7,7 +7,10 @@ import { logIndex } from './entry.ts';
 import type { LogIndex, Term, TermRun } from './types.ts';
 
 export class TermRuns {
-  /** Invariant: never empty, and ascending in both fields. The first run starts at the base. */
+  /**
+   * The runs of entries with equal terms. Invariant: never empty, and ascending in index and term.
+   * The first run starts at the base: the oldest index whose term is known.
+   */
   #runs: TermRun[];
   #lastIndex: LogIndex;
 

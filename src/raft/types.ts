@@ -110,7 +110,7 @@ export interface TermRun {
 export interface RecoveredState {
   readonly metadata: Metadata;
   readonly snapshot: SnapshotMeta | undefined;
-  /** Runs of equal terms over the entries after the snapshot, oldest first. */
+  /** Runs of equal terms over all stored entries, oldest first. They may precede the snapshot. */
   readonly termRuns: readonly TermRun[];
   /** The last entry's index, or the snapshot's when there is none. */
   readonly lastIndex: LogIndex;
@@ -118,7 +118,7 @@ export interface RecoveredState {
   readonly lastTime: number;
   /** First index still in the store; `lastIndex + 1` when it holds no entry. */
   readonly firstIndex: LogIndex;
-  /** The membership entries after the snapshot, oldest first. */
+  /** The stored membership entries, oldest first. Those that the snapshot covers are ignored. */
   readonly membershipEntries: readonly Entry[];
 }
 
@@ -311,7 +311,8 @@ export type RaftEvent =
   | { readonly type: 'roleChanged'; readonly role: Role; readonly term: Term }
   | { readonly type: 'leaderChanged'; readonly leader: NodeId | undefined; readonly term: Term }
   /**
-   * Emitted when the membership entry is appended, since it takes effect before it is committed.
+   * Emitted when a membership entry is appended, since it takes effect before it is committed. Also
+   * emitted when a truncation removes such an entry, and when a snapshot is installed.
    */
   | {
       readonly type: 'membershipChanged';

@@ -1,10 +1,7 @@
 /** A replica's rate-limited log lines about lasting conditions. */
 import type { Environment, LogLevel } from '../node/index.ts';
 
-/**
- * How long a condition lasts before it is logged as a warning. An ordinary start or hand-over takes
- * less.
- */
+/** How long a replica is not ready before it logs a warning. An ordinary start takes less. */
 const WARN_AFTER_MS = 8_000;
 const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;

@@ -15,8 +15,8 @@ import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
 
 /**
- * The interval between this replica's offers to the leader. The quick one applies while a change is
- * in progress.
+ * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
+ * the replica is not ready, is leaving or knows no leader, and while a change of roles is pending.
  */
 const OFFER_MS = 500;
 const QUICK_OFFER_MS = 100;
