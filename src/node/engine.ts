@@ -51,7 +51,7 @@ export interface EngineContext {
   readonly storeId: string;
   /** Whether this node bootstrapped or joined its cluster since it was started. */
   readonly isNew: boolean;
-  /** Recovered from the store: the term on disk, and the state machine's applied position. */
+  /** The term on disk when this node started. */
   readonly startTerm: Term;
   readonly applied: {
     readonly index: LogIndex;
@@ -334,7 +334,7 @@ export class Engine {
         const isNew = this.level.isUnused();
         this.machines.tick();
         this.level.tick();
-        // Log the wall-clock date in a no-op entry: a new cluster needs it before its first
+        // Write the wall-clock date into a no-op entry: a new cluster needs it before its first
         // command.
         if (isNew) this.notes.tick(stamp());
       },

@@ -132,7 +132,7 @@ export class Lifecycle {
     return this.#engine;
   }
 
-  /** The cluster's first snapshot (the bootstrap record), until a newer snapshot replaces it. */
+  /** The cluster's first snapshot (the bootstrap record), if the engine was started on it. */
   get bootstrap(): SnapshotMeta | undefined {
     return this.#bootstrapRecord;
   }
@@ -207,7 +207,7 @@ export class Lifecycle {
     const seeksCluster = seed !== undefined || !knowsCluster(recovered);
     if (seeksCluster) {
       await transport.start(this.#handlers());
-      // Check for a `stop` during the steps above, which it cannot abort, unlike `#find`.
+      // Check for an earlier `stop` now: `stop` can abort `#find` only once that has begun.
       this.#checkStillStarting();
       recovered = await this.#find(recovered, seed, isNew);
     }
@@ -293,7 +293,7 @@ export class Lifecycle {
       for (const line of lines) environment.log('warn', line);
     }
     checkVersion(stateMachine, raft.membership);
-    // Announce the versions for the empty first snapshot only: a restore announces them itself.
+    // Notify the state machine of the level here only if no restore follows, which would do it.
     const isBootstrap = snapshot?.index === 0;
     const version = isBootstrap ? notifyVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
     const engine = new Engine({

@@ -24,7 +24,7 @@ const LEADER_SLEEP_MS = 80;
 const FOLLOWER_SLEEP_MS = 120;
 /**
  * A follower sleeps at most this fraction of the election timeout, so that stalls are detected when
- * that timeout is short.
+ * that timeout is short. It may always sleep for `LEADER_SLEEP_MS`.
  */
 const FOLLOWER_SLEEP_SHARE = 0.3;
 

@@ -145,7 +145,7 @@ function flag(value: unknown): number {
   return value === undefined ? 0 : 1;
 }
 
-/** Returns no samples while the value is unknown. */
+/** Returns the one sample of a gauge, or none while its value is unknown. */
 function known(value: number | undefined): readonly Sample[] {
   return value === undefined ? [] : [{ value }];
 }

@@ -14,9 +14,9 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { StateMachine } from '../runtime/state-machine.ts';
 
 /**
- * A loop iteration applies entries for at most this long; then messages and ticks are handled. The
- * clock is read after each entry: a state machine can take milliseconds for one, and a leader that
- * handles no messages for an election timeout is replaced.
+ * A loop iteration stops applying entries after this long; then messages and ticks are handled. The
+ * clock is read after each call of the state machine: one call can take milliseconds, and a leader
+ * that handles no messages for an election timeout is replaced.
  */
 const BUDGET_MS = 10;
 /** The state machine gets at most this many commands at once. */
@@ -27,7 +27,8 @@ const MAX_BATCH = 256;
  */
 const READ_AHEAD = 64;
 /**
- * While more entries or bytes than these wait to be applied, no more are fetched from the store.
+ * While more than `BACKLOG_ENTRIES` entries, or more than `BACKLOG_BYTES` of their data, wait to be
+ * applied, no more are fetched from the store.
  */
 const BACKLOG_ENTRIES = 4096;
 const BACKLOG_BYTES = 4 * MIB;
@@ -224,8 +225,8 @@ export class Applier {
   }
 
   /**
-   * Applies queued entries, for at most `BUDGET_MS`. Returns true when some are left for another
-   * iteration.
+   * Applies queued entries until `BUDGET_MS` has passed. Returns true when some are left for
+   * another iteration.
    */
   run(): boolean {
     if (!this.hasWork) return false;

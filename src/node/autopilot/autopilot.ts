@@ -37,8 +37,9 @@ interface Leadership {
   tickedAtMs: number;
   replicas: readonly Candidate[];
   /**
-   * The replicas that should vote or hold the data by the last plan, but do not yet; undefined
-   * before the first plan.
+   * The replicas that should vote or hold the data by the last plan, but do not yet. Undefined
+   * while the leader makes no plan: it still collects offers, or a membership change is in
+   * progress.
    */
   pending: readonly NodeId[] | undefined;
 }

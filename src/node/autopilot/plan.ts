@@ -82,8 +82,9 @@ function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Ca
 }
 
 /**
- * Orders candidates for membership. Prefers the zone with the fewest `chosen` members, then
- * replicas that hold the data already, then the oldest, which is least likely to run a release that
+ * Orders candidates for membership, best first. Unresponsive non-voters come last. Otherwise it
+ * prefers the zone with the fewest `chosen` members, then voters over standbys over spares, then
+ * replicas that have caught up, then the oldest, which is least likely to run a release that
  * crashes.
  */
 function byPreference(chosen: readonly Candidate[]): (a: Candidate, b: Candidate) => number {

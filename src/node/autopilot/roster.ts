@@ -45,7 +45,7 @@ export class Roster {
     return true;
   }
 
-  /** The last offer of each non-member, unless it has left or is dead. */
+  /** The last offer of each non-member that is not leaving. `update` drops those of dead ones. */
   spares(raft: Pick<RaftStatus, 'membership'>): Offer[] {
     return Array.from(this.#offers.values(), ({ offer }) => offer).filter(({ id, state }) => {
       return state === 'up' && memberOf(raft.membership, id as NodeId) === undefined;

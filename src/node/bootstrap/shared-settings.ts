@@ -106,7 +106,10 @@ export interface DifferingLine {
   readonly there: string;
 }
 
-/** Returns the lines that only one side has, or whose values differ; at most `MAX_DIFFERENCES`. */
+/**
+ * Compares two nodes' configurations, with one `name=value` setting a line. Returns the settings
+ * that only one node has, or whose values differ; at most `MAX_DIFFERENCES`.
+ */
 export function differingLines(here: string, there: string): DifferingLine[] {
   if (here === there) return [];
   const [ours, theirs] = [linesByName(here), linesByName(there)];
@@ -117,7 +120,7 @@ export function differingLines(here: string, there: string): DifferingLine[] {
     .map((name) => ({ here: ours.get(name) ?? ABSENT, there: theirs.get(name) ?? ABSENT }));
 }
 
-/** Maps the lines of a text by the name before their `=`. */
+/** Maps the `name=value` lines of a configuration by their names. */
 function linesByName(text: string): Map<string, string> {
   const lines = text.split('\n').filter((line) => line !== '');
   return new Map(lines.map((line) => [nameOf(line), line.slice(0, MAX_SHOWN_CHARS)]));

@@ -16,7 +16,8 @@ import type { Runtime } from '../runtime/runtime.ts';
 import type { ResultBatch } from '../runtime/waiter.ts';
 
 /**
- * How many request ids of each sender are kept to deduplicate. An older request is never accepted.
+ * At least this many of each sender's latest request ids are kept, to deduplicate. A request older
+ * than those kept is never accepted.
  */
 const REMEMBERED_IDS = 4096;
 /**
@@ -70,9 +71,10 @@ class ForwardedBatch implements ResultBatch {
  * The network may duplicate a request, even long after it was sent. So only the leader of the term
  * that the request names accepts it, and remembers its id.
  *
- * `not-applied` lets the sender try another leader. It is returned only when this node knows that
- * it never accepted the request, which excludes requests of a term that was on its disk when it
- * started. A duplicate of an accepted request gets no response.
+ * The outcome `not-applied` lets the sender try another leader, so this node returns it only if it
+ * certainly never accepted the request. A request whose term is at most `startTerm` gets `unknown`:
+ * the node may have accepted it before its restart. A duplicate of an accepted request gets no
+ * response.
  */
 export class ForwardReceiver {
   readonly #runtime: Runtime;

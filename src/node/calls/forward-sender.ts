@@ -177,9 +177,9 @@ export class ForwardSender {
 
   /**
    * Stops waiting for former leaders, which may be frozen. A leader appends a command only in the
-   * term of its request. Once an entry of a later term is committed, no further entry of that term
-   * can be. So a command that is not in the committed log by then is never applied, and is sent to
-   * the new leader. Queries are always sent again.
+   * term of its request. Once an entry of a later term is committed, no further entry of the
+   * request's term can be. So a command that is not in the committed log by then is never applied,
+   * and is sent to the new leader. Queries are always sent again.
    */
   #committedIn(term: Term): void {
     if (term === this.#committedTerm) return;

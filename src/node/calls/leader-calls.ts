@@ -90,8 +90,8 @@ export class LeaderCalls {
   }
 
   /**
-   * The number of commands that await a result: queued, in this node's log, or forwarded to the
-   * leader.
+   * The number of commands that await a result, queued or in this node's log, plus the calls of
+   * every kind that were forwarded to the leader.
    */
   get pendingCommands(): number {
     return this.queues.propose.length + this.#options.proposals.length + this.forwardSender.length;

@@ -26,7 +26,10 @@ export interface LeaderSideRunnerOptions {
   readonly deadline: () => number;
   /** Raises the level of a new cluster. Must precede every command of the leader's term. */
   readonly raiseLevel: () => void;
-  /** Whether all connected nodes were started with the same configuration. */
+  /**
+   * Whether a majority of the voters is connected, and all connected nodes were started with the
+   * same configuration.
+   */
   readonly isAgreed: () => boolean;
   /** Supplies the field of the same name in `ClusterView`. */
   readonly stateShare: () => number;

@@ -8,15 +8,18 @@ import type { BucketSum, ListedEntry } from './entry-hashes.ts';
 const MAX_NAMED = 100;
 /** The most differences in one log line. */
 const MAX_LOGGED = 5;
-/** The approximate size limit of a list of entries: a few milliseconds of work. */
+/**
+ * The approximate size limit of the list of state entries that a member sends for a comparison: a
+ * few milliseconds of work.
+ */
 const MAX_CHARS = 512 * 1024;
 
 /** The responses of the queried members. */
 type Responses<T> = ReadonlyMap<NodeId, T>;
 
 /**
- * Selects the buckets whose sums differ between members, up to the size limit of one list. The
- * first such bucket is always included.
+ * Selects the buckets whose sums differ between members: at most `MAX_NAMED`, with at most
+ * `MAX_CHARS` of entries. The first such bucket is always included.
  */
 export function bucketsToList(sums: Responses<ReadonlyMap<number, BucketSum>>): {
   readonly buckets: readonly number[];

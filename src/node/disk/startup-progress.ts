@@ -7,7 +7,10 @@ export interface StartupProgress {
   readonly tookMs: number;
 }
 
-/** The remaining time is estimated only after this much time, and this fraction of the work. */
+/**
+ * The remaining time is estimated only after `ESTIMATED_AFTER_MS`, and once more than the fraction
+ * `ESTIMATED_FROM` of the work is done.
+ */
 const ESTIMATED_AFTER_MS = 500;
 const ESTIMATED_FROM = 0.05;
 /**

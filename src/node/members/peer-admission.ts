@@ -86,7 +86,7 @@ export class PeerAdmission {
 
   /**
    * Rejects a peer with this node's own id. If the node has dialed itself at another node's
-   * address, it is certainly the misconfigured one, and its start fails.
+   * address, it is certainly the misconfigured one, and its start fails unless it has a cluster.
    */
   #rejectDuplicateId(peer: PeerIdentity, membership: Membership | undefined): string {
     const { id, address } = this.#options;

@@ -5,7 +5,7 @@ import type { Runtime } from '../runtime/runtime.ts';
 import { MessageLogger } from '../runtime/message-logger.ts';
 import { RoundTrips } from './round-trips.ts';
 
-/** How long a message may be held. */
+/** How long a message marked `mayWait` is held, so that a later message can replace it. */
 const HOLD_MS = 3;
 
 /**

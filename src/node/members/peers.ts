@@ -95,7 +95,10 @@ export class Peers {
     return peer === undefined ? undefined : (peer.release ?? FIRST_RELEASE);
   }
 
-  /** Whether all connected nodes were started with the same configuration as this one. */
+  /**
+   * Whether a majority of the voters is connected, and all connected nodes were started with the
+   * same configuration as this one.
+   */
   get agree(): boolean {
     const { proposedConfiguration } = this.#self.release;
     const { voters = [], outgoing = [] } = this.#membership() ?? {};

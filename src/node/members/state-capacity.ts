@@ -15,7 +15,10 @@ import type { Waiter } from '../runtime/waiter.ts';
 
 /** The fraction of the state's memory limit at which the node starts to warn. */
 const WARN_SHARE = 0.8;
-/** Below this fraction of the limit, the node logs that memory has recovered. */
+/**
+ * Below this fraction of the state's memory limit, a node that has warned logs that memory has
+ * recovered. From this fraction on, it calls `StateMachine.freeMemory` at each tick.
+ */
 const RECOVERED_SHARE = 0.75;
 /**
  * The approximate memory overhead of an unapplied command beyond its bytes, including its client's.
@@ -79,7 +82,7 @@ export class StateCapacity {
     return this.#limit;
   }
 
-  /** Usage divided by limit; 0 when there is no limit. */
+  /** The memory that the state uses, divided by its limit; 0 when there is no limit. */
   get share(): number {
     const status = this.status();
     return status === undefined ? 0 : status.usedBytes / status.limitBytes;

@@ -30,8 +30,8 @@ export interface CallStages {
  * Times a node's calls without extra clock reads: the node already reads the clock for each call
  * that it accepts and after each entry that it applies, and this object keeps the last reading.
  *
- * Times are 32-bit counts of ticks of 1/100 ms, which wrap around after 11 hours. V8 stores such
- * numbers in an object without allocating memory, unlike fractions.
+ * Times are 32-bit counts of ticks of 1/100 ms, which wrap around after almost 12 hours. V8 stores
+ * such numbers in an object without allocating memory, unlike fractions.
  */
 export class CallTiming {
   /** The last reading of the clock, in ticks of 1/100 ms. */

@@ -259,8 +259,9 @@ export interface StateCapacityStatus {
 export interface NodeStatus {
   readonly id: NodeId;
   /**
-   * The node knows a leader, has applied what is committed, and has a vote unless it is to stay a
-   * learner. Before another node is stopped, wait until this is true for all. Absent: false.
+   * The node knows a leader, has applied what is committed, is not `unhealthy`, and has a vote
+   * unless it is to stay a learner. Before another node is stopped, wait until this is true for
+   * all. Absent: false.
    */
   readonly ready?: boolean;
   /**

@@ -3,7 +3,10 @@ import type { HoldfastError } from '../../base/index.ts';
 
 /** What a leader knows about its cluster in addition to the applied state. */
 export interface ClusterView {
-  /** Whether every connected node was started with the same `proposedConfiguration`. */
+  /**
+   * Whether a majority of the voters is connected, and every connected node was started with the
+   * same `proposedConfiguration`.
+   */
   readonly isAgreed: boolean;
   /** The cluster version ("level") that applies to commands proposed now. */
   readonly level: number;

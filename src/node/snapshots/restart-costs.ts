@@ -7,7 +7,10 @@ import type { Entry } from '../../raft/index.ts';
 import type { SaveEffort } from './snapshot-stream.ts';
 import { isLarge, MAX_COMMON_BYTES } from './snapshot-schedule.ts';
 
-/** The time to read the log from the store, excluding the state machine's work. */
+/**
+ * The time to read one log entry from the store, excluding the state machine's work. Each byte of
+ * its data adds `READ_MS_PER_BYTE`.
+ */
 const READ_MS_PER_ENTRY = 0.005;
 const READ_MS_PER_BYTE = 0.6 / MIB;
 /** The store's CPU time to copy, checksum and write a snapshot. */

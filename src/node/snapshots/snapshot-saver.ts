@@ -30,7 +30,10 @@ const STOPPING = { leastGainMs: 250, gainPerDuration: 0.25 };
  */
 const MAX_OVERDUE_IF_SUSPECT = 10;
 
-/** The last entry applied; undefined while the state is being replaced. */
+/**
+ * The last entry applied; undefined while a snapshot is being restored or a command is partly
+ * applied.
+ */
 export type AppliedPosition = Pick<SnapshotMeta, 'index' | 'term' | 'time'> | undefined;
 
 /** What the saver needs to know about how the node applies its log. */

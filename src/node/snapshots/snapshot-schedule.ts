@@ -7,7 +7,10 @@ import type { Entry, LogIndex } from '../../raft/index.ts';
 const ENTRY_OVERHEAD_BYTES = 32;
 /** A state up to this size is written so quickly that snapshots need no extra spacing. */
 const SMALL_STATE_BYTES = 1024 * 1024;
-/** Between two snapshots, the log grows to this many times the size of the state. */
+/**
+ * Between two snapshots, the log may grow to this many times the size of the state, up to the cap
+ * of `MAX_INTERVALS`.
+ */
 const LOG_PER_STATE = 8;
 /**
  * Caps the log between two snapshots at this many times `everyBytes`, or at the state's size if

@@ -145,7 +145,7 @@ export class SnapshotThrottle {
     return { bytes, workMs, durationMs: this.#environment.now() - this.#begunAt - pausedMs };
   }
 
-  /** Does not count the time up to now as work. */
+  /** Restarts the measurement, so that the time up to now does not count as work on chunks. */
   resume(): void {
     this.#elapsed();
   }
