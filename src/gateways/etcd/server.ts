@@ -217,7 +217,10 @@ interface Served extends SharedByClients {
   readonly leaders: LeaderWatch;
   readonly bootstrap: BootstrapWait;
   readonly readiness: Readiness;
-  /** The open streaming calls, which never end by themselves. */
+  /**
+   * The open calls of stream methods, such as watches and lock waits. They may last indefinitely,
+   * so `endStreams` ends them after GOAWAY.
+   */
   readonly streams: Set<Call>;
 }
 

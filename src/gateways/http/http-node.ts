@@ -110,7 +110,7 @@ export interface HttpNode {
   level(): number;
   metrics(): readonly Metric[];
   status(): StatusReport;
-  /** The status of all members, this node first. */
+  /** Fetches the status of all members, including this node. */
   members(): Promise<readonly MemberReport[]>;
   /**
    * The node's registry. Absent on a spare, and on a node that runs a custom state machine instead.

@@ -29,7 +29,8 @@ export class RequestBody implements HttpBody {
   #buffer: Buffer = EMPTY;
   #length = 0;
   /**
-   * The chunks and bytes received since a stream's last complete message, dropped chunks included.
+   * The number of chunks received, dropped ones included. In a stream, it and `#chunkBytes` restart
+   * from 0 after each complete message.
    */
   #chunks = 0;
   #chunkBytes = 0;

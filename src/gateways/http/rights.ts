@@ -1,4 +1,7 @@
-/** Decides which HTTP request may do what. No other module does. */
+/**
+ * Decides whether an HTTP request is trusted, must log in, or is rejected, by where it comes from.
+ * `auth/principal.ts` checks the logins.
+ */
 import { isIP } from 'node:net';
 import { TLSSocket } from 'node:tls';
 import type { HttpRequest } from '../../connections/index.ts';
@@ -8,10 +11,11 @@ import { HttpError } from './reply.ts';
 /**
  * What a request does:
  *
- * - `probe`: checks liveness, readiness or the version;
+ * - `probe`: checks liveness, readiness or the version, or loads the page's HTML;
  * - `metrics`: reads metrics, which name members of the cluster but no keys;
  * - `enter`: logs in or out;
- * - `cluster`: reads the status and addresses of all members, which requires any login;
+ * - `cluster`: reads the status and addresses of all members, which requires any login if access is
+ *   closed;
  * - `view`: reads keys, locks or sessions, with the permissions of its login;
  * - `change`: changes the registry, likewise;
  * - `guest`: calls the mounted API, which authorizes its clients itself. Browsers may do so only
@@ -27,9 +31,9 @@ export type Trust = 'trusted' | 'stranger';
 
 /**
  * Returns whether the request is trusted, or throws `HttpError` if `right` is denied to it. Probes
- * and metrics are open to any client that reaches the port. Everything else requires a client
- * certificate of the cluster's CA, or a request from this machine. Any other request is untrusted:
- * over TLS it may still log in.
+ * and metrics are open to any client that reaches the port, and the mounted API to any client but a
+ * browser. Everything else requires a client certificate of the cluster's CA, or a request from
+ * this machine. Any other request is untrusted: over TLS it may still log in to the live page.
  *
  * @param names host names of this node, without ports
  */

@@ -23,7 +23,7 @@ export interface HttpApiOptions {
   readonly names: readonly string[];
   /** Which routes are enabled; all by default. */
   readonly shown?: Shown;
-  /** What `/version` reports. */
+  /** The version of etcd that `/version` reports. */
   readonly etcdVersion?: string;
   readonly mounted?: MountedApi | undefined;
   readonly log: (level: 'info' | 'warn' | 'error', line: string) => void;

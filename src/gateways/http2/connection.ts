@@ -54,7 +54,10 @@ const WINDOW_STEP_BYTES = 2 ** 30;
 const PAUSE_BYTES = 1024 * 1024;
 /** A client that sends nothing for this long, not even a ping reply, is considered dead. */
 const IDLE_MS = 50_000;
-/** The heap sizes of a stream with its call, of a chunk of queued data, and of a stream id. */
+/**
+ * The next three constants are estimated heap sizes: of a stream with its call, of a chunk of
+ * queued data, and of a stream id in a set.
+ */
 const STREAM_HEAP_BYTES = 2048;
 const CHUNK_HEAP_BYTES = 256;
 const NUMBER_HEAP_BYTES = 32;

@@ -191,7 +191,7 @@ export class FrameHandler {
 
   #ping(): void {
     this.#checkFrame(PING_BYTES, 'connection');
-    // Copy the payload, since the reply may be sent in a later event loop iteration.
+    // Copy the payload, so that the receiver does not get a view of the whole input chunk.
     const payload = new Uint8Array(this.#payload());
     if ((this.#frames.flags & Flag.ack) === 0) this.#receiver.ping(payload);
     else this.#receiver.pong(payload);

@@ -15,7 +15,10 @@ const FULL_BYTES = 128 * 1024;
 /** An HPACK dynamic table size update to 0. */
 const NO_TABLE = Uint8Array.of(0x20);
 
-/** Batches the frames of one event loop iteration into one write. Sends nothing before `open`. */
+/**
+ * Batches outgoing frames into one socket write, which is flushed on `process.nextTick`. Sends
+ * nothing before `open`.
+ */
 export class FrameWriter {
   readonly #socket: Socket;
   readonly #drained: () => void;

@@ -2,8 +2,8 @@ import { ItemCount, protobufChunks, type Chunks } from '../protobuf/index.ts';
 import { codec, type MessageName } from './messages.ts';
 
 /**
- * How many decoded field values a request may have per transaction operation: twice as many as the
- * largest operation has.
+ * How many decoded field values a request may have per transaction operation: about twice as many
+ * as the largest operation, a range request, has.
  */
 const ITEMS_PER_OPERATION = 32;
 const MIN_REQUEST_ITEMS = 32_768;

@@ -5,7 +5,10 @@ import {
   type Message as MessageIn,
 } from '../protobuf/index.ts';
 
-/** See `MessageTable`. Lease ids are `long`, since clients may choose any 64-bit value. */
+/**
+ * Each message's fields, as `'NUMBER TYPE'`: see `MessageTable`. Lease ids have the exact 64-bit
+ * type `long`, since clients may choose any value.
+ */
 const MESSAGES = {
   ResponseHeader: {
     cluster_id: '1 long',

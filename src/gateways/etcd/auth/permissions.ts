@@ -29,7 +29,10 @@ export function isSameRange(one: KeyRange, other: KeyRange): boolean {
   return one.start === other.start && one.end === other.end;
 }
 
-/** Returns undefined for grants that etcd cannot express: it only has read and write on keys. */
+/**
+ * Converts a grant to an etcd permission. Returns undefined if etcd cannot express the grant: etcd
+ * has only read and write on keys.
+ */
 export function permissionOf({ kind, verbs, start, end }: Grant): Draft<'Permission'> | undefined {
   const both = verbs.filter((verb) => verb !== 'lock');
   const permType = VERBS.findIndex((known) => known.join() === both.join());

@@ -44,7 +44,7 @@ export const USERS: Service = {
 
 /**
  * Serves `UserAdd`. As in etcd, a client certificate whose common name is the new user's name then
- * logs in as that user.
+ * logs in as that user, unless that name is already mapped to a user.
  */
 async function add(
   client: Client,

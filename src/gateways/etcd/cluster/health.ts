@@ -32,7 +32,7 @@ function check(
   return Promise.reject(new StatusError(StatusCode.notFound, 'unknown service'));
 }
 
-/** Sends the status at once, and whenever it has changed. */
+/** Sends the health status at once, then polls it every `CHECK_MS` and sends each change. */
 async function watch(
   client: Client,
   request: Message<'HealthCheckRequest'>,

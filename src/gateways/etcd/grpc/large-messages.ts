@@ -1,4 +1,7 @@
-/** The total size of the large messages that one connection may have in flight. */
+/**
+ * The most bytes of large messages that one connection may receive at a time. A single message is
+ * admitted even if it is larger.
+ */
 const MAX_BYTES = 16 * 1024 * 1024;
 
 interface Admission {

@@ -6,7 +6,9 @@ import type { StreamReceiver, StreamSink } from '../services/index.ts';
 
 const TIMEOUT_MS = 5_000;
 const SECOND_MS = 1_000;
-/** The interval of `keepAlive`: a third of the shortest TTL of the leases that it renews. */
+/**
+ * The interval of `keepAlive`: a third of the TTL of the leases that `acquire` grants for locks.
+ */
 const RENEWAL_MS = 20_000;
 /** The number of queued renewals at which the stream is paused, until the leader has responded. */
 const MAX_WAITING = 1_000;

@@ -3,7 +3,10 @@ import { gauge, type Metric, type Sample } from '../../../metrics/index.ts';
 import { isLearner, sizesOf } from '../cluster/maintenance.ts';
 import { idOf, type EtcdNode } from '../node/index.ts';
 
-/** etcd's metric name, Holdfast's name without its prefix, and etcd's name for the label `peer`. */
+/**
+ * Each alias has etcd's metric name, Holdfast's name without the prefix `holdfast_`, and optionally
+ * etcd's name for the label `peer`.
+ */
 const ALIASES: readonly (readonly [string, string, string?])[] = [
   ['etcd_server_has_leader', 'has_leader'],
   ['etcd_server_is_leader', 'is_leader'],

@@ -34,8 +34,8 @@ export class Author {
   #wasUsed = false;
 
   /**
-   * @param writing called when this author has opened a session, so that the caller starts renewing
-   * it
+   * @param writing called after each attempt to open a session, so that the caller starts renewing
+   * the session
    */
   constructor(client: ClientInfo, writing: (author: Author) => void) {
     this.#client = client;

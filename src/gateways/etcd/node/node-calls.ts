@@ -110,10 +110,7 @@ export class NodeCalls {
   #channel: Channel | undefined = undefined;
   #lastId = 0;
   #isClosed = false;
-  /**
-   * The number of running `holding` tasks, which delay `close`. `#isLeaving` is set once `close`
-   * was called.
-   */
+  /** The number of running `holding` tasks. `close` takes effect only when this is 0. */
   #holds = 0;
   #isLeaving = false;
 

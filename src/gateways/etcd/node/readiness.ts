@@ -3,7 +3,8 @@ import type { Availability } from '../grpc/index.ts';
 import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
 
 /**
- * How long new clients wait for the node to become ready. Shorter than the 5 s timeout of
+ * How long a node without a leader, or below `NEEDED_LEVEL`, keeps new clients waiting. It counts
+ * from the node's start or the end of its catching up, and is shorter than the 5 s timeout of
  * `etcdctl`.
  */
 const MAX_WAIT_MS = 4_000;

@@ -3,7 +3,9 @@ import { isDefault } from './codec.ts';
 import type { FieldPlan, List, MessagePlan } from './message-table.ts';
 import { fieldBytes } from './sizes.ts';
 
-/** The most list items in one segment. A message with more items counts as long. */
+/**
+ * A segment ends as soon as it has this many list items. A message with more items counts as long.
+ */
 const MAX_ITEMS = 256;
 /** A segment ends as soon as it reaches this length. */
 const SEGMENT_BYTES = 128 * 1024;

@@ -1,4 +1,4 @@
-/** How the methods of the API are described. */
+/** Defines the unary and streaming methods of etcd's services, and runs their calls. */
 export { serverStreaming, waiting, type Send } from './single-request.ts';
 export {
   stream,

@@ -118,7 +118,8 @@ export class KeyWatch implements WatchReceiver {
   }
 
   /**
-   * Called periodically. Sends a progress notification if there was no event since the last call.
+   * Called periodically. If the watch has `progress_notify` and sent no event since the last call,
+   * requests a progress notification from the node.
    */
   markIfQuiet(revision: number): void {
     if (this.#wantsProgress && this.#wasQuiet) this.#watch?.markAt(revision);

@@ -20,8 +20,8 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
   readonly #watches = new Map<bigint, KeyWatch>();
   #nextId = 0n;
   /**
-   * The number of pending progress requests. `#wanted` is the lowest revision that their response
-   * may have.
+   * The number of the client's progress requests that have no response yet. A response must report
+   * at least the revision `#wanted`.
    */
   #requests = 0;
   #wanted = 0;

@@ -50,7 +50,9 @@ export interface ClusterView {
   readonly removed?: true;
   /** Present while the session limit is nearly reached. */
   readonly sessionUse?: SessionUse;
-  /** Quotas and users at 90% of a limit or more; absent for users who may not see them. */
+  /**
+   * The quotas and user limits that are at least 90% used; absent for users who may not see them.
+   */
   readonly nearLimits?: readonly string[];
 }
 
@@ -70,7 +72,10 @@ export interface UserView {
   readonly name: string;
   /** True if the login is kept in a cookie, which `POST /logout` ends. */
   readonly canLogOut: boolean;
-  /** The first few key prefixes that the user may read; absent if all keys are readable. */
+  /**
+   * The first few key prefixes or single keys that the user may read; absent if the user may read
+   * all keys, or none.
+   */
   readonly sees?: readonly Text[];
 }
 
@@ -150,8 +155,8 @@ export interface PulseView {
 export interface PulsePoint {
   readonly at: number;
   /**
-   * The commands that the cluster committed per second. `reads` is the reads that this node served
-   * per second.
+   * The log entries that the cluster committed per second. One entry may hold several commands.
+   * `reads` is the number of reads that this node served per second.
    */
   readonly writes: number;
   readonly reads: number;
@@ -165,7 +170,7 @@ export interface PulsePoint {
   readonly sessions: number;
   readonly locksHeld: number;
   readonly locksWaiting: number;
-  /** The longest delay of the event loop. */
+  /** The longest delay of the event loop, rounded to a bound of its histogram. */
   readonly lagMs: number;
 }
 
@@ -185,8 +190,8 @@ export interface TimelineView {
 /**
  * `GET /ui/locks?at=&search=&waited=&after=&limit=`: locks that are held or waited for, by name.
  * With `waited=1`, only locks with waiters. `search` matches lock names, and the listed queue
- * entries: session id, label, and the client's name and host. `name` selects one lock by its exact
- * name, and `session` the locks that this session holds or waits for.
+ * entries: session id, label, and the client's name, host and address. `name` selects one lock by
+ * its exact name, and `session` the locks that this session holds or waits for.
  */
 export interface LocksView {
   readonly revision: number;
@@ -233,7 +238,8 @@ export interface QueueEntryView {
 
 /**
  * `GET /ui/sessions?at=&search=&after=&limit=`: sessions, sorted by id. `search` matches the id,
- * the label, and the client's name and host. `session` selects one session by its exact id.
+ * the label, and the client's name, host and address. `session` selects one session by its exact
+ * id.
  */
 export interface SessionsView {
   readonly revision: number;
@@ -258,7 +264,10 @@ export interface SessionView {
  */
 export interface KeysView {
   readonly revision: number;
-  /** The number of matching keys in all pages; absent if counting them would be expensive. */
+  /**
+   * The number of keys under the prefix, in all pages. Absent with `search` or `fold`, and if the
+   * page was assembled from several ranges that the user may read.
+   */
   readonly count?: number;
   readonly keys: readonly KeyView[];
   /**
@@ -273,7 +282,7 @@ export interface KeysView {
 export interface FolderView {
   /** The common prefix of the folder's keys, including the final `/`. */
   readonly prefix: Text;
-  /** The number of keys in the folder; absent if counting them would be expensive. */
+  /** The number of keys in the folder that the user may read. */
   readonly count?: number;
 }
 
@@ -291,7 +300,10 @@ export interface KeyView {
   readonly expiresAt?: number;
   /** The session whose end deletes the key. */
   readonly session?: number;
-  /** The client of the last write, where this node knows it. */
+  /**
+   * The client that made the last write, if it is known and the user may see sessions. Only `GET
+   * /ui/key` sets it.
+   */
   readonly client?: ClientView;
   /** The node that received the last write. */
   readonly node: string;

@@ -12,7 +12,10 @@ export interface Headline {
 
 /** From this share of its memory on, a node's state counts as nearly full. */
 const NEARLY_FULL = 0.85;
-/** A follower is reported when it lags this many entries. A busy one lags a few hundred. */
+/**
+ * A node is reported when it lags more than this many log entries. A busy follower lags a few
+ * hundred.
+ */
 const FAR_BEHIND = 10_000;
 
 export function headlineOf(view: ClusterView): Headline {
@@ -112,7 +115,7 @@ function namesOf(nodes: readonly NodeView[]): string {
   return nodes.map(({ id }) => lineText(id)).join(', ');
 }
 
-/** How many of the cluster's committed log entries the node lacks. */
+/** Returns how many of the cluster's committed log entries the node has not applied yet. */
 export function entriesBehind(node: NodeView, nodes: readonly NodeView[]): number {
   const committed = Math.max(0, ...nodes.map(({ commitIndex }) => commitIndex));
   return Math.max(0, committed - node.appliedIndex);

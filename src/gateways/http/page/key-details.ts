@@ -51,7 +51,7 @@ export class KeyDetails implements Details {
     return this.#editor.value !== this.#original;
   }
 
-  /** Whether the key was changed since the text in the editor was read. */
+  /** Whether the editor has unsaved edits, and the key has changed since its text was read. */
   get #isOvertaken(): boolean {
     return this.#isEdited && (this.#record?.modRevision ?? 0) !== this.#base;
   }

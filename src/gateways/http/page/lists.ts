@@ -212,7 +212,7 @@ export function changeText({ type, cause, reason = '', omitted = 0 }: ChangeView
   return `${CHANGES[type]}${why === '' ? '' : `: ${why}`}${more}`;
 }
 
-/** Names the changed key or lock, and the map or table that it belongs to. */
+/** Names the changed key or lock, and the map, table or machine that it belongs to, if any. */
 export function subjectOf({ key, home }: ChangeView): string {
   return home === undefined ? nameText(key) : `${nameText(key)} in ${lineText(home)}`;
 }

@@ -17,7 +17,10 @@ export function queueEntryText({ session, client, label }: QueueEntryView): stri
   return `session ${session}${isLabelled ? ` (${lineText(label)})` : ''}`;
 }
 
-/** Whether the client has missed renewals, so that it may have stopped or lost its network. */
+/**
+ * Whether the session has missed renewals, so that its client may have stopped or lost its network.
+ * Also true during a lock-delay, when the session has already ended.
+ */
 export function isLate({ remainingMs, ttlMs, delayed }: QueueEntryView): boolean {
   if (delayed) return true;
   if (remainingMs === undefined || ttlMs === undefined) return false;

@@ -56,7 +56,7 @@ export function countText(value: number): string {
   return String(Math.round(value)).replace(/\B(?=(\d{3})+(?!\d))/g, '\u2009');
 }
 
-/** The longest log index that is shown in full: nine digits and two separators. */
+/** The most characters of a log index that is shown in full: nine digits and two separators. */
 const POSITION_LENGTH = 11;
 
 /**

@@ -37,7 +37,10 @@ export function namesOf(session: Pick<SessionDetails, 'label' | 'client'> | unde
   return { ...(label === '' ? {} : { label }), ...(client === undefined ? {} : { client }) };
 }
 
-/** Whether a text occurs in what the page shows of a session. */
+/**
+ * Whether the lowercase search text occurs in a session's id or label, or in its client's name,
+ * host or address.
+ */
 export function mentions(
   text: string,
   { id, label = '', client }: { id: number; label?: string; client?: ClientView },

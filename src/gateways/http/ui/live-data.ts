@@ -37,8 +37,8 @@ export class LiveData {
   }
 
   /**
-   * Reads the current state from the leader, which alone knows the sessions' remaining TTLs. Reads
-   * locally for earlier revisions, and when the leader fails.
+   * Runs `read` against the leader, which alone knows the sessions' remaining TTLs. Reads locally
+   * if the query has a past time `at`, and when the leader fails.
    */
   async ask<T>(
     principal: Principal,

@@ -32,7 +32,7 @@ export class RateHistory {
     this.#last = { at, metrics };
   }
 
-  /** The points after a time. */
+  /** Returns the points that were measured later than `after`, in ms since 1970. */
   view(after: number): PulseView {
     const points = this.#points.filter(({ at }) => at > after);
     return { now: Date.now(), everyMs: EVERY_MS, points };

@@ -22,7 +22,10 @@ const LENGTHS: readonly number[] = [
 ];
 const END = 256;
 const MAX_LENGTH = 30;
-/** Most codes have at most this many bits, and are decoded by one table lookup. */
+/**
+ * Codes of at most this many bits are decoded by one table lookup. They include all letters and
+ * digits.
+ */
 const QUICK_BITS = 8;
 
 interface Codes {
