@@ -48,8 +48,9 @@ export class ConnectionBudget {
   }
 
   /**
-   * Closes connections until the budget is met, starting with those that have stalled longest. A
-   * connection that holds less than half the average is spared, since closing it frees little.
+   * If the budget is exceeded, closes connections until its use has fallen to `SHED_TO`, starting
+   * with those that have stalled longest. A connection that holds less than half the average is
+   * spared, since closing it frees little.
    */
   shed(accounts: readonly Account[]): void {
     if (!this.isExceeded) return;

@@ -30,8 +30,8 @@ export interface HttpBody {
 }
 
 /**
- * The response to an HTTP request. No method throws, and none has an effect after the response
- * ends.
+ * The response to an HTTP request. `begin`, `write` and `end` have no effect once the response has
+ * ended.
  */
 export interface HttpResponse {
   readonly hasBegun: boolean;

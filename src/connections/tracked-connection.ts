@@ -268,7 +268,8 @@ export class TrackedConnection {
   }
 
   /**
-   * Called regularly. Counts the memory, and closes the connection if it has missed its deadline.
+   * Called on each tick of the tracker's timer. Recounts the memory, pings a client that has long
+   * been idle, and closes the connection if it has missed its deadline.
    */
   check(elapsedMs: number): void {
     this.#queuedWrites = queuedWrites(this.#socket);

@@ -64,7 +64,10 @@ type ReadResult =
   | { readonly type: 'opening'; readonly opening: Opening }
   | { readonly type: 'failed'; readonly error: WireError };
 
-/** Waits for the other side's hello. Leaves the socket paused and without listeners. */
+/**
+ * Waits for the other side's hello. Once it has arrived, pauses the socket and removes the
+ * listeners that were added here.
+ */
 function readOpening(
   socket: Socket,
   reader: HelloReader,

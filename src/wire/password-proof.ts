@@ -89,7 +89,8 @@ export function checkHash(hash: PasswordHash): string | undefined {
 
 /**
  * Derives the login keys from a password. This occupies the thread pool that also does file I/O for
- * about 0.1 s, so nodes leave it to clients.
+ * about 0.1 s. So Holdfast's clients do it themselves, and a node does it only for HTTP and etcd
+ * clients, and when it imports an etcd snapshot.
  */
 export function keysOfPassword(password: string, hash: PasswordHash): Promise<LoginKeys> {
   const { salt, log2N, blockSize, parallelism } = hash;
