@@ -13,7 +13,7 @@ const COPY_MEDIUM = 2;
 /** The longest literal whose length fits in its tag byte. For longer ones, the length follows. */
 const MAX_LENGTH_IN_TAG = 60;
 
-/** Throws `RangeError` if the bytes are malformed. */
+/** Decompresses one Snappy block. Throws `RangeError` if the bytes are malformed. */
 export function decompressSnappy(bytes: Buffer): Buffer {
   const cursor: Cursor = { at: 0 };
   const output = Buffer.alloc(readVarint(bytes, cursor));

@@ -137,7 +137,7 @@ function withFrames<T>(
   }
 }
 
-/** Whether there is a write-ahead log that is long enough for a frame. */
+/** Whether the write-ahead log exists, and is longer than its own header plus one frame header. */
 export function hasFrames(path: string): boolean {
   const stats = statSync(path, { throwIfNoEntry: false });
   return stats !== undefined && stats.size > WAL_HEADER_BYTES + FRAME_HEADER_BYTES;

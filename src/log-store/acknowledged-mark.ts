@@ -125,7 +125,7 @@ export class AcknowledgedMark {
     try {
       return writeSync(this.#file, this.#bytes, 0, BYTES, 0) === BYTES;
     } catch {
-      // Not fatal: the write to the store itself has succeeded.
+      // Not fatal: the store's data do not depend on the mark. `lower` then deletes the mark file.
       return false;
     }
   }

@@ -78,9 +78,9 @@ export interface MediumTailCheck {
   /** @deprecated The former name of `detectsLostTail`. */
   readonly headMayWait?: boolean;
   /**
-   * The path of an extra file, for a driver that cannot detect lost writes by itself. The store
-   * records there how much it has acknowledged, and compares that with the log when it opens. The
-   * driver's `destroy` must delete the file.
+   * The path of an extra file, for a driver that cannot detect every lost write by itself. The
+   * store records there how much it has acknowledged, and compares that with the log when it opens.
+   * The driver's `destroy` must delete the file.
    */
   readonly markPath?: string;
 }

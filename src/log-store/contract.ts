@@ -134,8 +134,8 @@ export interface BasicLogStore {
   openSnapshot(): Promise<SnapshotReader | undefined>;
 
   /**
-   * Waits for pending calls, and closes the store. It may be called repeatedly. Later calls of
-   * other methods reject with `closed`.
+   * Waits for pending calls, and closes the store. It may be called repeatedly. Later reads and
+   * writes fail with `closed`, until the store is opened again.
    */
   close(): Promise<void>;
 }
@@ -155,7 +155,7 @@ export interface LogStoreState {
   lastIndex(): LogIndex;
   /** Returns the current term and the vote. */
   getMetadata(): Metadata;
-  /** Returns whether anything was ever written: entries, metadata or a snapshot. */
+  /** Returns whether the store holds any entries, metadata or a snapshot. */
   hasData(): boolean;
 }
 
@@ -178,7 +178,7 @@ export interface LogStoreShortcuts {
 
 /** A part of `LogStore`: inspects or deletes a whole store. */
 export interface LogStoreMaintenance {
-  /** Reads everything that is readable, for debugging. */
+  /** Reads the store's id, metadata and entries, and the snapshot's metadata, for debugging. */
   dump(): Promise<LogDump>;
   /** Deletes what the store has created, and nothing else. Rejects while the store is open. */
   destroy(): Promise<void>;

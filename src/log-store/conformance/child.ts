@@ -12,7 +12,8 @@ export interface ChildTask {
   readonly exportName: string;
   readonly directory: string;
   /**
-   * With `count`, the arguments of `crashScript`. The child starts that script at operation `from`.
+   * The seed of `crashScript`. `count` is its other argument, and `from` the first operation to
+   * run.
    */
   readonly seed: number;
   readonly count: number;

@@ -36,8 +36,8 @@ export interface DurableStoreOptions extends CommonOptions {
   readonly damage?: (directory: string, needle: Uint8Array) => void | Promise<void>;
   /**
    * false leaves out the cases that need Linux and a C compiler: loss of data that were not synced,
-   * a kill at each system call, short and failed writes, a full disk. Whether the store syncs is
-   * then not checked, and the name of the last case says so.
+   * kills at system calls, short and failed writes, a full disk. Whether the store syncs is then
+   * not checked, and the name of the last case says so.
    */
   readonly systemCalls?: boolean;
 }

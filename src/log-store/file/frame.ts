@@ -102,7 +102,10 @@ export class FrameWriter {
     return bytes.subarray(0, length);
   }
 
-  /** Writes the lists of the header; returns its length. */
+  /**
+   * Writes the header's lists of records and of removed and new blocks; returns the header's
+   * length.
+   */
   #describe({ records, removed, added }: BlockChange, bytes: Buffer): number {
     let at = FIXED_BYTES;
     for (const { name, bytes: value } of records) {

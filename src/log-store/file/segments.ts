@@ -35,7 +35,7 @@ export class Segment {
   #length: number;
   /** The file offset at which the next frame will be written. */
   end = 0;
-  /** The number of blocks in this segment that are part of the log. */
+  /** The number of blocks in this segment that no commit has removed yet. */
   blocks = 0;
 
   constructor(number: number, handle: FileHandle, syncs: boolean) {
@@ -109,7 +109,7 @@ export class Segment {
   }
 }
 
-/** The files of one store. */
+/** Creates, opens, reuses and removes the segment files of one store. */
 export class SegmentFiles {
   readonly #directory: string;
   readonly #syncs: boolean;

@@ -15,7 +15,7 @@ export interface DirectoryLock {
 
 /**
  * Locks an existing directory for one store of this process. While locked, the directory contains a
- * file `lock`, and one or more files whose names begin with `lock.`. The system releases the lock
+ * file `lock`, and may contain files whose names begin with `lock.`. The system releases the lock
  * when the process ends for any reason.
  *
  * @throws HoldfastError `data-in-use` when another store holds the lock, in any process.

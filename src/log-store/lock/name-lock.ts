@@ -18,8 +18,8 @@ export interface SystemName {
 }
 
 /**
- * Binds a socket or pipe name derived from `pathId`, the device and inode of `path`. Does nothing
- * on systems other than Linux and Windows, where the kernel lock is always available.
+ * Binds a socket or pipe name derived from `pathId`, the device and inode of `path`. Works on Linux
+ * and Windows. Does nothing on other systems, since they always have the kernel lock.
  *
  * @throws the system's error, with the code `EADDRINUSE` when the name is taken
  */

@@ -112,7 +112,7 @@ function readOwnerFile(path: string): OwnerReading | undefined {
 
 /**
  * Whether the process that wrote the owner file `text` has certainly ended, because `claimant` has
- * acquired a name lock or kernel lock that this process held.
+ * acquired a name lock or kernel lock that the writer held.
  */
 function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): boolean {
   const [, network, , lock = ''] = text.split('\n');

@@ -8,8 +8,9 @@
  *
  * The process controls the library by writing to the trace file:
  * - `watch PATH` begins to record that directory;
- * - `fault KIND LABEL` injects a fault into the next call of a kind that has met none under this
- *   label, and creates the file `TRACE.hit` then; `heal` ends the fault;
+ * - `fault KIND LABEL` injects one fault of that kind, and then creates the file `TRACE.hit`.
+ *   Repeating the command with the same kind and label moves the fault to a later system call, up
+ *   to the third call of each function on each file. `heal` ends the fault;
  * - any other text is recorded as a mark.
  */
 export const SOURCE: string = String.raw`

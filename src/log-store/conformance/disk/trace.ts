@@ -4,7 +4,8 @@
  */
 
 /**
- * - `error`: one call fails with EIO;
+ * The faults that the preloaded library can inject:
+ * - `error`: one system call fails with EIO;
  * - `short`: one write stores half of its bytes, and the disk has space again afterwards;
  * - `torn`: one write stores half of its bytes, and all later writes fail with ENOSPC;
  * - `full`: all writes fail with ENOSPC.

@@ -136,7 +136,8 @@ export async function playScripts(create: CreateStore, home: string, long: boole
 }
 
 /**
- * Injects each type of fault into each system call of the steps in `FAULT_TARGETS`, one at a time.
+ * Injects each fault of `FAULTS` into the system calls of the steps in `FAULT_TARGETS` and
+ * `rarePaths`, one call at a time. Only the first three system calls of each kind get a fault.
  */
 export async function playFaults(create: CreateStore, home: string, long: boolean): Promise<void> {
   const maxCalls = long ? 100 : 12;
