@@ -15,7 +15,7 @@ interface NativeLatin1 {
 
 const native = (globalThis as { readonly Buffer?: { readonly prototype: NativeLatin1 } }).Buffer
   ?.prototype;
-/** The fewest bytes that are converted natively. Below that, a loop in JavaScript is faster. */
+/** The fewest bytes that `writeBytes` writes natively. Below that, a JavaScript loop is faster. */
 const MIN_NATIVE = 16;
 const CHUNK = 4096;
 

@@ -29,7 +29,7 @@ interface MaybeNode {
   };
 }
 
-/** The native function of Node.js, if available: the pure modules also run elsewhere. */
+/** The `crc32` of `node:zlib`, if available: this module also runs outside Node.js. */
 const native = (globalThis as MaybeNode).process?.getBuiltinModule?.('node:zlib')?.crc32;
 /**
  * The fewest bytes for which zlib's `crc32` is called. Below that, a loop in JavaScript is faster.

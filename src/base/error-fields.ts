@@ -21,7 +21,7 @@ export type ErrorReason = (typeof REASONS)[number];
 export interface ErrorFields {
   /** The name of the limit that rejected the call, such as `maxValueBytes`. */
   readonly limit?: string;
-  /** The value of that limit. */
+  /** The value of the limit that rejected the call. */
   readonly limitValue?: number;
   /** After `overloaded`: the node accepts the call again after this many milliseconds. */
   readonly retryAfterMs?: number;

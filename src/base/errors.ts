@@ -9,7 +9,7 @@ import { oneLine } from './printable.ts';
 export type Outcome = 'not-applied' | 'unknown';
 
 const ERROR_CODES = [
-  // the cluster cannot serve now
+  // Codes for a call that the cluster cannot serve now.
   'no-quorum',
   'not-leader',
   'no-leader',
@@ -22,7 +22,7 @@ const ERROR_CODES = [
   'disk-failed',
   'disk-full',
   'state-full',
-  // the current state rejects the request
+  // Codes for a request that the current state rejects.
   'locked',
   'lock-conflict',
   'not-held',
@@ -43,13 +43,13 @@ const ERROR_CODES = [
   'denied',
   'not-logged-in',
   'rights-changed',
-  // the request itself is wrong
+  // Codes for a request that is invalid in itself.
   'invalid-argument',
   'invalid-key',
   'invalid-value',
   'invalid-command',
   'too-large',
-  // the installation is wrong
+  // Codes for a problem with the installation: its configuration, its data or the program.
   'wrong-cluster',
   'wrong-version',
   'wrong-certificate',

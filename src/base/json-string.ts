@@ -2,7 +2,9 @@
 
 const QUOTE = 0x22;
 const BACKSLASH = 0x5c;
-/** The bytes of a string that a loop scans. Beyond them, a native search finds its end sooner. */
+/**
+ * How many bytes of a JSON string a loop scans before a faster, native search for its end is tried.
+ */
 const SHORT_STRING = 32;
 
 /** The offset of the quote that closes the string at `start`, or the length if there is none. */

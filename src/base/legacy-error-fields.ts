@@ -1,10 +1,10 @@
 /**
  * Derives the fields of an error from its message. Releases before 0.4.0, clusters below level 4
- * and the rejection of a hello send no fields. No other module parses Holdfast's messages.
+ * and the rejection of a hello send no fields. No other module parses Holdfast's error messages.
  *
  * The texts here are those of released versions, so they never change. Each pattern has to match
- * the whole message of an error with its code. A quoted key may contain any of these texts, but
- * the message then has other words before and after it.
+ * the whole message of an error with its code. A quoted key may contain any of these texts, but the
+ * message then has other words before and after it.
  */
 import type { ErrorFields } from './error-fields.ts';
 import type { ErrorCode } from './errors.ts';

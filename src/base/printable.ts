@@ -3,7 +3,10 @@
  * programs. These must not begin new lines, nor control the terminal.
  */
 
-/** Control characters, line ends, surrogates, and characters that change the direction of text. */
+/**
+ * Matches control characters, line ends, lone surrogates, and characters that change the direction
+ * of text.
+ */
 const UNPRINTABLE = /[\p{Cc}\p{Cs}\u2028\u2029\u202a-\u202e\u2066-\u2069]/gu;
 const SHORT: Readonly<Record<string, string>> = { '\n': '\\n', '\t': '\\t', '\r': '\\r' };
 /** The default length limit of `oneLine`: longer than any message of Holdfast itself. */
@@ -19,7 +22,7 @@ export function printable(text: string): string {
   return text.replace(UNPRINTABLE, escaped);
 }
 
-/** Escapes the text and limits its length. */
+/** Escapes the unprintable characters in a text, and truncates the result to `maxChars`. */
 export function oneLine(text: string, maxChars: number = MAX_CHARS): string {
   // One character more than the limit shows whether the text must be truncated.
   const shown = printable(text.slice(0, maxChars + 1));

@@ -1,14 +1,16 @@
 /** The status of a cluster of identical replicas. */
 
 /**
+ * The roles of a replica:
  * - `voter`: holds the data, and votes.
  * - `standby`: holds the data as a learner, so that it can take a vote over at once.
- * - `spare`: holds no data, and is a client of the others.
+ * - `spare`: holds no data, and is a client of the other replicas.
  */
 export const REPLICA_ROLES = ['voter', 'standby', 'spare'] as const;
 export type ReplicaRole = (typeof REPLICA_ROLES)[number];
 
 /**
+ * The states of a replica, as the leader sees it:
  * - `up`: responds, and is not leaving.
  * - `filling`: responds, and is still receiving the data.
  * - `unreachable`: does not respond to the leader.

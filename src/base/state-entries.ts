@@ -1,4 +1,4 @@
-/** The entries of a replicated state, and how replicas differ in them. */
+/** The entries of a replicated state, and the results of comparing them between replicas. */
 
 /** A part of the state that replicas can compare. */
 export interface StateEntry {

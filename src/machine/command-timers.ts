@@ -17,8 +17,8 @@ export interface Emit<Event> {
 /** The end of the year 9999, in ms since 1970. */
 const LAST_DATE = 253_402_300_799_999;
 /**
- * The lowest date that `at` accepts, in ms since 1970. A smaller number is before 1973, so the
- * caller most likely passed seconds or a delay.
+ * The lowest date that `at` accepts, in ms since 1970, unless the cluster's own date is lower. A
+ * smaller number is in early 1973 or before, so the caller most likely passed seconds or a delay.
  */
 const FIRST_DATE = 1e11;
 const MAX_NAME_CHARS = 200;
@@ -48,8 +48,8 @@ export class OpenTimers<C, Event> {
   readonly after = (delay: Duration, command: C): string => {
     const registry = this.#command.registryFor('after');
     const hasPassed = typeof delay === 'number' && delay < 0 && registry.level >= CALENDAR_LEVEL;
-    // A zero or negative delay becomes 1 ms, so that the timer never fires in the entry that sets
-    // it.
+    // A delay of 0 becomes 1 ms, so that the timer never fires in the entry that sets it. From
+    // level 4 on, so does a negative delay.
     const ms = delay === 0 || hasPassed ? 1 : parseTtl(delay, 'the delay');
     return registry.after(ms, this.#bodyOf(command, hashOfNumber(ms)));
   };

@@ -3,7 +3,10 @@ import { clearInterval, clearTimeout, setInterval, setTimeout } from './timers.t
 
 /** The longest delay that Node's timers support. Longer delays take several timers. */
 export const MAX_TIMER_MS: number = 2 ** 31 - 1;
-/** While alarms are set, the clock is polled at this interval, to detect a suspend. */
+/**
+ * The interval at which the clock is polled to detect a suspend, while a listener or an alarm with
+ * a longer delay is registered.
+ */
 const POLL_INTERVAL_MS = 100;
 /** A gap between two polls above this many ms means that the machine or the process was paused. */
 const LONG_GAP_MS = 1_000;
@@ -73,7 +76,8 @@ export class Alarms {
 
   /**
    * Returns the length of the last stall of the event loop, if it ended after `sinceMs`, and
-   * otherwise 0. Stalls are measured only while an alarm or a listener is registered.
+   * otherwise 0. Stalls are measured only while a listener, or an alarm with a delay above
+   * `POLL_INTERVAL_MS`, is registered.
    */
   readonly stallSince = (sinceMs: number): number => {
     if (this.#pollTimer !== undefined) this.#noteStall(this.#clock.now());

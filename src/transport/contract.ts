@@ -74,7 +74,9 @@ export interface StateBudget {
   readonly totalBytes: number;
 }
 
-/** The log entries that a node was configured at startup to skip. A token identifies each entry. */
+/**
+ * The log entries that a node was configured to skip, as the tokens of its option `skipEntries`.
+ */
 export interface SkipIdentity {
   readonly given: readonly string[];
   /** The tokens in `given` whose entries the node's snapshot does not cover yet. */
@@ -121,7 +123,8 @@ export interface ForwardRequest {
   readonly requestId: number;
   /**
    * `propose`: append the commands and respond with their results. `leaderQuery`: confirm
-   * leadership, then query the state machine's leader side.
+   * leadership, then query the state machine's leader side. `membership`: change the members.
+   * `transfer`: transfer the leadership.
    */
   readonly kind: 'propose' | 'leaderQuery' | 'membership' | 'transfer';
   readonly payload: Uint8Array;
@@ -271,7 +274,7 @@ export interface Transport {
   send(message: PeerMessage): void;
   /** Passes everything sent since the last flush to the operating system. */
   flush(): void;
-  /** Whether the snapshot stream to this peer has capacity for another chunk. */
+  /** Whether the bulk connection to this peer has capacity for another snapshot chunk. */
   snapshotReady(id: NodeId): boolean;
   close(): Promise<void>;
 }

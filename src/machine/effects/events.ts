@@ -1,6 +1,6 @@
 /**
  * Publishes on `node:diagnostics_channel` which effects this node handles. Without a subscriber,
- * each of these functions costs one comparison.
+ * that costs one comparison at the start and one at the end of a handler call.
  */
 import { channel } from 'node:diagnostics_channel';
 import { publishGuarded } from '../../system/index.ts';

@@ -37,7 +37,7 @@ export interface RunnerParts<E> {
   readonly warn: (text: string) => void;
   readonly isServed: () => boolean;
   readonly timers: TimerSource;
-  /** Aborts when the leadership ends. */
+  /** Aborts when the leadership ends, the machine is dropped, or the user's `signal` aborts. */
   readonly signal: AbortSignal;
 }
 

@@ -49,8 +49,8 @@ export function lastHash(): number {
 /**
  * Returns a frozen copy that equals a JSON round trip of the value, so that all replicas see the
  * same, including those restored from a snapshot. It has no `undefined`, -0, getters or hidden
- * properties, and shares no object with other values. The original is frozen too, so that a change
- * to it throws instead of being silently lost.
+ * properties, and shares no object with other values. The original is frozen too where the round
+ * trip does not alter it, so that a change to it throws instead of being silently lost.
  *
  * @throws TypeError that names the part that JSON cannot express
  */

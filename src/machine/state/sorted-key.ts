@@ -11,9 +11,7 @@ type Part = StateKey | typeof ABOVE_ALL;
 /** A position in the key order: at a key, or between keys. */
 export type Bound = StateKey | readonly Part[];
 
-/**
- * Approximate JSON sizes: of a number, and (`QUOTE_BYTES`) of the quotes or brackets around a key.
- */
+/** The approximate size of a number in JSON, in bytes. */
 const NUMBER_BYTES = 8;
 const QUOTE_BYTES = 3;
 const LAST_UNIT = 0xffff;

@@ -73,7 +73,7 @@ export class SortedMap<K extends SortedKey, V> {
     return this.#table.size;
   }
 
-  /** @throws TypeError for an invalid key, as all methods do */
+  /** @throws TypeError for an invalid key, as every method that takes a key does */
   has(key: Readonly<K>): boolean {
     checkKey(key);
     return this.#table.get(key) !== undefined;

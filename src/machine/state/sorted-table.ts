@@ -133,7 +133,7 @@ export class SortedTable {
     this.#moves += 1;
   }
 
-  /** Records nothing in the undo journal. Returns the entry that had this key before, if any. */
+  /** Changes the table, but not the undo journal. Returns the key's previous entry, if any. */
   put(entry: SortedEntry): SortedEntry | undefined {
     this.#count(entry, 1);
     const pageAt = this.#pageOf(entry.key);
@@ -189,7 +189,7 @@ export class SortedTable {
     this.#pages.splice(pageAt, 0, { from: entries[0]!.key, entries, captures: this.#captures });
   }
 
-  /** Records nothing in the undo journal. Returns the entry that had this key before, if any. */
+  /** Changes the table, but not the undo journal. Returns the key's previous entry, if any. */
   remove(key: SortedKey): SortedEntry | undefined {
     const pageAt = this.#pageOf(key);
     const page = this.#pages[pageAt];

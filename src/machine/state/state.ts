@@ -174,7 +174,7 @@ export class State<S extends object> {
     }
   }
 
-  /** Keeps the changes since `begin`. */
+  /** Keeps all uncommitted changes, which may come from several commands of one transaction. */
   commit(): void {
     for (const one of this.#contents.values) {
       one.value = one.next;

@@ -9,8 +9,8 @@ export interface Compactable {
 }
 
 /**
- * The undo log of the command that is being applied. If the command throws, its changes are rolled
- * back in reverse order.
+ * The undo log of the command or transaction that is being applied. If that is rejected, its
+ * changes are rolled back in reverse order.
  */
 export class Journal {
   readonly #changes: Change[] = [];
@@ -48,7 +48,7 @@ export class Journal {
     this.#toCompact.push(one);
   }
 
-  /** Keeps the command's changes. */
+  /** Keeps all changes recorded since the last commit or rollback. */
   commit(): void {
     this.#changes.length = 0;
     this.#compact();

@@ -19,7 +19,10 @@ export interface TcpLimits {
   readonly handshakeTimeoutMs: number;
   /** How often each side of a peer's stream sends a keepalive. */
   readonly pingIntervalMs: number;
-  /** A stream is closed after this many times `pingIntervalMs` without a keepalive. */
+  /**
+   * The dialing side closes a stream after this many times `pingIntervalMs` without a keepalive.
+   * The accepting side waits twice as long.
+   */
   readonly missedPings: number;
   /** The backoff before the first retry; doubles with each failure up to `maxRetryMs`. */
   readonly minRetryMs: number;

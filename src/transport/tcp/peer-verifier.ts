@@ -224,8 +224,8 @@ export class PeerVerifier<Connection extends PeerConnection = Socket> {
 
   /**
    * Whether a certificate has the same names as this node's own. Clusters may use one certificate
-   * for all nodes, or several with the same names. Always false on a node that needs a token, since
-   * clients may have certificates like its own.
+   * for all nodes, or several with the same names. Always false on a node that was given a join
+   * token, since clients may have certificates like its own.
    */
   #hasOwnNames(certificate: NodeCertificate): boolean {
     return this.#options.joinToken === undefined && this.#isOwn(certificate);

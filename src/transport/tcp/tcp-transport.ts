@@ -18,8 +18,8 @@ import { tlsCertificates } from './tls-certificates.ts';
 import { tryConnection } from './trial-connection.ts';
 
 /**
- * About how often an unknown peer is rejected before this node asks the other members whether the
- * peer has joined.
+ * The first delay before this node asks the other members whether an unknown peer has joined, as a
+ * multiple of `rejectedRetryMs`. The peer is rejected about this many times meanwhile.
  */
 const REJECTIONS_BEFORE_ASKING = 5;
 /**
@@ -289,7 +289,10 @@ export class TcpTransport implements Transport {
     }
   }
 
-  /** Wraps the node's handlers, so that they are no longer called once the transport closes. */
+  /**
+   * Wraps the node's handlers. The wrapper adds the credentials to this node's identity and tracks
+   * the connected peers. Once the transport closes, it admits no peer and delivers no message.
+   */
   #guard(handlers: TransportHandlers, verifier: PeerVerifier): TransportHandlers {
     const open = (): boolean => this.#closing === undefined;
     return {
