@@ -92,14 +92,14 @@ export class KnownRights {
     }));
   }
 
-  /** @throws HoldfastError `not-found` */
+  /** @throws HoldfastError `not-found` if this name is unknown */
   user(name: string): User {
     const user = findNamed(this.#result.rights.users.values(), name);
     if (user !== undefined) return user;
     throw new HoldfastError('not-found', `there is no user ${JSON.stringify(name)}`);
   }
 
-  /** Whether this is the name of the client's own user. */
+  /** Whether `name` is the name of the user that this client is logged in as. */
   isOwn(name: string): boolean {
     return isOwnName(this.#result.rights, this.#result.user, name);
   }
@@ -118,7 +118,7 @@ export class KnownRights {
     throw new HoldfastError('invalid-argument', `${rule}, in another Unicode form of the name`);
   }
 
-  /** @throws HoldfastError `not-found` */
+  /** @throws HoldfastError `not-found` if this name is unknown */
   role(name: string): Role {
     const role = findNamed([ROOT, ...this.#result.rights.roles.values()], name);
     if (role !== undefined) return role;

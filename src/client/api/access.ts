@@ -73,7 +73,7 @@ export interface UserLimits {
   readonly writesPerSecond?: number;
 }
 
-/** Limits on all keys under a prefix together. A limit that is 0 or absent does not apply. */
+/** A quota: limits on all keys under a prefix together. A limit of 0, or none, does not apply. */
 export interface QuotaLimits {
   readonly keys?: number;
   /** Maximum total size of the keys and their values, in bytes. */
@@ -84,7 +84,7 @@ export interface QuotaDetails {
   readonly prefix: string;
   /** Current number of keys under the prefix. */
   readonly keys: number;
-  /** Current total size of these keys and their values, in bytes. */
+  /** Current total size of the keys under the prefix and their values, in bytes. */
   readonly bytes: number;
   /** The quota's limit on the number of keys; absent if there is none. */
   readonly maxKeys?: number;
@@ -170,10 +170,10 @@ export interface CloseAccessOptions extends CallOptions {
  * clients.
  *
  * Changes take effect immediately, also on open connections and watches. Calls require the right
- * `admin`, except for `whoami`, `status` and changes to the caller's own password and tokens.
- * Without it they reject with `denied`. They reject with `not-found` for an unknown user or role,
- * with `invalid-argument` for a name that is in use, and with `invalid-command` until the cluster
- * is at level 3.
+ * `admin`, except for `whoami`, `status`, `quotas`, `ownersOf`, `authorsOf` and changes to the
+ * caller's own password and tokens. Without the required right, calls reject with `denied`. They
+ * reject with `not-found` for an unknown user or role, with `invalid-argument` for a name that is
+ * in use, and with `invalid-command` until the cluster is at level 3.
  *
  * @example
  * const { access } = client.registry;

@@ -47,11 +47,15 @@ export interface Leadership extends AsyncDisposable {
    * seen.
    */
   readonly token: number;
-  /** Aborts before another candidate can become leader. Stop all leader work when it does. */
+  /**
+   * Aborts when the leadership ends. If the session expires, that happens before another candidate
+   * can become leader; if an operator breaks the lock, only once this process learns of it. Stop
+   * all leader work when the signal aborts.
+   */
   readonly signal: AbortSignal;
   /**
-   * Replaces the value that this leader proclaims. Rejects with `not-held` or `locked` if the
-   * leadership has ended.
+   * Replaces the value that this leader proclaims. Rejects with `not-held`, `locked` or
+   * `session-expired` if the leadership has ended.
    */
   proclaim(value: Value, options?: CallOptions): Promise<void>;
   /** Gives up the leadership to the next candidate in the queue. Can be called repeatedly. */

@@ -51,11 +51,17 @@ export interface CountOptions extends GetOptions {
   readonly prefix?: Key;
   /** Only keys last changed at this revision or later. */
   readonly minModRevision?: number;
-  /** The inclusive upper bound on a key's `modRevision` or `createRevision`, as the name says. */
+  /**
+   * Only keys last changed (`maxModRevision`) or created (`maxCreateRevision`) at this revision or
+   * earlier.
+   */
   readonly maxModRevision?: number;
   /** Only keys created at this revision or later. */
   readonly minCreateRevision?: number;
-  /** The inclusive upper bound on a key's `modRevision` or `createRevision`, as the name says. */
+  /**
+   * Only keys last changed (`maxModRevision`) or created (`maxCreateRevision`) at this revision or
+   * earlier.
+   */
   readonly maxCreateRevision?: number;
 }
 /** Options of `list` and `records`. */
@@ -104,12 +110,13 @@ export interface RegistryRecord {
   /**
    * Time until the key expires, in ms, as of the response. The responding node counts from the last
    * log entry it knows of, which may be old on a follower of an idle cluster. Undefined if the key
-   * never expires, in records that a transaction read or removed, and in watch events.
+   * never expires, in records that a transaction read or removed, in the results of `delete` and
+   * `changes`, and in watch events.
    */
   readonly ttlMs: number | undefined;
   /**
-   * The holder of the lock with the key's name. Undefined when the lock is free, and in watch
-   * events.
+   * The holder of the lock with the key's name. Undefined when the lock is free, in the results of
+   * `changes`, and in watch events.
    */
   readonly lock: LockRef | undefined;
   /** Id of the node that received the last write of the key. */

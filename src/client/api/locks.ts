@@ -78,7 +78,7 @@ export interface LockDetails {
    */
   readonly limit: number;
   readonly permits: number;
-  /** The first 16 holders. */
+  /** The first 16 sessions that hold the lock; `lockQueue` returns all of them. */
   readonly holders: readonly LockPlace[];
   /** `held` counts the sessions that hold the lock, and `waiting` those that wait for it. */
   readonly held: number;
@@ -114,7 +114,7 @@ export interface Lock extends AsyncDisposable {
    * another caller in the same session released it. It does not abort after `unlock`. `aborted`,
    * `reason` and `throwIfAborted` check the clock, so they are accurate even right after the event
    * loop was blocked. A derived signal, such as one from `AbortSignal.any`, is only updated by the
-   * next timer.
+   * next timer or incoming message.
    */
   readonly signal: AbortSignal;
   /** Releases the lock. Can be called repeatedly, also after a failure. */

@@ -30,7 +30,7 @@ export interface MapOptions extends CallOptions {
 
 /** Options of a map whose values are validated and typed by a zod 4 schema. */
 export interface SchemaMapOptions<Schema extends z.core.$ZodType> extends MapOptions {
-  /** Validates values when they are put and when they are read. It must be synchronous. */
+  /** The schema that validates values when they are put and read. It must be synchronous. */
   readonly schema: Schema;
   /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
   readonly codec?: Codec<z.input<Schema>>;
@@ -40,7 +40,7 @@ export interface SchemaMapOptions<Schema extends z.core.$ZodType> extends MapOpt
  * Options of a map with a Standard Schema, as zod 3, valibot, ArkType and other libraries offer.
  */
 export interface StandardSchemaMapOptions<In, Out> extends MapOptions {
-  /** Validates values when they are put and when they are read. It must be synchronous. */
+  /** The schema that validates values when they are put and read. It must be synchronous. */
   readonly schema: StandardSchema<In, Out>;
   /** Converts a value, as given to `put`, to and from bytes; JSON by default. */
   readonly codec?: Codec<In>;
@@ -131,11 +131,11 @@ export interface RegistryMap<Out, In = Out> extends AsyncDisposable {
    */
   readonly createRevision: number;
   /**
-   * Aborts when the map closes. The reason is `no-such-map` (dropped), `closed` or
-   * `session-expired`.
+   * Aborts when the map closes. The reason is `no-such-map` (dropped), `closed`, `session-expired`,
+   * or another error that stopped the updates of the local copy.
    */
   readonly signal: AbortSignal;
-  /** The local copy contains all changes up to this revision. */
+  /** The revision up to which this process's copy of the map contains all changes. */
   readonly revision: number;
   readonly size: number;
   get(key: string): Out | undefined;

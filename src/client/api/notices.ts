@@ -10,7 +10,7 @@ import type { Connection } from './tables.ts';
 export type NoticeReason =
   /** The entry was erased because `peer`, a session linked to it, ended. */
   | { readonly type: 'exit'; readonly peer: number; readonly why: SessionEnd }
-  /** The entry was erased by the session with this id; 0 when the session is not known. */
+  /** The entry was erased. `by` is the session that erased it; 0 if that is not known. */
   | { readonly type: 'erased'; readonly by: number }
   /** The entry did not exist when the edge was created. */
   | { readonly type: 'noentry' }

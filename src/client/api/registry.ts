@@ -56,9 +56,10 @@ import type {
  * write a sequence number, so that a write whose response was lost can be retried and is still
  * applied only once.
  *
- * If the registry's own session expires while the client cannot reach the cluster, later writes use
- * a new session. If the old session was ever used for a lock or an ephemeral key, the first write
- * fails with `session-expired` instead, to report that these are gone.
+ * Once the registry's own session has ended, as when the client cannot reach the cluster for its
+ * TTL, later writes use a new session. A write that the cluster rejects because the old session has
+ * ended is retried in the new one. If the old session was ever used for a lock or an ephemeral key,
+ * that write fails with `session-expired` instead, to report that these are gone.
  */
 export interface Registry extends RegistryMaps, AsyncDisposable {
   /**

@@ -107,7 +107,7 @@ export interface MachineDifferences {
    * the property `asks` of the machine `orders`.
    */
   readonly differences: readonly StateDifference[];
-  /** Whether there are more differences. */
+  /** Whether the state machines differ in more entries than `differences` lists. */
   readonly hasMore: boolean;
   /** Why `differences` may be incomplete, as text to show to users; otherwise ''. */
   readonly note: string;

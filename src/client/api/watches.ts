@@ -38,9 +38,10 @@ export interface WatchProgressOptions extends Omit<WatchOptions, 'progress'> {
   /**
    * Also yield progress marks, `{ type: 'progress', revision }`, like etcd's progress
    * notifications. A mark means that all events up to its revision were delivered, so a watch
-   * resumed after it needs no older history. A mark is sent after 10,000 revisions without an
-   * event, earlier if the history is about to be compacted, and when `Watch.progress` waits for a
-   * revision that no event has reached.
+   * resumed after it needs no older history. A mark is sent after
+   * `serviceLimits.watchMarkRevisions` revisions without an event (10,000 by default), earlier if
+   * the history is about to be compacted, and when `Watch.progress` waits for a revision that no
+   * event has reached.
    */
   readonly progress: true;
 }

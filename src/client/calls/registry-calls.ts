@@ -46,8 +46,8 @@ const UNCACHED_ERRORS: ReadonlySet<string> = new Set([
 ]);
 /**
  * Limits whose `overloaded` error means that the session's deduplication window (its cached
- * results) is full. Acknowledging results frees the window, so the write is retried. Errors of
- * other limits would only repeat.
+ * results) is full, or that the nodes lack memory for more results. Acknowledging results frees the
+ * window, so the write is retried. Errors of other limits would only repeat.
  */
 const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
   'maxWindow',
@@ -139,7 +139,7 @@ export class RegistryCalls {
     return this.proposeFor(command, ref, deadline, needsSession, identity);
   }
 
-  /** Like `propose`, but converts the result with `read`. Rejects instead of throwing. */
+  /** Like `propose`, but converts the command's result with `read`. Never throws synchronously. */
   proposeFor<T>(
     command: RegistryCommand,
     ref: SessionRef | undefined,

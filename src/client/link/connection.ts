@@ -22,7 +22,7 @@ export interface ConnectionEvents {
   /** Called once, before `lost` is called on the pending exchanges. */
   closed(connection: Connection, reason: string, code: RejectionCode | undefined): void;
   leader(address: string, connection: Connection): void;
-  /** Called when the node reports the addresses of the cluster's members. */
+  /** Called when the node reports the addresses of the cluster's voters. */
   members?(addresses: readonly string[], connection: Connection): void;
   arrival(): void;
   /**
@@ -182,8 +182,8 @@ export class Connection {
   }
 
   /**
-   * Counts a request that this connection's node rejected. Returns the number of consecutive
-   * rejections.
+   * Counts a request that this connection's node rejected or left without a response. Returns the
+   * number of such requests since the last success.
    */
   countRejection(): number {
     return ++this.#rejections;

@@ -16,12 +16,12 @@ export interface ConnectorOptions {
   readonly endpoints: Endpoints;
   readonly open: OpenEndpoint;
   /**
-   * Ties the client to one cluster; `open` checks each node against the same pin. Absent if the
-   * client never moves to a restored cluster.
+   * Ties the client to one cluster; `open` checks each node against the same pin. Absent for the
+   * clients that an embedded node creates, which never move to a restored cluster.
    */
   readonly pin?: ClusterPin;
   readonly environment: ClientEnvironment;
-  /** Whether to move the main connection to the leader. False when there is only one endpoint. */
+  /** Whether to move the main connection to the leader. False for an embedded node's registry. */
   readonly followLeader: boolean;
   readonly connectTimeoutMs: number;
   readonly silenceMs: number;

@@ -121,7 +121,7 @@ export interface Link {
   onArrival(check: () => void): void;
   /**
    * Adds a listener for when the link moves to a cluster restored from a backup. It is called
-   * before anything is sent to that cluster. Absent if the link never follows a restore.
+   * before any call is sent to that cluster. Absent if the link never follows a restore.
    */
   onRestore?(listener: () => void): void;
   /** Rejects all calls in progress. */

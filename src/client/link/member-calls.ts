@@ -52,8 +52,10 @@ export class MemberCalls {
   }
 
   /**
-   * Sends a request to a member, without retries. Rejects with `connection-lost` if the member
-   * cannot be reached, and with `invalid-argument` if no member has this id.
+   * Sends a request to a member. Retries only once, on a new connection, and only if the cached
+   * connection was lost before the request applied or the member denied access. Rejects with
+   * `connection-lost` if the member cannot be reached, and with `invalid-argument` if no member has
+   * this id.
    */
   async call(id: string, request: LinkRequest, deadline: CallDeadline): Promise<LinkResult> {
     const known = this.#links.get(id);

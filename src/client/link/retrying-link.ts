@@ -52,7 +52,10 @@ const RETRY_BACKOFF: Backoff = { firstMs: 10, maxMs: 500 };
  * node's error, which is more informative than a local timeout, arrive before the deadline.
  */
 const ATTEMPT_SHARE = 0.9;
-/** Minimum time for one attempt when there are other endpoints to try. */
+/**
+ * While there are other endpoints to try, an attempt of an idempotent call times out after a third
+ * of the remaining time, but not sooner than this unless the call's deadline is near.
+ */
 const MIN_ATTEMPT_MS = 1_000;
 const LONG_COMMAND_BYTES = 64 * 1024;
 const REJECTIONS_BEFORE_MOVING = 2;

@@ -15,7 +15,7 @@ import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
  * a response can still be retried on another node before its full timeout.
  */
 const MAX_REQUEST_BYTES = 60 * 1024;
-/** Maximum difference between the timeouts of batched calls. The batch uses the longest one. */
+/** A write joins a batch only if its timeout differs from the first write's by less than this. */
 const SAME_TIMEOUT_MS = 10;
 
 /** A write that may be batched. */
@@ -83,8 +83,8 @@ export function mayBeBatched(call: LinkCall, level: number): call is BatchableCa
 }
 
 /**
- * Buffers writes until the current tick ends, then sends them as one batch. The cluster then
- * handles one request, one log entry and one response, and each write still has its own result.
+ * Buffers writes until a microtask sends them as one batch. The cluster then handles one request,
+ * one log entry and one response, and each write still has its own result.
  */
 export class WriteBatcher {
   readonly #now: () => number;

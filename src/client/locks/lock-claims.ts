@@ -1,6 +1,6 @@
 import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
 
-/** One caller's reference to its session's entry in a lock queue (its `Place`). */
+/** One caller's reference to its session's entry in a lock queue. */
 export interface Claim {
   /** Records the fencing token that the registry assigned to the queue entry. */
   queued(token: FencingToken): void;
@@ -13,7 +13,9 @@ export interface Claim {
    * entry, `undo` removes it from the cluster. New callers wait until that has finished.
    */
   leaveAfter(undo: () => Promise<void>): void;
-  /** Records that the queue entry no longer exists on the cluster. This drops all claims to it. */
+  /**
+   * Records that the queue entry no longer exists on the cluster. Drops all claims with its token.
+   */
   gone(): void;
   /** Makes new claims to the queue entry wait until `release` has settled. */
   releasing(release: Promise<void>): void;

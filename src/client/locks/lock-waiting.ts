@@ -20,7 +20,7 @@ interface QueueEntryState {
 }
 export interface Queued extends QueueEntry, QueueEntryState {}
 
-/** Timeout of one query for the state of a lock queue entry. The query is then retried. */
+/** Timeout of one query for the state of a lock queue entry. A query that times out is retried. */
 const QUERY_TIMEOUT_MS = 5_000;
 /**
  * How long to wait for the connected node to report a grant before querying the cluster. A

@@ -21,9 +21,7 @@ import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
 const CLEANUP_TIMEOUT_MS = 5_000;
-/**
- * How long a lock is held before the client watches it for loss. Short holds thus need no watch.
- */
+/** How long after a grant `lock` starts to watch for the lock's loss. Short holds need no watch. */
 const UNWATCHED_MS = 50;
 /**
  * Hint for a call that waits for a lock of its own client. The usual cause is a nested acquisition

@@ -19,8 +19,9 @@ import { consistencyOf } from '../values/arguments.ts';
 
 const PAGE_RECORDS = 500;
 /**
- * The first character of a cursor, which gives the kind of timer record. `DATED` records have a
- * header and a date, and are listed first. `PLAIN` records hold only the command.
+ * The first character of a listing's cursor, which names the kind of record to continue in. `DATED`
+ * records (timers and dead letters) have a header, and are listed first. `PLAIN` records are timers
+ * that hold only their command.
  */
 const [DATED, PLAIN] = ['d', 'p'];
 

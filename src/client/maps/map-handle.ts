@@ -214,7 +214,7 @@ export class MapHandle<Out, In> implements RegistryMap<Out, In> {
       : { ...options, session };
   }
 
-  /** Passes on the result of a call, and closes the map if the call shows that it was dropped. */
+  /** Passes on the result of a call, and closes the map if the call fails with `no-such-map`. */
   async #closingIfGone<T>(call: Promise<T>): Promise<T> {
     try {
       return await call;

@@ -13,9 +13,9 @@ import type { InvalidMapEntry, MapEntry } from '../api/maps.ts';
 const MAX_UNCONFIRMED = 1_024;
 
 /**
- * Holds the entries of a map. Changes arrive twice: through the watch, in the order of revisions,
- * and as results of this process's own calls, which may be ahead of the watch. For each key the
- * newer revision wins.
+ * Holds the entries of a map. Changes arrive by two routes: through the watch, in the order of
+ * revisions, and from this process's own calls and subscriptions, which may be ahead of the watch.
+ * For each key the newer revision wins.
  */
 export class MapReplica<T> {
   readonly #onInvalid: (entry: InvalidMapEntry) => void;

@@ -23,8 +23,8 @@ export interface OpenedSession {
 }
 
 /**
- * Maximum number of pending writes per session. The registry caches twice as many results per
- * session for deduplication.
+ * Maximum number of pending writes per session. By default the registry caches twice as many
+ * results per session for deduplication (`maxWindow`).
  */
 const WINDOW = 4_096;
 /**
@@ -109,7 +109,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     return !this.#hasEnded;
   }
 
-  /** Ends the session if its deadline has passed but the timer has not fired yet. */
+  /** Ends all of the client's sessions whose deadline has passed, even before their timers fire. */
   check(): void {
     this.#clock.check();
   }

@@ -6,9 +6,9 @@ import type { ClientEnvironment } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 
 /**
- * The registry's own session, used by calls that specify none. It is opened with the first write
- * and renewed in the background. After it has ended, the next write opens a new one. A write that
- * may have been applied is never retried in another session.
+ * The registry's own session, used by calls that specify none. It is opened by the first call that
+ * needs it, and renewed in the background. After it has ended, the next such call opens a new one.
+ * A write that may have been applied is never retried in another session.
  */
 export class OwnSession {
   readonly #open: () => Promise<ClientSession>;
@@ -17,8 +17,8 @@ export class OwnSession {
   #opening: Promise<ClientSession> | undefined = undefined;
   #closed = false;
   /**
-   * The last own session that was used for locks or ephemeral keys. Its end must be reported to the
-   * user instead of being hidden by a new session.
+   * The last own session that was used for something that ends with it, such as a lock or an
+   * ephemeral key. A write that fails because this session has ended is not retried in a new one.
    */
   #reliedOn: ClientSession | undefined = undefined;
 

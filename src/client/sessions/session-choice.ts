@@ -27,8 +27,8 @@ import type { CallDeadline } from '../time/call-deadline.ts';
  */
 const CLOSE_TIMEOUT_MS = 1_000;
 /**
- * The fraction of a write's timeout that opening its session may take, so that there is time left
- * to report why it failed.
+ * The fraction of the client's `requestTimeout` that one attempt to open the registry's own session
+ * may take. The rest lets a waiting write report why the attempt failed, instead of timing out.
  */
 const OPENING_SHARE = 0.9;
 /**

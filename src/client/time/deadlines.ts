@@ -47,7 +47,7 @@ export class Deadlines<T extends Expiring> {
     one.slot = -1;
   }
 
-  /** Returns a copy of the list, for callers that end all items. */
+  /** Returns a copy of the list, so that the caller may remove items while it iterates. */
   all(): readonly T[] {
     return [...this.#live];
   }

@@ -30,7 +30,9 @@ export class SessionClock<L extends Lease = Lease> {
   readonly environment: ClientEnvironment;
   readonly #leases = new Map<number, L>();
   readonly #left = new Set<number>();
-  /** The earliest deadline of all leases. */
+  /**
+   * No lease has a deadline before this time. A renewal does not raise it; `check` recomputes it.
+   */
   #earliestMs = Infinity;
   /**
    * Removes the listener for the host's resume from suspension; undefined while there is no lease.

@@ -47,7 +47,9 @@ const RULE =
 
 /**
  * Reads a duration as whole milliseconds, rounded up. `what` names the option in the error.
- * @throws HoldfastError `invalid-argument` for zero, negatives, other types and unreadable text.
+ *
+ * @throws HoldfastError `invalid-argument` for zero, negatives, more than 365 days, other types and
+ * unreadable text.
  * @example parseDuration('10s', 'ttl') // 10000
  */
 export function parseDuration(value: Duration, what = 'duration'): number {

@@ -32,8 +32,10 @@ const encoder = new TextEncoder();
 const NO_BYTES = new Uint8Array(0);
 
 /**
- * @throws HoldfastError `invalid-key` for an empty key, and for a key that is neither text nor
- * bytes.
+ * Converts a key to the registry's byte string. `what` names the argument in the error.
+ *
+ * @throws HoldfastError `invalid-key` for an empty key, for text with an unpaired surrogate, and
+ * for a key that is neither text nor bytes.
  */
 export function encodeKey(key: Key, what = 'key'): ByteString {
   if (typeof key === 'string' && key !== '') {

@@ -15,7 +15,7 @@ import type { ReplicaDifference, VerifiedMember } from '../api/verify.ts';
 
 type Kind = ReplicaDifference['kind'];
 
-/** Maximum number of differences to count, since counting takes time. */
+/** The count of a member's differing keys stops once it has reached this, since it takes time. */
 const MAX_COUNTED = 10_000;
 
 const KINDS = { missing: 'extra', remoteMissing: 'missing', different: 'different' } as const;

@@ -233,7 +233,9 @@ export class Verify {
     return { index, revision, ...verdict, members, ...(machines && { machines }) };
   }
 
-  /** Lists the keys in which a member differs from the reference. */
+  /**
+   * Lists the keys in which a member differs from `reference`, the member that it is compared with.
+   */
   async #withDifferences(
     member: VerifiedMember,
     reference: string,

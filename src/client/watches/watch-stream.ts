@@ -15,7 +15,10 @@ export interface WatchStreamOptions<Item> {
   readonly append: AppendItems<Item>;
   /** The first revision to include; 0 for the next one. */
   readonly from: number;
-  /** The newest revision that the caller has seen. With `from` 0 the watch begins after it. */
+  /**
+   * The newest revision that the client has seen. With `from` 0 the watch begins after this
+   * revision or the node's latest, whichever is higher.
+   */
   readonly seenRevision: number;
   readonly signal: StopSignal | undefined;
 }
