@@ -51,7 +51,7 @@ export function parseBoundedJson(bytes: Uint8Array, bounds: JsonBounds): unknown
  */
 function scan(bytes: Buffer, { maxDepth, maxValues, keepsLongNumbers }: JsonBounds): number[] {
   const quotes: number[] = [];
-  /** The member count so far of each open array or object. */
+  /** One count per open array or object: the object's members so far, and 0 for an array. */
   const members: number[] = [];
   let values = 0;
   let scalars = 0;

@@ -16,13 +16,13 @@ export interface Channel {
 /** The receiving end of a channel. */
 export interface ChannelEvents {
   /**
-   * Called with each response. A request gets exactly one final response, not necessarily in
-   * request order. A watch gets many others before the final one.
+   * Called with each response. A request that `hasResponse` gets exactly one final response, not
+   * necessarily in request order. A watch or a backup gets many others before the final one.
    */
   response(response: Response): void;
   /** Called when the channel has closed. The outcome of every pending request is unknown. */
   closed(reason: string): void;
 }
 
-/** Opens a channel to a node. The server implements it in process, the client over a socket. */
+/** Opens a channel to a node in this process. Network clients use `OpenEndpoint` instead. */
 export type OpenChannel = (events: ChannelEvents) => Channel;

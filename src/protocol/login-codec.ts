@@ -77,7 +77,7 @@ export function encodeLoginResponse(response: LoginResponse): Uint8Array {
   return writer.bytes(salt).u8(log2N).u8(blockSize).u8(parallelism).finish();
 }
 
-/** Throws `MalformedBytesError`. */
+/** Decodes a node's response to a login step. Throws `MalformedBytesError` for invalid bytes. */
 export function decodeLoginResponse(bytes: Uint8Array): LoginResponse {
   const reader = new ByteReader(bytes);
   const type = reader.u8();

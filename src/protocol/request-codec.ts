@@ -226,9 +226,9 @@ export class OversizedRequestError extends MalformedBytesError {
 }
 
 /**
- * Decodes one message. The registry's bytes in the result are views of `bytes`. Throws
- * `UnknownRequestError` for a request of a later release, `OversizedRequestError`, and
- * `MalformedBytesError` for anything else that no client sends.
+ * Decodes one request. Its command or query is a view of `bytes`. Throws `UnknownRequestError` for
+ * a request of a later release, `OversizedRequestError`, and `MalformedBytesError` for anything
+ * else that no client sends.
  */
 export function decodeRequest(bytes: Uint8Array): Request {
   const reader = new ByteReader(bytes);

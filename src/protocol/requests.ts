@@ -107,9 +107,9 @@ export type Request =
    */
   | { readonly type: 'watchProgress'; readonly id: number; readonly revision: number }
   /**
-   * Cancels the earlier request with this id. A watch then ends with `watchEnded` and the code
-   * `stopped`. Any other request gets the error `aborted`, but may still take effect. There is no
-   * response to `cancel` itself.
+   * Cancels the earlier request with this id. A watch that has started then ends with `watchEnded`
+   * and the code `stopped`. Any other request gets the error `aborted`, but may still take effect.
+   * There is no response to `cancel` itself.
    */
   | { readonly type: 'cancel'; readonly id: number }
   /**
@@ -254,8 +254,8 @@ export interface MachineReport {
   /** Whether this node is the leader, but has no handler for the pending effects. */
   readonly lacksHandler: boolean;
   /**
-   * Number of timers and effects that failed permanently. This and the next two fields are absent
-   * from releases before 0.4.0.
+   * Number of timers and effects that failed permanently. Releases before 0.4.0 omit this field,
+   * `oldestEffectMs` and `divergedAt`.
    */
   readonly deadLetters?: number;
   /** How long the oldest pending effect has waited, in ms. */
@@ -373,7 +373,9 @@ export interface StatusReport {
 }
 
 export type Response =
-  /** Success. `payload` is the encoded result of a registry command, a query or a `leaderQuery`. */
+  /**
+   * Success. `payload` is the encoded result of a command, a query, a login step or a diagnostic.
+   */
   | { readonly type: 'ok'; readonly id: number; readonly payload: Uint8Array }
   | {
       readonly type: 'error';

@@ -117,8 +117,9 @@ const loginSchema = z.looseObject({
 });
 
 /**
- * Validates a request, and returns an error if it is invalid. Frequent request types are not
- * validated here: the codec checks their fields, and the registry their payload.
+ * Validates the names, addresses and ranges in a request, and returns an error if one is invalid.
+ * Request types without such fields pass: the codec checks their fields, and the registry their
+ * payload.
  */
 export function checkRequest(request: Request): HoldfastError | undefined {
   switch (request.type) {
