@@ -121,7 +121,7 @@ export class LevelMedium implements BlockMedium {
 
   constructor(options: LevelMediumOptions) {
     this.#options = { ...options, path: resolve(options.path) };
-    this.#snapshots = new SnapshotFiles(join(options.path, 'snapshot-'));
+    this.#snapshots = new SnapshotFiles(join(this.#options.path, 'snapshot-'));
   }
 
   get markPath(): string {

@@ -110,6 +110,24 @@ for (const kind of KINDS) {
       await store.destroy();
     }));
 
+  test(`[LOG-516] ${name}: a relative path survives a change of the working directory`, () =>
+    withRig(kind.create, async (rig, directory) => {
+      const before = process.cwd();
+      process.chdir(directory);
+      const store = kind.create('.');
+      process.chdir(before);
+      await store.open({ newStoreId: 'relative' });
+      try {
+        await store.storeEntries(entries(1, 4));
+        await store.saveSnapshot(snapshotMeta(3), chunksOf(new Uint8Array(10)));
+      } finally {
+        await store.close();
+      }
+      const reopened = await rig.open(directory);
+      assert.equal(reopened.lastIndex(), 4);
+      assert.ok(filesBelow(directory).some((path) => /snapshot-\d+$/.test(path)));
+    }));
+
   test(`[LOG-30] ${name}: a store whose destroy was interrupted opens empty`, () =>
     withRig(kind.create, async (rig, directory) => {
       const store = await rig.open(directory);
