@@ -1,4 +1,4 @@
-/** Rules for the sources: sizes, imports between rooms, pure rooms, no unused exports. */
+/** Rules for the sources: sizes, imports between modules, pure modules, no unused exports. */
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -8,7 +8,7 @@ import { pathToFileURL } from 'node:url';
 import { circlesIn } from './tidy/circles.ts';
 import { sourceFiles, type SourceFile } from './tidy/sources.ts';
 
-/** The rooms that the files of each room may import, beside their own; see ARCHITECTURE.md. */
+/** The other modules that each module may import; see ARCHITECTURE.md. */
 const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/base': [],
   'src/system': ['src/base'],
@@ -101,7 +101,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'adapters/level': ['src/base', 'src/raft', 'src/log-store'],
 };
 /**
- * A room that one file of another room may load with `import()`. `inspectBackup` reads a snapshot
+ * A module that one file of another may load with `import()`. `inspectBackup` reads a snapshot
  * with the state machine, which no other call of a client needs.
  */
 const LAZY: Readonly<Record<string, { readonly file: string; readonly module: string }>> = {
@@ -134,7 +134,7 @@ function moduleOf(path: string): string {
   if (path.startsWith('src/') || path.startsWith('adapters/')) {
     if (path.startsWith('src/registry/schema/')) return 'src/registry/schema';
     if (path.startsWith('src/gateways/')) return parts.slice(0, 3).join('/');
-    // A file right under `src`, its index, is the room of that name.
+    // A file directly in `src` belongs to the module `src`.
     return parts.slice(0, parts.length === 2 ? 1 : 2).join('/');
   }
   return parts[0] ?? path;
@@ -248,7 +248,7 @@ test('no folders of a large module import each other in a circle', () => {
     'src/server',
     'src/gateways/etcd',
   ]) {
-    // A file right in the room stands for itself.
+    // A file outside the subfolders counts as a folder of its own.
     const locationOf = (path: string): string => path.slice(module.length + 1).replace(/\/.*/, '');
     const graph = new Map<string, Set<string>>();
     for (const file of files.filter(({ path }) => path.startsWith(`${module}/`))) {

@@ -91,8 +91,8 @@ function replacesVotersDisk(membership: Membership, target: MembershipTarget): b
 
 /**
  * Whether a learner is responsive and holds every entry that was committed one heartbeat ago
- * (thesis 4.2.1). It must also hold the membership entry with its store id: without that entry it
- * would count as a voter, but could not vote.
+ * (thesis 4.2.1). It must also hold the membership entry with its store id: a node votes only if
+ * its own log has that entry (`Core.mayVote`), so it would count as a voter, but could not vote.
  */
 function hasCaughtUp(core: Core, role: LeaderRole, id: NodeId): boolean {
   const progress = role.progress.get(id);

@@ -19,8 +19,8 @@ export class ReplayTarget {
   readonly #store: LogStore;
   readonly #storeId: string;
   /**
-   * Whether a membership in the log names this store. That entry comes after every entry that the
-   * node can have applied on an earlier store.
+   * Whether a membership entry records this node's current store id. A node that lost its disk has
+   * a new id, and that entry comes after everything it can have applied on the old disk.
    */
   #isAdmitted: boolean;
 

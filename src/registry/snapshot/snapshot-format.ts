@@ -50,9 +50,9 @@ export const ItemTag = {
   key: 4,
   /** Begins a revision of history: the number of changes that follow. */
   revision: 5,
-  /** A put in the preceding revision: the record. */
+  /** A put of the last `revision` item: the record. */
   put: 6,
-  /** A delete in the preceding revision: the number of its cause, then the record. */
+  /** A delete of the last `revision` item: the number of its cause, then the record. */
   delete: 7,
   /** Number of blocks before this one, and the CRC-32 over their CRCs. */
   end: 8,

@@ -37,7 +37,10 @@ import { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from 
 export interface ServerTls {
   readonly key: string;
   readonly cert: string;
-  /** Requires a certificate signed by this authority from every node and client that connects. */
+  /**
+   * Requires a certificate signed by this authority from every node that connects, and from every
+   * client unless `clientCertificates` is `optional`.
+   */
   readonly ca?: string;
   /** The host name that peers' certificates must contain; by default the host that is dialed. */
   readonly serverName?: string;

@@ -11,8 +11,8 @@ import { nothingHeld, type UserShare, type UserLimiter } from './user-limits.ts'
  */
 const COPY_FROM_REQUESTS = 1024;
 /**
- * The size from which queries are never copied out of the 64 KiB receive buffer: they fill a good
- * part of it, so little memory would be saved.
+ * Only queries shorter than this are copied out of the 64 KiB receive buffer. A longer one fills
+ * much of the buffer, so copying it would save little memory.
  */
 const COPY_BELOW_BYTES = 8 * 1024;
 /**
