@@ -74,6 +74,7 @@ const LONG = [
   'test/etcd/large.test.ts',
   'test/etcd/limits.test.ts',
   'test/etcd/snapshot-import.test.ts',
+  'test/examples/examples.test.ts',
   'test/examples/job-queue.test.ts',
   'test/examples/journal-conformance.test.ts',
   'test/jepsen-lite/ambient-inputs.test.ts',
