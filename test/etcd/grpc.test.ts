@@ -1,6 +1,6 @@
 /** Calls of gRPC: their messages, both ways, and how they end. */
 import assert from 'node:assert/strict';
-import { createServer, type AddressInfo } from 'node:net';
+import { createServer, type AddressInfo, type Socket } from 'node:net';
 import { connect, type ClientHttp2Session, type ClientHttp2Stream } from 'node:http2';
 import { after, test } from 'node:test';
 import * as fc from 'fast-check';
@@ -38,15 +38,19 @@ async function serve(begin: (call: Call) => Partial<CallHandler>): Promise<Clien
     endStreams: () => undefined,
   });
   const tracker = new ConnectionTracker(() => undefined);
-  const server = createServer((socket) =>
-    apiServer.serve(tracker.accept(socket).socket, () => notGrpc),
-  );
+  const sockets: Socket[] = [];
+  const server = createServer((socket) => {
+    sockets.push(socket);
+    apiServer.serve(tracker.accept(socket).socket, () => notGrpc);
+  });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const session = connect(`http://127.0.0.1:${(server.address() as AddressInfo).port}`, {
     maxSessionMemory: 100,
   });
   after(() => {
     session.destroy();
+    // A paused socket does not see that its client has gone, and would keep this process alive.
+    for (const socket of sockets) socket.destroy();
     server.close();
   });
   return session;

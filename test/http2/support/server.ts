@@ -65,7 +65,10 @@ export async function serve(
     });
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
-  after(() => server.close());
+  after(() => {
+    for (const socket of sockets) socket.destroy();
+    server.close();
+  });
   const { port } = server.address() as AddressInfo;
   const receivedBytes = (): number => sockets.reduce((sum, { bytesRead }) => sum + bytesRead, 0);
   return { port, connections, streams, ended, receivedBytes };
