@@ -27,7 +27,10 @@ export interface WallClock {
   present(now: number): number;
 }
 
-/** Users, roles and logins take about this many times their snapshot size in the heap. */
+/**
+ * Users, roles and logins take about this many times their snapshot size in the heap. It counts
+ * against the memory limit, so changing it needs a new level.
+ */
 const HEAP_PER_BYTE = 8;
 const UNDATED: WallClock = { steps: () => [], present: (now) => now };
 

@@ -39,6 +39,7 @@ export interface EffectFailure {
 }
 
 export { MAX_BATCH } from '../../registry/index.ts';
+/** `apply` rejects a report of a failure with a longer text, so changing this needs a new level. */
 export const MAX_ERROR_CHARS = 500;
 
 export function effectId(index: number, number: number): string {

@@ -1,6 +1,8 @@
-/** Estimates how much a command may grow the state, before it is executed. */
+/**
+ * Estimates how much a command may grow the state, before it is executed. `apply` rejects commands
+ * by these estimates, so changing a figure or a formula in this file needs a new level.
+ */
 import { unreachable } from '../../base/index.ts';
-import { contentBytes } from '../schema/codec/command.ts';
 import type { RegistryCommand, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { SESSIONS_SHARE } from '../memory-budget.ts';
 import type { RegistryState } from '../state.ts';
@@ -49,20 +51,27 @@ export function shareFor({ type }: RegistryCommand): number {
 }
 
 /** The estimated growth in bytes; 0 for a command that is allowed in a full state. */
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
 export function growthOf(state: RegistryState, command: RegistryCommand): number {
   switch (command.type) {
     case 'put':
+      return growthOfRecord(command.key.length + command.value.length);
+    // The table's name is not counted.
     case 'openTable':
+      return growthOfRecord(0);
     case 'tableStore':
+      return growthOfRecord(command.table.length + command.key.length + command.value.length);
     case 'tableConnect':
+      return growthOfRecord(command.table.length + command.key.length);
     case 'openMap':
+      return growthOfRecord(command.map.length);
     case 'mapPut':
-      return RECORD_BYTES + 2 * contentBytes(command);
+      return growthOfRecord(command.map.length + command.key.length + command.value.length);
     case 'lock':
-      return LOCK_BYTES + 2 * contentBytes(command);
+      return LOCK_BYTES + 2 * (command.name.length + command.metadata.length);
     case 'openSession':
     case 'openLease':
-      return SESSION_BYTES + contentBytes(command);
+      return SESSION_BYTES + command.label.length + command.metadata.length;
     case 'txn':
       return growthOfTxn(state, command);
     case 'delete':
@@ -114,22 +123,40 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
   }
 }
 
+/** The growth by one record whose names, key and value have `contentBytes` in total. */
+function growthOfRecord(contentBytes: number): number {
+  return RECORD_BYTES + 2 * contentBytes;
+}
+
 function growthOfTxn(state: RegistryState, { success, failure }: TxnCommand): number {
   return Math.max(growthOfBranch(state, success), growthOfBranch(state, failure));
 }
 
 function growthOfBranch(state: RegistryState, ops: readonly TxnOp[]): number {
   let bytes = 0;
-  for (const op of ops) {
-    if (op.type === 'txn') {
-      bytes += growthOfTxn(state, op);
-    } else if (op.type === 'increment') {
-      bytes += RECORD_BYTES + 2 * op.key.length;
-    } else if (op.type === 'put' || op.type === 'leasePut') {
+  for (const op of ops) bytes += growthOfOp(state, op);
+  return bytes;
+}
+
+function growthOfOp(state: RegistryState, op: TxnOp): number {
+  switch (op.type) {
+    case 'txn':
+      return growthOfTxn(state, op);
+    case 'increment':
+      return growthOfRecord(op.key.length);
+    case 'put':
+    case 'leasePut': {
       // A put that keeps the value stores it again, since history holds the earlier version.
       const length = op.value?.length ?? state.store.find(op.key)?.live?.valueLength ?? 0;
-      bytes += RECORD_BYTES + 2 * (op.key.length + length);
+      return growthOfRecord(op.key.length + length);
     }
+    case 'delete':
+    case 'deleteRange':
+    case 'get':
+    case 'range':
+    case 'machine':
+      return 0;
+    default:
+      return unreachable(op);
   }
-  return bytes;
 }

@@ -3,12 +3,17 @@ import { byteStringToBytes, limitFields } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall } from '../hosted-machines.ts';
 import { checkEntryKey, registryError } from '../limit-checks.ts';
-import { RECORD_OVERHEAD_BYTES } from '../store/mvcc-store.ts';
 import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';
 import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import type { RegistryError } from '../schema/types.ts';
+
+/**
+ * What each topic of a command counts against `maxValueBytes`, besides its record's key and its
+ * events. Changing it needs a new level.
+ */
+const TOPIC_BYTES = 24;
 
 /**
  * Buffers events until the command commits. The events of one machine and topic become one record,
@@ -35,7 +40,7 @@ export class MachineEventBuffer {
     const rejection =
       (topic === '' ? undefined : checkEntryKey(topic, limits)) ?? this.#checkNewTopic(key);
     if (rejection !== undefined) throw new RejectedCall(rejection);
-    const ofRecord = before === undefined ? RECORD_OVERHEAD_BYTES + key.length : 0;
+    const ofRecord = before === undefined ? TOPIC_BYTES + key.length : 0;
     const bytes = this.#bytes + ofRecord + event.length + 1;
     if (bytes > limits.maxValueBytes) {
       const limit = `the limit is ${limits.maxValueBytes} (maxValueBytes)`;

@@ -10,7 +10,10 @@ import type { RegistryState } from '../state.ts';
 import type { KeyRange, KeyView, RangeQuery, RegistryError } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
 
-/** The bytes that a record counts for in a response, in addition to its key and value. */
+/**
+ * The bytes that a record counts for in a response, in addition to its key and value. Transactions
+ * are rejected and truncated by this count, so changing it needs a new level.
+ */
 export const RECORD_BYTES = 64;
 
 /** How large a response may be, and how many keys may be visited for it. */

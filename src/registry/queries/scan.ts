@@ -9,7 +9,10 @@ import type { ByteString, Revision } from '../schema/basics.ts';
  */
 export const MAX_QUERY_SCANNED = 100_000;
 
-/** Comparing this many bytes of values counts as much as visiting a key. */
+/**
+ * Comparing this many bytes of values counts as much as visiting a key. Transactions are rejected
+ * by this count, so changing it needs a new level.
+ */
 const BYTES_PER_UNIT = 64;
 
 /**

@@ -30,7 +30,10 @@ export interface SessionFields {
   readonly owner: number;
 }
 
-/** The memory that a client-chosen lease id takes in the lease index. */
+/**
+ * The memory that a client-chosen lease id takes in the lease index. It counts against the memory
+ * limit, so changing it needs a new level.
+ */
 const CHOSEN_BYTES = 150;
 
 /** An open session, with the keys that it owns and its cached results. */

@@ -26,7 +26,7 @@ const RESULTS = 31;
 export const batchForm: CommandForm<BatchCommand> = {
   number: 43,
   level: BATCHING_LEVEL,
-  bytesOf: ({ commands }) => lengthOf(commands),
+  bufferHint: ({ commands }) => lengthOf(commands),
   write: (writer, { commands }) => writeParts(writer, commands),
   read: (reader) => ({ type: 'joined', commands: readParts(reader) }),
 };

@@ -10,7 +10,7 @@ export const claimSessionsForm: CommandForm<Extract<RegistryCommand, { type: 'cl
   number: 46,
   level: CLAIMS_LEVEL,
   leaderOnly: true,
-  bytesOf: ({ opened, renewed }) => (opened.length + renewed.length) * 8,
+  bufferHint: ({ opened, renewed }) => (opened.length + renewed.length) * 8,
   write(writer, { opened, renewed }) {
     writeNumbers(writer, opened);
     writeNumbers(writer, renewed);

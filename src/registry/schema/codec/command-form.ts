@@ -20,10 +20,10 @@ export interface CommandForm<Command> {
   /** Operators give the command, so nodes log which client sent it. */
   readonly isLogged?: boolean;
   /**
-   * The length of the command's names, keys and values, so that its buffer is allocated once.
-   * Defaults to 0.
+   * The approximate length of the command's names, keys and values, so that its buffer is allocated
+   * once. Defaults to 0. It affects only speed: no result of `apply` may depend on it.
    */
-  bytesOf?(command: Command): number;
+  bufferHint?(command: Command): number;
   /** The most items that the command's lists may have in total. Defaults to `MAX_COMMAND_ITEMS`. */
   maxItems?(limits: RegistryLimits): number;
   write(writer: ByteWriter, command: Command): void;

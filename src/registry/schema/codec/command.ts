@@ -72,7 +72,7 @@ const forms: CommandForms<RegistryCommand> = {
   put: {
     number: 1,
     mayJoin: true,
-    bytesOf: ({ key, value }) => key.length + value.length,
+    bufferHint: ({ key, value }) => key.length + value.length,
     write(writer, command) {
       writer.byteString(command.key).bytes(command.value).f64(command.ttlMs);
       writer.u8((command.ephemeral ? EPHEMERAL : 0) | (command.lock ? LOCK : 0));
@@ -90,7 +90,7 @@ const forms: CommandForms<RegistryCommand> = {
   delete: {
     number: 2,
     mayJoin: true,
-    bytesOf: ({ key }) => key.length,
+    bufferHint: ({ key }) => key.length,
     write(writer, { key }) {
       writer.byteString(key);
     },
@@ -99,7 +99,7 @@ const forms: CommandForms<RegistryCommand> = {
   persist: {
     number: 3,
     mayJoin: true,
-    bytesOf: ({ key }) => key.length,
+    bufferHint: ({ key }) => key.length,
     write(writer, { key }) {
       writer.byteString(key);
     },
@@ -108,7 +108,7 @@ const forms: CommandForms<RegistryCommand> = {
   lock: {
     number: 4,
     mayJoin: true,
-    bytesOf: ({ name, metadata }) => name.length + metadata.length,
+    bufferHint: ({ name, metadata }) => name.length + metadata.length,
     write(writer, { name, wait, metadata, terms }) {
       writer.byteString(name).boolean(wait).bytes(metadata);
       writeTerms(writer, terms);
@@ -123,7 +123,7 @@ const forms: CommandForms<RegistryCommand> = {
   unlock: {
     number: 5,
     mayJoin: true,
-    bytesOf: ({ name }) => name.length,
+    bufferHint: ({ name }) => name.length,
     write(writer, { name, session, token }) {
       writer.byteString(name).varint(session).varint(token);
     },
@@ -136,7 +136,7 @@ const forms: CommandForms<RegistryCommand> = {
   breakLock: {
     number: 6,
     isLogged: true,
-    bytesOf: ({ name, reason }) => name.length + reason.length,
+    bufferHint: ({ name, reason }) => name.length + reason.length,
     write(writer, { name, token, reason }) {
       writer.byteString(name).varint(token).byteString(reason);
     },
@@ -148,14 +148,14 @@ const forms: CommandForms<RegistryCommand> = {
   },
   openSession: {
     number: 7,
-    bytesOf: ({ label, metadata }) => label.length + metadata.length,
+    bufferHint: ({ label, metadata }) => label.length + metadata.length,
     write: writeSessionRequest,
     read: (reader) => ({ type: 'openSession', ...readSessionRequest(reader) }),
   },
   openLease: {
     number: 40,
     level: LEASES_LEVEL,
-    bytesOf: ({ label, metadata }) => label.length + metadata.length,
+    bufferHint: ({ label, metadata }) => label.length + metadata.length,
     write(writer, command) {
       writeLease(writer, command.lease);
       writeSessionRequest(writer, command);
@@ -177,7 +177,7 @@ const forms: CommandForms<RegistryCommand> = {
   expireSessions: {
     number: 9,
     leaderOnly: true,
-    bytesOf: ({ sessions }) => sessions.length * 8,
+    bufferHint: ({ sessions }) => sessions.length * 8,
     write(writer, { sessions }) {
       writeNumbers(writer, sessions);
     },
@@ -190,7 +190,7 @@ const forms: CommandForms<RegistryCommand> = {
     mayJoin: true,
     levelOf: levelOfTxn,
     maxItems: ({ maxTxnOps }) => maxTxnOps,
-    bytesOf: bytesOfTxn,
+    bufferHint: bytesOfTxn,
     write: writeTxn,
     read: readTxn,
   },
@@ -201,7 +201,7 @@ const forms: CommandForms<RegistryCommand> = {
     number: 29,
     leaderOnly: true,
     levelOf: ({ limits }) => levelOfLimits(limits),
-    bytesOf: () => LIMITS_BYTES,
+    bufferHint: () => LIMITS_BYTES,
     write(writer, { limits }) {
       writeLimits(writer, limits);
     },
@@ -212,7 +212,7 @@ const forms: CommandForms<RegistryCommand> = {
     level: 2,
     levelOf: ({ limits }) => levelOfSomeLimits(limits),
     isLogged: true,
-    bytesOf: () => LIMITS_BYTES,
+    bufferHint: () => LIMITS_BYTES,
     write(writer, { limits }) {
       writeSomeLimits(writer, limits);
     },
@@ -246,7 +246,7 @@ export const BARE_HEADER: CommandHeader = {
 export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
   const form: CommandForm<RegistryCommand> = forms[command.type];
   const { node } = header;
-  const capacity = FIXED_BYTES + node.length + contentBytes(command);
+  const capacity = FIXED_BYTES + node.length + (form.bufferHint?.(command) ?? 0);
   const writer = new ByteWriter(capacity, allocateShortLived(capacity));
   writeVersion(writer, versionOf(form, command));
   writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
@@ -258,12 +258,6 @@ export function encodeCommand(header: CommandHeader, command: RegistryCommand): 
 /** Encodes commands as a batch. Pass the response to `splitResults`. */
 export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
   return encodeCommand(BARE_HEADER, { type: 'joined', commands });
-}
-
-/** The length of a command's names, keys and values. */
-export function contentBytes(command: RegistryCommand): number {
-  const form: CommandForm<RegistryCommand> = forms[command.type];
-  return form.bytesOf?.(command) ?? 0;
 }
 
 function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand): number {

@@ -50,7 +50,7 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
     number: 58,
     level: CALENDAR_LEVEL,
     isLogged: true,
-    bytesOf: ({ machine }) => machine.length,
+    bufferHint: ({ machine }) => machine.length,
     write(writer, { machine }) {
       writer.byteString(machine);
     },

@@ -24,7 +24,7 @@ export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | Dr
       number: 41,
       level: MACHINES_LEVEL,
       mayJoin: true,
-      bytesOf: lengthOf,
+      bufferHint: lengthOf,
       write: writeMachineCommand,
       read: readMachineCommand,
     },
@@ -49,7 +49,7 @@ export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | Dr
       number: 44,
       level: MACHINES_LEVEL,
       isLogged: true,
-      bytesOf: ({ machine }) => machine.length,
+      bufferHint: ({ machine }) => machine.length,
       write(writer, { machine }) {
         writer.byteString(machine);
       },

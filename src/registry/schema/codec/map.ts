@@ -13,7 +13,7 @@ export const MapResultTag: {
 export const mapForms: CommandForms<MapCommand> = {
   openMap: {
     number: 21,
-    bytesOf: ({ map }) => map.length,
+    bufferHint: ({ map }) => map.length,
     write(writer, command) {
       writeRef(writer, command);
       writer.boolean(command.persist).boolean(command.prune);
@@ -26,19 +26,19 @@ export const mapForms: CommandForms<MapCommand> = {
   },
   detachMap: {
     number: 22,
-    bytesOf: ({ map }) => map.length,
+    bufferHint: ({ map }) => map.length,
     write: writeRef,
     read: (reader) => ({ type: 'detachMap', ...readRef(reader) }),
   },
   dropMap: {
     number: 23,
-    bytesOf: ({ map }) => map.length,
+    bufferHint: ({ map }) => map.length,
     write: writeRef,
     read: (reader) => ({ type: 'dropMap', ...readRef(reader) }),
   },
   mapPut: {
     number: 24,
-    bytesOf: ({ map, key, value }) => map.length + key.length + value.length,
+    bufferHint: ({ map, key, value }) => map.length + key.length + value.length,
     write(writer, command) {
       writeRef(writer, command);
       writer.byteString(command.key).bytes(command.value);
@@ -51,7 +51,7 @@ export const mapForms: CommandForms<MapCommand> = {
   },
   mapRemove: {
     number: 25,
-    bytesOf: ({ map, key }) => map.length + key.length,
+    bufferHint: ({ map, key }) => map.length + key.length,
     write(writer, command) {
       writeRef(writer, command);
       writer.byteString(command.key);

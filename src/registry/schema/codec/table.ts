@@ -60,7 +60,7 @@ export const tableForms: CommandForms<TableCommand> = {
   },
   tableStore: {
     number: 15,
-    bytesOf: (command) => bytesOfRef(command) + command.value.length,
+    bufferHint: (command) => bytesOfRef(command) + command.value.length,
     write(writer, command) {
       writeRef(writer, command);
       writer.bytes(command.value).boolean(command.connect !== undefined);
@@ -75,13 +75,13 @@ export const tableForms: CommandForms<TableCommand> = {
   },
   tableErase: {
     number: 16,
-    bytesOf: bytesOfRef,
+    bufferHint: bytesOfRef,
     write: writeRef,
     read: (reader) => ({ type: 'tableErase', ...readRef(reader) }),
   },
   tableConnect: {
     number: 17,
-    bytesOf: bytesOfRef,
+    bufferHint: bytesOfRef,
     write(writer, command) {
       writeRef(writer, command);
       writeEdge(writer, command);
@@ -90,7 +90,7 @@ export const tableForms: CommandForms<TableCommand> = {
   },
   tableDisconnect: {
     number: 18,
-    bytesOf: bytesOfRef,
+    bufferHint: bytesOfRef,
     write(writer, command) {
       writeRef(writer, command);
       writer.varint(command.peer).varint(command.connection);
@@ -103,7 +103,7 @@ export const tableForms: CommandForms<TableCommand> = {
   },
   tableDisconnectAll: {
     number: 19,
-    bytesOf: bytesOfRef,
+    bufferHint: bytesOfRef,
     write(writer, command) {
       writeRef(writer, command);
       writer.varint(command.peer);
@@ -116,7 +116,7 @@ export const tableForms: CommandForms<TableCommand> = {
   acknowledgeNotices: {
     maxItems: ({ maxSessionEdges }) => Math.max(MAX_COMMAND_ITEMS, maxSessionEdges),
     number: 20,
-    bytesOf: ({ connections }) => connections.length * 8,
+    bufferHint: ({ connections }) => connections.length * 8,
     write(writer, { session, connections }) {
       writer.varint(session);
       writeConnections(writer, connections);
