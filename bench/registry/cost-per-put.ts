@@ -92,7 +92,7 @@ export async function insertCost(keys: number, order: Order): Promise<Cost> {
 function halfFull(keys: number, order: Order): LoadedRegistry {
   const registry = new LoadedRegistry();
   for (let i = 0; i < keys / 2; i++) registry.apply(putOf(keyOf(i, keys, order)));
-  registry.machine.takeEvents();
+  registry.machine.feed.takeEvents();
   return registry;
 }
 

@@ -65,9 +65,9 @@ export class LoadedRegistry {
   constructor(keys = 0, order: Order = 'random') {
     for (let i = 0; i < keys; i++) {
       this.apply(putOf(keyOf(i, keys, order)));
-      if (i % BATCH === 0) this.machine.takeEvents();
+      if (i % BATCH === 0) this.machine.feed.takeEvents();
     }
-    this.machine.takeEvents();
+    this.machine.feed.takeEvents();
   }
 
   apply(command: Uint8Array): Uint8Array {
@@ -83,6 +83,6 @@ export class LoadedRegistry {
   /** Applies a batch and passes on its events, as a node does. */
   applyBatch(commands: readonly Uint8Array[]): void {
     for (const command of commands) this.apply(command);
-    this.machine.takeEvents();
+    this.machine.feed.takeEvents();
   }
 }

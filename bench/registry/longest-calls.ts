@@ -48,7 +48,7 @@ export function longestCalls(keys: number): LongestCalls {
   const registry = new LoadedRegistry(keys);
   const { machine } = registry;
   const asking = (query: Uint8Array): number => timeOf(() => machine.query(query));
-  const late = machine.revision;
+  const late = machine.view.revision;
   const compares = Array.from({ length: 255 }, () => COMPARE_ALL);
   const end = keyOf(MANY, keys, 'sequential');
   const deletes = [{ type: 'deleteRange' as const, start: '', end }];
@@ -84,9 +84,9 @@ function endOfSession(registry: LoadedRegistry): number {
   const { session } = opened;
   for (let i = 0; i < MANY; i++) {
     registry.apply(putOf(`own/${keyOf(i, MANY, 'random')}`, { ...NOBODY, session }));
-    if (i % BATCH === 0) registry.machine.takeEvents();
+    if (i % BATCH === 0) registry.machine.feed.takeEvents();
   }
-  registry.machine.takeEvents();
+  registry.machine.feed.takeEvents();
   return timeOf(() => registry.do({ type: 'closeSession', session }));
 }
 
@@ -95,9 +95,9 @@ function expiryOfAll(keys: number): LongestCalls {
   const ttlMs = 10 * keys;
   for (let i = 0; i < keys; i++) {
     registry.apply(putOf(keyOf(i, keys, 'random'), NOBODY, ttlMs));
-    if (i % BATCH === 0) registry.machine.takeEvents();
+    if (i % BATCH === 0) registry.machine.feed.takeEvents();
   }
-  registry.machine.takeEvents();
+  registry.machine.feed.takeEvents();
   registry.time += 2 * ttlMs;
   return { 'tick at which all keys expire': timeOf(() => registry.do({ type: 'tick' })) };
 }

@@ -22,10 +22,10 @@ export function memoryPerKey(keys: number): Memory {
   const registry = new LoadedRegistry(keys);
   const beside = (): number => (heapBytes() - before) / keys - KEY_BYTES - VALUE_BYTES;
   const withHistory = beside();
-  registry.do({ type: 'compact', revision: registry.machine.revision });
+  registry.do({ type: 'compact', revision: registry.machine.view.revision });
   for (let i = 0; i < TICKS; i++) registry.do({ type: 'tick' });
   const compacted = beside();
   // Keeps the registry in use, so that it is not collected before the measurement.
-  if (registry.machine.revision === 0) throw new Error('nothing was put');
+  if (registry.machine.view.revision === 0) throw new Error('nothing was put');
   return { withHistory, compacted };
 }

@@ -42,7 +42,7 @@ class Turns {
       this.#registry.apply(command);
       latencies.push((performance.now() - began) * 1000);
     }
-    this.#registry.machine.takeEvents();
+    this.#registry.machine.feed.takeEvents();
     return goesOn;
   }
 }

@@ -112,7 +112,7 @@ export const serviceMutants: readonly Mutant[] = [
   {
     id: '30b',
     breaks: 'a watch that begins at a compacted revision skips the gap silently',
-    file: 'src/registry/state-machine.js',
+    file: 'src/registry/event-feed.js',
     text:
       'if (from <= compactRevision)\n' +
       "            return { type: 'compacted', compactRevision };",

@@ -107,12 +107,12 @@ const ANY_LOCK = { type: 'locks', start: '', end: undefined, limit: 1 } as const
  */
 class WatchedRegistry extends RegistryStateMachine {
   override query(request: Uint8Array, login?: number): Uint8Array {
-    invariant(this.isWhole, 'no query is answered from the middle of a command');
+    invariant(this.view.isWhole, 'no query is answered from the middle of a command');
     return super.query(request, login);
   }
 
   override snapshotChunks(): IterableIterator<Uint8Array> {
-    invariant(this.isWhole, 'no snapshot is taken in the middle of a command');
+    invariant(this.view.isWhole, 'no snapshot is taken in the middle of a command');
     return super.snapshotChunks();
   }
 }
@@ -135,16 +135,16 @@ function etcdNodeOf(registry: WatchedRegistry, service: RegistryService): EtcdNo
     version: ETCD_VERSION,
     condition: () => 'current',
     isQuarantined: false,
-    limits: () => ({ ...registry.limits, ...service.limits }),
+    limits: () => ({ ...registry.view.limits, ...service.limits }),
     stateBytes: () => 0,
-    openReader: (revisions) => registry.openReader(revisions),
+    openReader: (revisions) => registry.view.openReader(revisions),
     watchWindowBytes: service.limits.watchWindowBytes,
-    level: () => registry.level,
-    revision: () => registry.revision,
-    compactRevision: () => registry.compactRevision,
-    takeoverRevision: () => registry.takeoverRevision,
+    level: () => registry.view.level,
+    revision: () => registry.view.revision,
+    compactRevision: () => registry.view.compactRevision,
+    takeoverRevision: () => registry.view.takeoverRevision,
     status: () => service.statusReport(),
-    shownLease: (session) => registry.shownLease(session),
+    shownLease: (session) => registry.view.shownLease(session),
     logins: service.webLogins,
     openChannel: service.openChannel,
     admit: () => 'there are no sockets',
@@ -169,13 +169,13 @@ export function registryApplication(
       return Promise.resolve(hash.digest('hex'));
     },
     backup: () => {
-      const { revision, time } = registry;
-      if (!registry.isWhole) return undefined;
-      const rights = rightsText(registry.rights);
+      const { revision, time } = registry.view;
+      if (!registry.view.isWhole) return undefined;
+      const rights = rightsText(registry.view.rights);
       return { revision, time, rights, chunks: () => registry.snapshotChunks() };
     },
     levels: {
-      now: () => registry.level,
+      now: () => registry.view.level,
       neededFor: levelForCommand,
       hasLocks: () => {
         const result = decodeQueryResponse(registry.query(encodeQuery(ANY_LOCK)));

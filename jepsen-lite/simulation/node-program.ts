@@ -44,12 +44,12 @@ export function runProgram(
     tls: undefined,
   });
   const local = (name: string): LocalMachine => ({
-    guest: () => stateMachine.machineOf(name),
+    guest: () => stateMachine.view.machineOf(name),
     leaderships: (options) => leaderships.read(options),
     // The hook is never called: simulated nodes crash, and never stop gracefully.
     beforeStop: () => () => {},
     warn: (text) => incarnation.log('warn', text),
-    isServed: () => stateMachine.serves(name),
+    isServed: () => stateMachine.view.serves(name),
     timers,
   });
   program({

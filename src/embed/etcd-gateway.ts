@@ -60,21 +60,21 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
       return server.service.quarantined !== undefined;
     },
     limits: () => ({
-      maxTxnOps: server.registry.limits.maxTxnOps,
+      maxTxnOps: server.registry.view.limits.maxTxnOps,
       maxCommandBytes: server.service.limits.maxCommandBytes,
     }),
     stateBytes: () => {
       const { heapBytes, valueBytes } = server.registry.memory;
       return Math.ceil(heapBytes + valueBytes);
     },
-    openReader: (revisions) => server.registry.openReader(revisions),
+    openReader: (revisions) => server.registry.view.openReader(revisions),
     watchWindowBytes: server.service.limits.watchWindowBytes,
-    level: () => server.registry.level,
-    revision: () => server.registry.revision,
-    compactRevision: () => server.registry.compactRevision,
-    takeoverRevision: () => server.registry.takeoverRevision,
+    level: () => server.registry.view.level,
+    revision: () => server.registry.view.revision,
+    compactRevision: () => server.registry.view.compactRevision,
+    takeoverRevision: () => server.registry.view.takeoverRevision,
     status: () => server.service.statusReport(),
-    shownLease: (session) => server.registry.shownLease(session),
+    shownLease: (session) => server.registry.view.shownLease(session),
     get logins() {
       return server.service.webLogins;
     },

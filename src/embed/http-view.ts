@@ -19,7 +19,7 @@ export function registryView(
   const status = (): NodeStatus => server.node.status();
   return {
     readiness: () => checksOf(status(), server.service.quarantined),
-    level: () => server.registry.level,
+    level: () => server.registry.view.level,
     status: () => server.service.statusReport(),
     members: () => membersOf(server, parts),
     registry: parts.registry,

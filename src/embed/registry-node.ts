@@ -186,7 +186,7 @@ function diagnoseOf(
     configuration: () => ({
       ...shownConfiguration(options),
       address: started()?.server.address,
-      limits: started()?.server.registry.limits,
+      limits: started()?.server.registry.view.limits,
       logLevel: log.level,
     }),
     compareMachines: async (asked) => {
@@ -224,7 +224,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.#server = server;
     this.#parts = parts;
     this.#machines = new LocalMachines(
-      () => server.registry,
+      () => server.registry.view,
       around.leaderships,
       (text) => around.log.write('warn', text),
     );

@@ -8,7 +8,7 @@ const TIMEOUT_MS = 500;
  * a quorum, the leader stops without recording them.
  */
 export function recordDigests({ node, registry }: RunningServer): Promise<unknown> | undefined {
-  const command = registry.isWhole ? registry.leaderSide.machines.digests() : undefined;
+  const command = registry.view.isWhole ? registry.leaderSide.machines.digests() : undefined;
   if (command === undefined || node.status().role !== 'leader') return undefined;
   return new Promise((resolve) => node.propose(command, resolve, { timeoutMs: TIMEOUT_MS }));
 }

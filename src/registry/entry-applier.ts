@@ -20,6 +20,12 @@ import { andThen, begun, type Steps } from './steps.ts';
 
 const NO_RESULT = new Uint8Array(0);
 
+/** A replica's state with its applier. A restore replaces both, so do not keep either. */
+export interface CurrentState {
+  readonly state: RegistryState;
+  readonly entries: EntryApplier;
+}
+
 export class EntryApplier {
   readonly #state: RegistryState;
   readonly #pool: ResultPool;

@@ -28,6 +28,8 @@ export { READ_ALL, readKey, readRange } from './authorization/raw-key-permission
 export { commandsInBatch } from './schema/codec/command.ts';
 export { LOGIN_TERMS_LEVEL } from './schema/codec/rights.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './node-contract.ts';
+export type { EventFeed } from './event-feed.ts';
+export type { RegistryView } from './registry-view.ts';
 export { RegistryStateMachine } from './state-machine.ts';
 export type { Steps } from './steps.ts';
 export { type EventsSince } from './store/history.ts';

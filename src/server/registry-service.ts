@@ -123,7 +123,8 @@ export class RegistryService {
     this.#options = options;
     const limits = { ...DEFAULT_SERVICE_LIMITS, ...options.limits };
     this.limits = limits;
-    this.#level = options.registry.level;
+    const { view, feed } = options.registry;
+    this.#level = view.level;
     this.#ofMembers = new MemberConnections(options.node);
     const hub = new WatchHub(options.registry, {
       defer: (callback) => options.environment.defer(callback),
@@ -136,20 +137,19 @@ export class RegistryService {
     this.#requests = new RequestLog(options.environment, options.node.clock, limits);
     this.#writes = new PacedWrites(() => options.environment.now());
     this.#leaderAddress = options.node.status().leaderAddress ?? '';
-    const users = new ClientUsers(options.registry);
-    const logins = new Logins(options);
+    const users = new ClientUsers(view);
+    const logins = new Logins({ ...options, registry: view });
     this.webLogins = new WebLogins(logins, (socket) => this.#isMember(socket));
     this.#expiry = new LoginExpiry(logins, options.environment, () => this.#reauthorize());
     const { capacity = defaultSettings } = options;
-    this.#shares = new UserLimiter(options.registry, limits, capacity, () =>
-      options.environment.now(),
-    );
+    this.#shares = new UserLimiter(view, limits, capacity, () => options.environment.now());
     this.#context = {
       node: options.node,
-      registry: options.registry,
+      registry: view,
+      stateMachine: options.registry,
       hub,
-      grants: new Grants(options.registry),
-      longQueries: new LongQueries(options.registry, options.environment),
+      grants: new Grants(view, feed),
+      longQueries: new LongQueries(view, options.environment),
       logins,
       backups: new Backups(options.registry, options.environment, limits),
       limits,
@@ -327,15 +327,15 @@ export class RegistryService {
 
   /** Metrics of the registry's contents and its clients. */
   metrics(): readonly Metric[] {
-    const served = registryMetrics(this.#options.registry, {
+    const served = registryMetrics(this.#context.registry, {
       connected: this.#options.connections?.clients ?? 0,
       rejected: this.#options.connections?.rejectedCount ?? 0,
       watches: this.#context.hub.size,
       lastBackupAt: this.#context.backups.lastAt,
     });
     const { activity, audit, registry } = this.#options;
-    const ofMachines = activity?.metrics(registry.machineSizes) ?? [];
-    const near = nearLimitsMetric(nearLimits(registry, this.#shares));
+    const ofMachines = activity?.metrics(registry.view.machineSizes) ?? [];
+    const near = nearLimitsMetric(nearLimits(registry.view, this.#shares));
     return [...served, near, this.#rejections.metric, ...(audit?.metrics ?? []), ...ofMachines];
   }
 
@@ -343,7 +343,7 @@ export class RegistryService {
    * Updates clients, watches and backups after the node has applied a batch or restored a snapshot.
    */
   applied(): void {
-    const { level, rights } = this.#options.registry;
+    const { level, rights } = this.#context.registry;
     if (level !== this.#level || rights !== this.#rights) {
       this.#rights = rights;
       for (const client of this.#clients) client.handler.claims.claim();
@@ -397,7 +397,7 @@ export class RegistryService {
     environment.defer(() => {
       this.#notifiesLater = false;
       // Skip this while a long command is half applied: `applied` dispatches once it is finished.
-      if (registry.isWhole) this.#notifyClients();
+      if (registry.view.isWhole) this.#notifyClients();
     });
   }
 
@@ -423,15 +423,16 @@ export class RegistryService {
   /** Returns the node's status, filtered by the permissions of the caller's `login`. */
   statusReport(login: number = NODE): StatusReport {
     const { node, registry, clusterName, peerRule, tls, unhandled, replica } = this.#options;
-    const { revision, machineSizes: machines, skippedEntries } = registry;
+    const { view, skippedEntries } = registry;
+    const { revision, machineSizes: machines } = view;
     const certificate = tls?.warning;
     const date = this.#options.environment.date?.();
     const around = { revision, clusterName, certificate, machines, unhandled, date };
     const isAuthorized = login === NODE || this.#context.logins.recovery.canAuthorize;
-    const near = isAuthorized ? limitTexts(visibleLimits(registry, this.#shares, login)) : [];
+    const near = isAuthorized ? limitTexts(visibleLimits(view, this.#shares, login)) : [];
     return {
       ...reportOf({ ...node.status(), ...(replica && { replica: replica() }) }, around),
-      ...openPortWarning(peerRule, registry.rights.isOpen),
+      ...openPortWarning(peerRule, view.rights.isOpen),
       ...(near.length === 0 ? {} : { nearLimits: near }),
       ...(skippedEntries.length === 0 ? {} : { skippedEntries }),
     };
@@ -441,7 +442,7 @@ export class RegistryService {
   #backupOrigin(): BackupOrigin {
     const { node, registry, clusterName } = this.#options;
     const { clusterId } = node.status();
-    const { revision, time } = registry;
+    const { revision, time } = registry.view;
     return { clusterName, clusterId, node: node.id, revision, index: node.appliedIndex, time };
   }
 

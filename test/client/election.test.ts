@@ -104,7 +104,7 @@ test('[LOCK-89] an observer that missed compacted history continues with the lea
     const how = { ttlMs: 0, ephemeral: true, lock: false };
     cluster.apply(encodeCommand(header, { ...put, ...how }));
   }
-  const { revision } = cluster.registry;
+  const { revision } = cluster.registry.view;
   cluster.apply(encodeCommand(header, { type: 'compact', revision }));
   for (const node of cluster.nodes.values()) node.state = 'up';
   await time.advance(5_000);
@@ -200,11 +200,11 @@ test('[LOCK-104] a former leader that does not know it proclaims nothing', async
   const leadership = await time.until(registry.election('n').campaign('one'));
   await time.until(leadership.proclaim('two'));
   // The leader's watches hang, so it does not learn that its lock was broken.
-  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.revision;
+  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.view.revision;
   const other = another();
   await time.until(other.breakLock('n', leadership.token, 'it misbehaves'));
   assert.equal(leadership.signal.aborted, false);
-  const revision = cluster.registry.revision;
+  const revision = cluster.registry.view.revision;
   const error = await failure(time.until(leadership.proclaim('three')));
   assert.equal(error.code, 'not-held');
   assert.match(error.message, /no longer led/);
@@ -223,7 +223,7 @@ test('[LOCK-105] a proclamation confirmed after its leadership ended is in doubt
   cluster.latencyMs = () => 70;
   const error = await failure(time.until(leadership.proclaim('two')));
   assert.deepEqual([error.code, error.outcome], ['session-expired', 'unknown']);
-  const { revision } = cluster.registry;
+  const { revision } = cluster.registry.view;
   assert.equal((await time.until(another().get('n', { revision })))?.text(), 'two');
   const late = await failure(time.until(leadership.proclaim('three')));
   assert.deepEqual([late.code, late.outcome], ['session-expired', 'not-applied']);

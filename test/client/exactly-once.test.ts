@@ -87,7 +87,7 @@ async function collect(watch: Watch, seen: string[], untilValue: string): Promis
 }
 
 function history(cluster: FakeCluster, from: number): string[] {
-  const part = cluster.registry.eventsSince(from as Revision, 'w/', 'w0', 100_000);
+  const part = cluster.registry.feed.eventsSince(from as Revision, 'w/', 'w0', 100_000);
   assert.equal(part.type, 'events');
   return part.events.flatMap(({ revision, events }) =>
     events.map(({ record }) => `${Buffer.from(record.value).toString()}@${revision}`),

@@ -92,7 +92,7 @@ async function run(seed: number): Promise<void> {
     assert.ok(garbler.dials - dialed < MAX_DIALS, `${what} dialed ${garbler.dials - dialed} times`);
   }
   garbler.share = 0;
-  assert.equal((await time.until(registry.list())).revision, cluster.registry.revision);
+  assert.equal((await time.until(registry.list())).revision, cluster.registry.view.revision);
   await time.until(registry.close());
 }
 

@@ -28,7 +28,7 @@ test('[API-21] a change of limits whose result is lost has an unknown outcome', 
   const { code, outcome, message } = await time.until(failure(changing));
   assert.deepEqual([code, outcome], ['timeout', 'unknown']);
   assert.match(message, /^the limits were changed, but cannot be read: /);
-  assert.equal(cluster.registry.limits.maxKeyBytes, 200);
+  assert.equal(cluster.registry.view.limits.maxKeyBytes, 200);
 });
 
 test('[API-21] a change of limits that arrives twice does not undo a later one', async () => {
@@ -39,5 +39,5 @@ test('[API-21] a change of limits that arrives twice does not undo a later one',
   await time.until(another().limits.set({ maxKeyBytes: 300 }));
   assert.equal(fates.length, 0);
   await time.advance(5_000);
-  assert.equal(cluster.registry.limits.maxKeyBytes, 300);
+  assert.equal(cluster.registry.view.limits.maxKeyBytes, 300);
 });

@@ -298,7 +298,7 @@ test('[LOCK-61] a waiter whose node was cut off still gets the lock', async () =
   const waiting = other.lock('n');
   await time.advance(500);
   // Its node still responds, but no longer receives what the cluster commits.
-  cluster.node('a:1').heldBackAt = cluster.registry.revision;
+  cluster.node('a:1').heldBackAt = cluster.registry.view.revision;
   cluster.elect('b:1');
   await time.until(holder.unlock());
   const lock = await time.until(waiting, 30_000);
@@ -311,7 +311,7 @@ test('[LOCK-61] a waiter whose node is silent queries the cluster after a while'
   const holder = await time.until(registry.lock('n'));
   const waiting = another().lock('n');
   await time.advance(500);
-  cluster.node('a:1').heldBackAt = cluster.registry.revision;
+  cluster.node('a:1').heldBackAt = cluster.registry.view.revision;
   await time.until(holder.unlock());
   const lock = await time.until(waiting, 30_000);
   assert.equal(cluster.grantsSent, 0);

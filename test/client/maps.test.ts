@@ -58,7 +58,7 @@ test('[MAP-31] an open map that missed compacted history is loaded again', async
   await time.until(map.put('gone', 1));
   await time.advance(100);
   for (const node of cluster.nodes.values()) node.goDown();
-  const { revision } = cluster.registry;
+  const { revision } = cluster.registry.view;
   const key = { map: 'm', created: 0 as Revision, key: 'gone' };
   cluster.apply(encodeCommand(NOBODY, { type: 'mapRemove', ...key }));
   putRaw(harnessed, 'm', 'new', '2');
@@ -78,7 +78,7 @@ test('[MAP-32] a process reads its own changes though the watch lags behind', as
   const map = await time.until(registry.map<number>('m'));
   await time.until(map.put('b', 0));
   await time.advance(100);
-  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.revision;
+  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.view.revision;
   putRaw(harnessed, 'm', 'a', '1');
   await time.until(map.put('a', 2));
   await time.until(map.remove('b'));
@@ -215,7 +215,7 @@ test('[MAP-39] a subscription throws when history is compacted, ends when droppe
     putRaw(harnessed, 'm', 'a', '1');
     const ref = { map: 'm', created: map.createRevision as Revision };
     if (dropped) cluster.apply(encodeCommand(NOBODY, { type: 'dropMap', ...ref }));
-    const { revision } = cluster.registry;
+    const { revision } = cluster.registry.view;
     cluster.apply(encodeCommand(NOBODY, { type: 'compact', revision }));
     for (const node of cluster.nodes.values()) node.state = 'up';
     if (dropped) {
@@ -340,7 +340,7 @@ test('[MAP-44] opening again never returns a map that was dropped', async () => 
   const { time, cluster, registry, another } = harness();
   const map = await time.until(registry.map('m'));
   await time.advance(100);
-  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.revision;
+  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.view.revision;
   await time.until(another().rawMap('m').drop());
   assert.equal(map.signal.aborted, false, 'it does not know yet');
   const anew = await time.until(registry.map('m'));

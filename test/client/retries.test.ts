@@ -90,7 +90,7 @@ for (const [wait, window, maxWindow] of [
     const session = { ...NO_SESSION, session: id as SessionId, sequencer: new Sequencer(window) };
     const write = (key: string, options?: CallOptions): Promise<unknown> =>
       calls.proposeAs({ type: 'delete', key }, session, calls.deadline(options));
-    const { revision } = cluster.registry;
+    const { revision } = cluster.registry.view;
     for (const key of ['timeout', 'aborted']) await time.until(registry.put(key, ''));
     for (const end of ['timeout', 'aborted']) {
       cluster.fateOf = () => ({ type: 'held' });
@@ -108,7 +108,7 @@ for (const [wait, window, maxWindow] of [
       assert.deepEqual([code, outcome], [end, 'not-applied']);
     }
     await time.advance(100);
-    assert.equal(cluster.registry.revision, revision + 2);
+    assert.equal(cluster.registry.view.revision, revision + 2);
   });
 }
 

@@ -162,7 +162,7 @@ test('[API-93] progress survives the loss of the node that was asked', async () 
   const { time, cluster, registry } = harnessed;
   const watch = registry.watch({ prefix: 'w/' });
   await time.until(watch.started);
-  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.revision;
+  for (const node of cluster.nodes.values()) node.heldBackAt = cluster.registry.view.revision;
   await time.until(registry.put('other', 'x'));
   const asked = watch.progress();
   await time.advance(20);
@@ -170,7 +170,7 @@ test('[API-93] progress survives the loss of the node that was asked', async () 
     node.heldBackAt = undefined;
     node.cutAll();
   }
-  assert.equal(await time.until(asked), cluster.registry.revision);
+  assert.equal(await time.until(asked), cluster.registry.view.revision);
 });
 
 test('[API-93] progress rejects by its timeout, its signal, and the end of its watch', async () => {

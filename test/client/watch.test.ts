@@ -79,7 +79,7 @@ test('[API-32] a watch leaves a node that is cut off from the cluster', async ()
     await time.until(watch.started);
     await write(harnessed, 1, 1);
     // The node still responds, but applies nothing more and knows no leader.
-    cluster.node('a:1').heldBackAt = cluster.registry.revision;
+    cluster.node('a:1').heldBackAt = cluster.registry.view.revision;
     cluster.leader = '';
     cluster.node('a:1').announceLeader();
     if (received) cluster.elect('b:1');
@@ -120,7 +120,7 @@ test('[API-130] a watch leaves a node that knows no leader once another accepts 
   const watch = registry.watch({ prefix: 'w/' });
   await time.until(watch.started);
   const lonely = cluster.node('a:1');
-  lonely.heldBackAt = cluster.registry.revision;
+  lonely.heldBackAt = cluster.registry.view.revision;
   cluster.node('b:1').state = 'refusing';
   cluster.node('c:1').state = 'refusing';
   cluster.elect('');
@@ -141,7 +141,7 @@ test('[API-33] a watch works on a node that lags behind', async () => {
   const { time, cluster, registry } = harnessed;
   const watch = registry.watch({ prefix: 'w/' });
   await time.until(watch.started);
-  cluster.node('b:1').heldBackAt = cluster.registry.revision;
+  cluster.node('b:1').heldBackAt = cluster.registry.view.revision;
   await write(harnessed, 1, 3);
   cluster.node('b:1').cutAll();
   await time.advance(500);
@@ -222,7 +222,7 @@ test('[API-37] the last event of each revision is marked', async () => {
     ['delete sessionEnded', false],
     ['delete sessionEnded', true],
   ]);
-  assert.ok(cluster.registry.revision > 0);
+  assert.ok(cluster.registry.view.revision > 0);
 });
 
 test('[API-32] events that a node sends again are not yielded again', async () => {
@@ -246,11 +246,11 @@ test('[API-38] a new watch begins after the newest revision its user has seen', 
   const { time, cluster, registry } = harnessed;
   await write(harnessed, 1, 1);
   const node = cluster.node('a:1');
-  node.heldBackAt = cluster.registry.revision;
+  node.heldBackAt = cluster.registry.view.revision;
   await write(harnessed, 2, 3);
   const watch = registry.watch({ prefix: 'w/' });
   const { revision } = await time.until(watch.started);
-  assert.equal(revision, cluster.registry.revision);
+  assert.equal(revision, cluster.registry.view.revision);
   node.heldBackAt = undefined;
   await write(harnessed, 4, 4);
   assert.deepEqual(await time.until(take(watch, 1)), [`w/4=4@${revision + 1}`]);

@@ -81,7 +81,7 @@ for (const release of readdirSync(fixtures).filter((name) => /^\d/.test(name))) 
       if (!(name in clusters)) continue;
       const { revision, records } = clusters[name]!.state;
       const registry = await replayed(store);
-      assert.equal(registry.revision, revision, name);
+      assert.equal(registry.view.revision, revision, name);
       const range = { start: '\x01', end: undefined, limit: 0, keysOnly: true } as const;
       const query = encodeQuery({ type: 'range', ...range, revision: 0 as never });
       const response = decodeQueryResponse(registry.query(query));

@@ -206,9 +206,9 @@ test('[SM-202] a run that may be skipped takes place up to a minute late', () =>
 
 test('[SM-202] a schedule that is set again keeps its next run, unless its rule changes', () => {
   const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   run(rig, { schedule: ['job', BERLIN, NOTE] });
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   run(rig, { schedule: ['job', '0 18 * * *', NOTE] });
   runUntil(rig, '2027-01-11T12:00:00Z');
   run(rig, { unschedule: 'job' });
@@ -243,8 +243,8 @@ test('[SM-203] replicas take the dates of a schedule from the log, and compute n
     const one = { key: '\0cm\0@job', revision: revision as never, due: Date.parse(due), error: '' };
     return rig.do({ type: 'planSchedules', plans: [one] });
   };
-  plan(rig.machine.revision - 1, '2027-01-10T13:00:00Z');
-  plan(rig.machine.revision, '2027-01-10T14:00:00Z');
+  plan(rig.machine.view.revision - 1, '2027-01-10T13:00:00Z');
+  plan(rig.machine.view.revision, '2027-01-10T14:00:00Z');
   runUntil(rig, '2027-01-10T20:00:00Z');
   assert.deepEqual(duesOf(rig), ['01-10T14:00']);
 });
@@ -258,7 +258,7 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
   for (const [when, why] of wrong) {
     const rig = scheduled('2027-01-10T12:00:00Z', when);
     assert.match(deadLettersOf(rig)[0]!.error!, why);
-    assert.equal(rig.machine.machineSizes[0]!.timers, 0);
+    assert.equal(rig.machine.view.machineSizes[0]!.timers, 0);
   }
   const rig = scriptedRig();
   for (const when of ['every night', '0 2 * *', '2027-01-01T00:00:00']) {

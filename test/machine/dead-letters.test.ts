@@ -12,7 +12,7 @@ const minute = (count: number): string =>
   new Date(Date.parse(START) + count * 60_000).toISOString();
 
 function countsOf(rig: Rig): readonly number[] {
-  const { timers, effects, deadLetters } = rig.machine.machineSizes[0]!;
+  const { timers, effects, deadLetters } = rig.machine.view.machineSizes[0]!;
   return [timers, effects, deadLetters];
 }
 
@@ -96,14 +96,14 @@ test('[SM-206] an effect keeps its attempts in snapshots, and its id as a dead l
   const id = `${first.index}/0`;
   send(first, CommandKind.failures, [{ id, attempts: 2, error: 'no route', isLast: false }]);
   const rig = first.restored(first.snapshot());
-  assert.equal(rig.machine.machineSizes[0]!.oldestEffectDate, Date.parse(START));
-  assert.deepEqual(rig.machine.machineSizes, first.machine.machineSizes);
+  assert.equal(rig.machine.view.machineSizes[0]!.oldestEffectDate, Date.parse(START));
+  assert.deepEqual(rig.machine.view.machineSizes, first.machine.view.machineSizes);
   send(rig, CommandKind.failures, [{ id, attempts: 3, error: 'no route', isLast: true }]);
   assert.deepEqual([deadLettersOf(rig)[0]!.id, countsOf(rig)], [id, [0, 0, 1]]);
   send(rig, CommandKind.retry, [id]);
   assert.deepEqual(countsOf(rig), [0, 1, 0]);
   send(rig, CommandKind.acknowledgement, [id]);
-  assert.deepEqual([countsOf(rig), rig.machine.machineSizes[0]!.bytes], [[0, 0, 0], 0]);
+  assert.deepEqual([countsOf(rig), rig.machine.view.machineSizes[0]!.bytes], [[0, 0, 0], 0]);
 });
 
 test('[SM-206] a low maxTxnOps does not block batches of failures, retries and discards', () => {

@@ -40,7 +40,7 @@ function recordsOf(rig: Rig, machine: string): readonly string[] {
 test('[SM-101] a machine is dropped with all that it has, and its keys stay', () => {
   const rig = filledRig();
   const empty = scriptedRig();
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   assert.equal(recordsOf(rig, 'm').length, 3);
   const done = resultOf(drop(rig), 'done');
   assert.equal(done.revision, revision + 1, 'in one revision');
@@ -51,8 +51,8 @@ test('[SM-101] a machine is dropped with all that it has, and its keys stay', ()
   assert.equal(textOf(rig.get('late')), 'n', 'the timer of the other one has fired');
   assert.deepEqual(notesOf(rig, 'n'), ['1000 n', '2000 later']);
   drop(rig, 'n');
-  assert.equal(rig.machine.machineOf('m')!.bytes, empty.machine.machineOf('m')!.bytes);
-  assert.deepEqual(rig.machine.machineSizes, []);
+  assert.equal(rig.machine.view.machineOf('m')!.bytes, empty.machine.view.machineOf('m')!.bytes);
+  assert.deepEqual(rig.machine.view.machineSizes, []);
 });
 
 test('[SM-101] a call to a dropped machine says that a new one needs another name', () => {
@@ -99,7 +99,7 @@ test('[SM-102] no leader reactivates a dropped machine, even after a restore', (
   const bootstrapped = rig.restored(Buffer.concat([...seed.seed(rig.index, 100).chunks()]));
   for (const one of [rig, rig.restored(rig.snapshot()), bootstrapped]) {
     const { leaderSide, machines } = one.machine;
-    const view = { isAgreed: true, level: one.machine.level, machines: machines.known };
+    const view = { isAgreed: true, level: one.machine.view.level, machines: machines.known };
     const proposed = leaderSide.opening(view).map((bytes) => decodeCommand(bytes).command.type);
     assert.ok(!proposed.includes('setMachines'));
     // A leader that had not applied the drop yet may have proposed this.
@@ -117,7 +117,7 @@ test('[SM-102] the leader leaves a dropped machine alone while another one waits
   const rig = new Rig({}, () => new Map(['m', 'n'].map((name) => [name, idleMachine()])));
   rig.raise({ withMachines: false });
   const machines = new Map([['m', 1]]);
-  const view = { isAgreed: true, level: rig.machine.level, machines };
+  const view = { isAgreed: true, level: rig.machine.view.level, machines };
   const { leaderSide } = rig.machine;
   assert.equal(leaderSide.opening(view).length, 2, 'limits and a machine');
   rig.do({ type: 'setMachines', versions: machines, mayGrow: true });

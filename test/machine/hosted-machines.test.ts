@@ -268,6 +268,6 @@ test('[SM-55] a cluster below level 3 rejects commands of machines', () => {
     rig.machine.levelRaised(level, { index: 0, term: 1, time: 0 });
     const result = rig.do(commandTo('one', { add: 1, to: 'a' }), { session: 0 as SessionId });
     assert.match(rejected(result, 'invalid-command'), /it takes a cluster of level 3/);
-    assert.equal(rig.restored(rig.snapshot()).machine.level, level);
+    assert.equal(rig.restored(rig.snapshot()).machine.view.level, level);
   }
 });

@@ -40,7 +40,7 @@ function countDeadLetters(rig: Rig): number {
 
 function countEventRecords(rig: Rig): number {
   run(rig, { emit: ['t', 'u', 't'].map((topic) => [topic, 1]) });
-  return rig.events(rig.machine.revision, '\0v', '\0w')[0]!.events.length;
+  return rig.events(rig.machine.view.revision, '\0v', '\0w')[0]!.events.length;
 }
 
 for (const [rule, outcomeOf, ...expected] of ROWS) {

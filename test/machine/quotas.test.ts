@@ -33,7 +33,7 @@ test('[SM-134] a machine keeps to quotas, and only its timers go beyond them', (
   assert.deepEqual(notesOf(rig), []);
   rig.time += 100;
   rig.tick();
-  assert.equal(rig.machine.use.quotas.all()[0]!.keys, 2);
+  assert.equal(rig.machine.view.use.quotas.all()[0]!.keys, 2);
 });
 
 /** A short command makes it store a long value in one of three ways. */

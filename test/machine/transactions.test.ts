@@ -249,7 +249,7 @@ test('[SM-77] a machine sees the owner and the version that an operation gives a
 test('[SM-77] a key that a machine deletes is gone, also if the machine has just put it', () => {
   const rig = rigWith();
   rig.put('open/old', 'x');
-  const from = rig.machine.revision + 1;
+  const from = rig.machine.view.revision + 1;
   const calls: Calls = [
     ['delete', 'open/old'],
     ['put', 'open/new', 'x'],

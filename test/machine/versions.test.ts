@@ -77,10 +77,10 @@ test('[SM-110] the log decides whether a machine exists, whatever the program ha
 test('[SM-110] a version never goes back, and stays through a restore', () => {
   const rig = rigOf({ orders: 3, queue: 1 });
   force(rig, { orders: 2 });
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   force(rig, { orders: 1 });
   rejected(force(rig, { orders: 0 }), 'invalid-argument');
-  assert.equal(rig.machine.revision, revision, 'nothing has changed');
+  assert.equal(rig.machine.view.revision, revision, 'nothing has changed');
   force(rig, { queue: 1 });
   const copy = rig.restored(rig.snapshot());
   for (const one of [rig, copy]) {
@@ -143,7 +143,7 @@ test('[SM-113] the leader says so at 90% of the memory, and takes it back at 80%
   leaderSide.elected(1000);
   const proposed = (time: number, stateShare: number): unknown => {
     const machines = rig.machine.machines.known;
-    const cluster = { isAgreed: true, level: rig.machine.level, stateShare, machines };
+    const cluster = { isAgreed: true, level: rig.machine.view.level, stateShare, machines };
     const bytes = leaderSide.due(time, cluster);
     if (bytes === undefined) return undefined;
     const { command } = decodeCommand(bytes);

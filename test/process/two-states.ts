@@ -22,7 +22,7 @@ function apply(command: Parameters<typeof encodeCommand>[1], session = NO_SESSIO
   const header = { session, sequence: session === 0 ? 0 : 1, acknowledged: 0, node: 'a' };
   const context = { index: ++index, term: 1, time: 1_800_000_000_000 + index };
   machine.apply(encodeCommand(header, command), context);
-  machine.skipEvents();
+  machine.feed.skipEvents();
 }
 
 while (machine.memory.heapBytes < heapBytes) {

@@ -131,5 +131,5 @@ test('[REG-87] below the third level batched commands are rejected, and nothing 
     results.map((result) => resultOf(result, 'error').code),
     ['invalid-command', 'invalid-command'],
   );
-  assert.equal(rig.machine.counts.keys, 0);
+  assert.equal(rig.machine.view.counts.keys, 0);
 });

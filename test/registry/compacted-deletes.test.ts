@@ -21,7 +21,7 @@ test('[ETCD-762] the summary of deletes is bounded, and misses none', () => {
 });
 
 function resumptionOf({ machine }: Rig, start: string, from: number, wantsPuts: boolean) {
-  const reader = machine.openReader([machine.compactRevision])!;
+  const reader = machine.view.openReader([machine.view.compactRevision])!;
   const resumption = finish(reader.resume({ start, end: `${start}\0`, from, wantsPuts }));
   reader.close();
   return resumption;
@@ -36,7 +36,7 @@ test('[ETCD-762] snapshots carry the compacted deletes, which are noted from lev
   for (let i = 0; i < 3; i++) rig.put('busy', '');
   rig.raise();
   rig.put('gone', '');
-  const from = rig.machine.revision + 1;
+  const from = rig.machine.view.revision + 1;
   rig.delete('gone');
   for (let i = 0; i < 3; i++) rig.put('busy', '');
   const copy = rig.restored(rig.snapshot());
@@ -57,7 +57,7 @@ test('[ETCD-762] a watch of one old key resumes, though the summary covers that 
   rig.raise();
   const [kept, gone] = ['kept', 'gone'].map((end) => end.padStart(200, '.')) as [string, string];
   for (const key of [gone, kept]) rig.put(key, '');
-  const from = rig.machine.revision;
+  const from = rig.machine.view.revision;
   rig.delete(gone);
   for (let i = 0; i < 3; i++) rig.put('busy', '');
   assert.deepEqual([resumes(rig, kept, from), resumes(rig, gone, from)], [true, false]);
@@ -67,39 +67,39 @@ test('[ETCD-762] a watch resumes with the puts of its first revision, and loses 
   const rig = new Rig({ historyRevisions: 1 });
   rig.raise();
   rig.put('k', 'v');
-  const from = rig.machine.revision;
+  const from = rig.machine.view.revision;
   for (let i = 0; i < 3; i++) rig.put('busy', '');
   const resumed = (revision: number) => resumptionOf(rig, 'k', revision, true);
   assert.equal(resumed(from - 1), undefined);
   const [{ revision, events }] = decodeEvents(resumed(from)!.payload!) as [RevisionEvents];
   assert.deepEqual([revision, events.map(({ record }) => record.key)], [from, ['k']]);
-  assert.deepEqual(resumed(from + 1), { next: rig.machine.revision + 1, payload: undefined });
+  assert.deepEqual(resumed(from + 1), { next: rig.machine.view.revision + 1, payload: undefined });
 });
 
 function takenOver(): Rig {
   const rig = new Rig({ historyRevisions: 2 });
   rig.raise();
   rig.do({ type: 'setMemoryLimit', limit: { heapBytes: MIB, totalBytes: MIB } });
-  rig.do({ type: 'compact', revision: rig.machine.revision, takesOver: true });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision, takesOver: true });
   return rig;
 }
 
 test('[ETCD-763] the limits of history pause for an hour after a takeover', () => {
   const first = takenOver();
   const rig = first.restored(first.snapshot());
-  const { compactRevision } = rig.machine;
+  const { compactRevision } = rig.machine.view;
   for (let i = 0; i < 10; i++) rig.put('k', '');
-  assert.equal(rig.machine.compactRevision, compactRevision);
+  assert.equal(rig.machine.view.compactRevision, compactRevision);
   const revision = (compactRevision + 1) as Revision;
   rejected(rig.do({ type: 'compact', revision, takesOver: true }), 'compacted');
   rig.time += HOUR_MS;
   rig.put('k', '');
-  assert.ok(rig.machine.compactRevision >= rig.machine.revision - 2);
+  assert.ok(rig.machine.view.compactRevision >= rig.machine.view.revision - 2);
 });
 
 test('[ETCD-763] the memory limit holds after a takeover', () => {
   const rig = takenOver();
   for (let i = 0; i < 50; i++) assert.equal(rig.put('k', 'x'.repeat(50_000)).type, 'key');
-  const kept = rig.machine.revision - rig.machine.compactRevision;
+  const kept = rig.machine.view.revision - rig.machine.view.compactRevision;
   assert.ok(kept > 2 && kept < 25, `${kept} revisions`);
 });

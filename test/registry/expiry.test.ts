@@ -47,7 +47,7 @@ function countAt(rig: Rig, revision: number): number {
 }
 
 function expiredBy(rig: Rig, act: () => unknown): string[] {
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   act();
   return rig
     .events(revision + 1)
@@ -88,7 +88,7 @@ test('[REG-7] reads leave out keys that are due and not deleted yet', () => {
   assert.deepEqual(usersKeys(rig), ['kept']);
   assert.equal(countAt(rig, 0), 1);
   // Further pages are read at the revision of the first, while ticks go on.
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rig.tick();
   assert.deepEqual(
     rig.list('a', revision).map(({ record }) => record!.key),
@@ -124,7 +124,7 @@ test('[REG-7] a command finds none of the keys that it names if they are due', (
 test('[REG-7] very many due keys that a transaction names take several revisions', () => {
   const rig = crowded();
   rig.do({ type: 'changeLimits', limits: { maxTxnOps: 2000 } });
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const success = Array.from(
     { length: 2000 },
     (_, i) => ({ type: 'get', key: key(DUE - 1 - i) }) as const,
@@ -139,7 +139,7 @@ test('[REG-7] very many due keys that a transaction names take several revisions
 test('[REG-15] the oldest readable revision shows the same keys on every replica', () => {
   const rig = crowded();
   rig.tick();
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rig.put('x', '');
   rig.do({ type: 'compact', revision });
   const copy = rig.restored(rig.snapshot());
@@ -154,7 +154,7 @@ test('[REG-15] a key that was a place in a lock queue expires everywhere at once
   rig.raise();
   rig.unlock('job', holder, token);
   rig.put(place, 'of a client', { ttlMs: TTL_MS });
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   const copy = rig.restored(rig.snapshot());
   for (const each of [rig, copy]) {
     for (let i = 0; i < 20; i++) each.put(key(i), '', { ttlMs: TTL_MS - 1 });

@@ -37,7 +37,7 @@ function act(rig: Rig, { advanceMs, command, header }: Step): void {
   rig.time += advanceMs;
   rig.do(command, header);
   // A node does this after each batch; events that are not taken are kept for watches.
-  rig.machine.takeEvents();
+  rig.machine.feed.takeEvents();
 }
 
 /** A session that no generated command ends. */
@@ -140,7 +140,7 @@ test('[H8] [TREE-14] a reset destroys the tree and builds it anew by scanning', 
   assert.deepEqual(now, {
     type: 'ready',
     index: rig.index,
-    revision: rig.machine.revision,
+    revision: rig.machine.view.revision,
     keys: 5001,
     locked: false,
   });

@@ -4,25 +4,25 @@ import { decodeEvents, encodeEvents, type Revision } from '../../src/registry/in
 import { rejected, resultOf, Rig, textOf } from './rig.ts';
 
 function since(rig: Rig, from: number, start: string, end: string | undefined, limit = 1e6) {
-  return rig.machine.eventsSince(from as Revision, start, end, limit);
+  return rig.machine.feed.eventsSince(from as Revision, start, end, limit);
 }
 
 test('[WATCH-1] taken events are every revision, once, in order', () => {
   const rig = new Rig();
-  assert.deepEqual(rig.machine.takeEvents(), []);
+  assert.deepEqual(rig.machine.feed.takeEvents(), []);
   rig.put('a', '1');
   rig.put('b', '1');
   assert.deepEqual(
-    rig.machine.takeEvents().map(({ revision }) => revision),
+    rig.machine.feed.takeEvents().map(({ revision }) => revision),
     [1, 2],
   );
   rig.delete('a');
   rig.delete('absent');
   assert.deepEqual(
-    rig.machine.takeEvents().map(({ revision }) => revision),
+    rig.machine.feed.takeEvents().map(({ revision }) => revision),
     [3],
   );
-  assert.deepEqual(rig.machine.takeEvents(), []);
+  assert.deepEqual(rig.machine.feed.takeEvents(), []);
 });
 
 test('[WATCH-1] events that were compacted before they were taken are still returned', () => {
@@ -33,7 +33,7 @@ test('[WATCH-1] events that were compacted before they were taken are still retu
   // Expires `a` first, as revision 3, and compacts it away in the same step.
   rig.do({ type: 'compact', revision: 3 as Revision });
   assert.deepEqual(
-    rig.machine.takeEvents().map(({ revision, events }) => [revision, events[0]?.type]),
+    rig.machine.feed.takeEvents().map(({ revision, events }) => [revision, events[0]?.type]),
     [
       [1, 'put'],
       [2, 'put'],
@@ -46,7 +46,7 @@ test('[WATCH-1] events that were compacted before they were taken are still retu
 test('[WATCH-1] events that are never taken are kept no longer than history', () => {
   const rig = new Rig({ historyRevisions: 10 });
   for (let i = 1; i <= 3000; i++) rig.put('k', `${i}`);
-  const taken = rig.machine.takeEvents();
+  const taken = rig.machine.feed.takeEvents();
   assert.equal(taken.at(-1)?.revision, 3000);
   assert.ok(taken.length < 200, `${taken.length} revisions were kept`);
 });
@@ -126,10 +126,10 @@ test('[WATCH-6] history continues after a restore', () => {
   const copy = rig.restored(rig.snapshot());
   assert.deepEqual(encodeEvents(copy.events(3)), encodeEvents(rig.events(3)));
   assert.equal(since(copy, 2, '', undefined).type, 'compacted');
-  assert.deepEqual(copy.machine.takeEvents(), []);
+  assert.deepEqual(copy.machine.feed.takeEvents(), []);
   copy.put('k', 'new');
   assert.deepEqual(
-    copy.machine.takeEvents().map(({ revision }) => revision),
+    copy.machine.feed.takeEvents().map(({ revision }) => revision),
     [8],
   );
   assert.deepEqual(
@@ -144,7 +144,7 @@ test('[WATCH-7] a limit counts revisions given, and next goes on without gap or 
   const seen: number[] = [];
   let from = 1;
   let calls = 0;
-  while (from <= rig.machine.revision) {
+  while (from <= rig.machine.view.revision) {
     const part = since(rig, from, 'rare', undefined, 7);
     assert.equal(part.type, 'events');
     if (part.type !== 'events') return;
@@ -181,7 +181,7 @@ test('[WATCH-4] encoded events read back as they were', () => {
 test('[REG-21] history is kept within its limits: revisions, age, bytes', () => {
   const byCount = new Rig({ historyRevisions: 10 });
   for (let i = 0; i < 25; i++) byCount.put('k', `${i}`);
-  assert.equal(byCount.machine.compactRevision, 15);
+  assert.equal(byCount.machine.view.compactRevision, 15);
 
   const byAge = new Rig({ historyMs: 100 });
   for (let i = 0; i < 10; i++) {
@@ -189,14 +189,14 @@ test('[REG-21] history is kept within its limits: revisions, age, bytes', () => 
     byAge.time += 20;
   }
   // At time 1180, changes of 1080 and before are removed: revisions 1 to 5.
-  assert.equal(byAge.machine.compactRevision, 5);
+  assert.equal(byAge.machine.view.compactRevision, 5);
   byAge.time += 1000;
   byAge.tick();
-  assert.equal(byAge.machine.compactRevision, byAge.machine.revision);
+  assert.equal(byAge.machine.view.compactRevision, byAge.machine.view.revision);
 
   const byBytes = new Rig({ historyBytes: 1000 });
   for (let i = 0; i < 10; i++) byBytes.put('k', 'x'.repeat(199));
-  assert.equal(byBytes.machine.compactRevision, 5);
+  assert.equal(byBytes.machine.view.compactRevision, 5);
 });
 
 test('[REG-21] compaction never changes what can still be read', () => {
@@ -210,8 +210,8 @@ test('[REG-21] compaction never changes what can still be read', () => {
   for (let i = 0; i < 300; i++) {
     if (i % 3 === 2) rig.delete(`k${i % 7}`);
     else rig.put(`k${i % 7}`, `${i}`);
-    seen.set(rig.machine.revision, show(0));
-    for (let at = rig.machine.compactRevision; at <= rig.machine.revision; at++) {
+    seen.set(rig.machine.view.revision, show(0));
+    for (let at = rig.machine.view.compactRevision; at <= rig.machine.view.revision; at++) {
       if (at > 0) assert.equal(show(at), seen.get(at));
     }
   }
@@ -222,24 +222,24 @@ test('[REG-22] compact moves the oldest readable revision up, never down or ahea
   for (let i = 0; i < 5; i++) rig.put('k', `${i}`);
   const compact = (revision: number) => rig.do({ type: 'compact', revision: revision as Revision });
   assert.equal(resultOf(compact(3), 'done').revision, 5);
-  assert.equal(rig.machine.compactRevision, 3);
+  assert.equal(rig.machine.view.compactRevision, 3);
   assert.match(rejected(compact(3), 'compacted'), /compacted to revision 3/);
   rejected(compact(6), 'invalid-argument');
   resultOf(compact(5), 'done');
   assert.equal(textOf(rig.get('k')), '4');
-  assert.equal(rig.machine.revision, 5);
+  assert.equal(rig.machine.view.revision, 5);
 });
 
 test('[REG-21] a revision is returned with complete events, or not at all', () => {
   const rig = new Rig({ historyRevisions: 100 });
   for (let i = 0; i < 1000; i++) rig.put(`k/${i}`, 'v');
-  rig.machine.takeEvents();
-  const before = rig.machine.revision;
+  rig.machine.feed.takeEvents();
+  const before = rig.machine.view.revision;
   const all = { type: 'deleteRange', start: 'k/', end: 'k0' } as const;
   rig.do({ type: 'txn', compares: [], success: [all], failure: [] });
   // Cleaning gets to the middle of the revision.
   for (let i = 0; i < 103; i++) rig.put('x', '');
-  const taken = rig.machine.takeEvents();
+  const taken = rig.machine.feed.takeEvents();
   assert.ok(taken[0]!.revision > before + 1, 'nobody takes this for all there was');
   const events = taken.flatMap((revision) => revision.events);
   assert.ok(events.every(({ type, previous }) => type === 'put' || previous !== undefined));

@@ -78,9 +78,9 @@ test("[REG-85] what a reserved key adds to a client's key does not count", () =>
   const rig = raised();
   const place = queueKey(FITS, 7 as SessionId);
   for (const key of [FITS, place, `\0m${'m'.repeat(255)}\0${FITS}`]) {
-    assert.equal(rig.machine.checkRange({ start: key, end: `${key}\0` }), undefined);
+    assert.equal(rig.machine.view.checkRange({ start: key, end: `${key}\0` }), undefined);
   }
-  assert.notEqual(rig.machine.checkRange({ start: `${LONG}/`, end: undefined }), undefined);
+  assert.notEqual(rig.machine.view.checkRange({ start: `${LONG}/`, end: undefined }), undefined);
 });
 
 test('[REG-84] a key beyond a lowered limit can be read, and a list continues after it', () => {
@@ -94,6 +94,6 @@ test('[REG-84] a key beyond a lowered limit can be read, and a list continues af
   assert.deepEqual(responseOf(rig.ask(range(`${LONG}\0`, undefined)), 'range').views, []);
   const place = rig.ask({ type: 'lockPlace', name: LONG, session, token });
   assert.equal(responseOf(place, 'lockPlace').held, true);
-  assert.equal(rig.machine.checkRange({ start: LONG, end: `${LONG}\0` }), undefined);
+  assert.equal(rig.machine.view.checkRange({ start: LONG, end: `${LONG}\0` }), undefined);
   rejected(rig.ask({ type: 'get', key: FITS }), 'too-large');
 });

@@ -17,7 +17,7 @@ test('[REG-1] [REG-2] revisions and versions count as etcd counts them', () => {
   assert.deepEqual(shape('a'), [1, 3, 2]);
   assert.deepEqual(shape('b'), [2, 2, 1]);
   rig.delete('a');
-  assert.equal(rig.machine.revision, 4);
+  assert.equal(rig.machine.view.revision, 4);
   rig.put('a', '3');
   assert.deepEqual(shape('a'), [5, 5, 1]);
 });
@@ -32,7 +32,7 @@ test('[REG-1] a command that changes no key keeps the revision', () => {
   rig.put('', 'refused');
   rig.close(session);
   rig.applyBytes(bytes('garbage'));
-  assert.equal(rig.machine.revision, 1);
+  assert.equal(rig.machine.view.revision, 1);
   assert.equal(rig.events(1).length, 1);
 });
 

@@ -108,13 +108,13 @@ test('[SM-160] a missing lease rejects a transaction only if its branch needs it
   const gone = sessionOf(rig, CHOSEN);
   rig.close(gone);
   rig.put('k', 'v');
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const lost = put('a', { text: '', lease: CHOSEN });
   const plain = put('b', { text: '', lease: NO_LEASE });
   assert.match(rejected(run(rig, [plain, lost]), 'session-expired'), /no session has lease f00d/);
   const inner = { type: 'txn', compares: [], success: [lost], failure: [] } as const;
   rejected(run(rig, [plain, inner]), 'session-expired');
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   assert.equal(resultOf(run(rig, [plain], [], [lost]), 'txn').succeeded, true);
   const no = ifLease('k', 'notEqual', NO_LEASE);
   assert.equal(resultOf(run(rig, [lost], [no], [plain]), 'txn').succeeded, false);
@@ -293,7 +293,7 @@ test('[SM-760] a small lease id never names a session that did not choose it', (
   const chosen = sessionOf(rig, small);
   run(rig, [put('k', { text: '', lease: small })]);
   assert.equal(rig.get('k')?.session, chosen);
-  assert.equal(rig.machine.shownLease(own), leaseOf(own));
+  assert.equal(rig.machine.view.shownLease(own), leaseOf(own));
 });
 
 test('[SM-163] at level 3 the lease id of a session is its own id', () => {
@@ -315,12 +315,12 @@ test('[SM-761] every replica knows the id of an ended lease while history has it
   for (const one of [rig, early]) for (const session of [kept, unused]) one.close(session);
   assert.deepEqual(early.snapshot(), rig.snapshot());
   const late = rig.restored(rig.snapshot());
-  assert.equal(late.machine.shownLease(kept), CHOSEN);
-  assert.equal(late.machine.shownLease(unused), leaseOf(unused), 'it never had a key');
-  for (const one of [rig, late]) one.do({ type: 'compact', revision: one.machine.revision });
+  assert.equal(late.machine.view.shownLease(kept), CHOSEN);
+  assert.equal(late.machine.view.shownLease(unused), leaseOf(unused), 'it never had a key');
+  for (const one of [rig, late]) one.do({ type: 'compact', revision: one.machine.view.revision });
   assert.deepEqual(late.snapshot(), rig.snapshot());
   late.machine.freeMemory();
-  assert.equal(late.machine.shownLease(kept), leaseOf(kept), 'its memory is free again');
+  assert.equal(late.machine.view.shownLease(kept), leaseOf(kept), 'its memory is free again');
 });
 
 test('[BACKUP-760] a seed keeps leases with their keys, and no other session', () => {

@@ -146,9 +146,9 @@ test('[SM-169] thousands of keys that transactions put for a session end with it
     });
     resultOf(rig.do({ type: 'txn', compares: [], success, failure: [] }), 'txn');
   }
-  const before = rig.machine.revision;
+  const before = rig.machine.view.revision;
   rig.do({ type: 'expireSessions', sessions: [second] });
-  assert.equal(rig.machine.revision, before + 1);
+  assert.equal(rig.machine.view.revision, before + 1);
   const [last] = rig.events(before + 1);
   assert.equal(last?.events.length, 1500);
   assert.ok(last?.events.every(({ cause }) => cause === 'sessionEnded'));

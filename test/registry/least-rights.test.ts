@@ -56,7 +56,7 @@ class Closed extends RightsRig {
     const asked = { ttlMs: 600_000, label: '', metadata: NONE, trapExits: true } as const;
     const opened = this.do({ type: 'openLease', lease: LEASE, ...asked }, { login: this.#owner });
     assert.equal(resultOf(opened, 'session').session, SESSION);
-    while (this.machine.revision < TOKEN - 1) this.put('a', '1');
+    while (this.machine.view.revision < TOKEN - 1) this.put('a', '1');
     assert.equal(this.token('job', SESSION), TOKEN);
     const map = { map: 'm', created: ANY, persist: true, prune: false } as const;
     resultOf(this.do({ type: 'openMap', ...map }, { session: SESSION }), 'map');

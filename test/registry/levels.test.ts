@@ -26,7 +26,7 @@ function act(rig: Rig, step: Step): Buffer {
 function compareReads(rig: Rig, model: Model): void {
   const { machine } = rig;
   assert.deepEqual(
-    [machine.revision, machine.compactRevision],
+    [machine.view.revision, machine.view.compactRevision],
     [model.revision, model.compactRevision],
   );
   for (let at = Math.max(model.compactRevision, 1); at <= model.revision; at++) {
@@ -87,9 +87,9 @@ test('[LEVEL-22] holders and waiters keep places and tokens, grants go on in ord
   const [first, second, third] = [rig.open(), rig.open(), rig.open()];
   rig.put('early', '1');
   const tokens = [first, second, third].map((session) => rig.token('jobs/nightly', session));
-  const before = rig.machine.revision;
+  const before = rig.machine.view.revision;
   rig.raise();
-  assert.equal(rig.machine.revision, before + 1);
+  assert.equal(rig.machine.view.revision, before + 1);
   const place = queueKey('jobs/nightly', first);
   assert.equal(rig.get(place), undefined, 'it is no key of a client any more');
   assert.deepEqual(rig.view('jobs/nightly').lock, { session: first, token: tokens[0] });
@@ -139,15 +139,15 @@ test('[LEVEL-22] a key that looks like a place does not hide the place from a co
 test('[LEVEL-23] the newest revision can be watched however old it is, and the first is 1', () => {
   const fresh = new Rig();
   fresh.raise();
-  assert.deepEqual([fresh.machine.revision, fresh.machine.compactRevision], [1, 0]);
+  assert.deepEqual([fresh.machine.view.revision, fresh.machine.view.compactRevision], [1, 0]);
   assert.equal(fresh.list('\x01').length, 0, 'no client sees what made it');
   const rig = new Rig({ historyMs: 1000 });
   rig.raise();
   rig.put('a', '1');
   rig.time += 90_000_000;
   rig.tick();
-  const { revision } = rig.machine;
-  const found = rig.machine.eventsSince(revision, '', undefined, 10);
+  const { revision } = rig.machine.view;
+  const found = rig.machine.feed.eventsSince(revision, '', undefined, 10);
   assert.equal(found.type, 'events');
   assert.equal(found.type === 'events' && found.events.length, 1);
 });

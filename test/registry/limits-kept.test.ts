@@ -9,11 +9,11 @@ test('[LEVEL-25] a limit that an operator set stays when nodes come with others'
   rig.raise();
   resultOf(rig.do({ type: 'changeLimits', limits: { maxSessions: 1 } }), 'done');
   resultOf(rig.do({ type: 'setLimits', limits: defaultLimits }), 'done');
-  assert.equal(rig.machine.limits.maxSessions, 1);
-  assert.equal(rig.machine.limits.maxKeyBytes, defaultLimits.maxKeyBytes);
+  assert.equal(rig.machine.view.limits.maxSessions, 1);
+  assert.equal(rig.machine.view.limits.maxKeyBytes, defaultLimits.maxKeyBytes);
   const restarted = { ...defaultLimits, maxSessions: 7 };
   resultOf(rig.do({ type: 'setLimits', limits: restarted }), 'done');
-  assert.deepEqual(rig.machine.limits, restarted);
+  assert.deepEqual(rig.machine.view.limits, restarted);
 });
 
 test('[LEVEL-25] limits that operators set stay when a leader proposes the old ones again', () => {

@@ -114,14 +114,18 @@ test('[LEVEL-28] limits of level 3 have no effect below it, nor do older nodes s
 test('[REG-80] a command is checked against the limits that the log set last before it', () => {
   const rig = new Configured();
   resultOf(rig.put(LONG, '1'), 'key');
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   assert.deepEqual(set(rig, SMALL), { type: 'done', revision });
   assert.match(rejected(rig.put(LONG, '2'), 'too-large'), /the limit is 10 \(maxKeyBytes\)/);
   set(rig, { maxKeyBytes: 20 });
   resultOf(rig.put(LONG, '3'), 'key');
   for (let i = 0; i < 5; i++) rig.put('k', `${i}`);
   set(rig, { historyRevisions: 2 });
-  assert.equal(rig.machine.compactRevision, rig.machine.revision - 2, 'history goes at once');
+  assert.equal(
+    rig.machine.view.compactRevision,
+    rig.machine.view.revision - 2,
+    'history goes at once',
+  );
 });
 
 test('[REG-81] replicas agree while limits change, whatever their own options', () => {

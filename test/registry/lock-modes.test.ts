@@ -101,7 +101,7 @@ test('[LOCK-23] terms that conflict are rejected and leave no place behind', () 
   const [a, b] = sessions(rig, 2) as [SessionId, SessionId];
   rig.token('k', a, SHARED);
   rig.token('s', a, permits(1, 3));
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rejected(rig.lock('k', a), 'lock-conflict');
   rejected(rig.lock('k', a, true, permits(1, 2)), 'lock-conflict');
   rejected(rig.lock('k', b, true, permits(1, 2)), 'lock-conflict');
@@ -120,7 +120,7 @@ test('[LOCK-23] terms that conflict are rejected and leave no place behind', () 
   for (const delayMs of [-1, 0.5, NaN, 300_001]) {
     rejected(rig.lock('new', b, true, delayed(delayMs)), 'invalid-argument');
   }
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   assert.equal(resultOf(rig.lock('k', a, true, SHARED), 'lock').held, true, 'the same again');
 });
 
@@ -182,7 +182,7 @@ test('[LOCK-26] after its holder expired, a lock passes on only when its delay i
   rig.time += 499;
   rig.tick();
   assert.deepEqual(holdersOf(rig), [holder]);
-  const before = rig.machine.revision;
+  const before = rig.machine.view.revision;
   rig.time += 1;
   rig.tick();
   assert.deepEqual(holdersOf(rig), [next]);

@@ -49,10 +49,10 @@ test('[LOCK-3] a session in the queue that locks again keeps its token and its p
   rig.token('k', first);
   const token = rig.token('k', second);
   rig.token('k', third);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const again = resultOf(rig.lock('k', second), 'lock');
   assert.deepEqual([again.token, again.held], [token, false]);
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   // After leaving and joining again it is last, with a new token.
   rig.unlock('k', second, token);
   assert.ok(rig.token('k', second) > token);
@@ -66,10 +66,10 @@ test("[LOCK-4] a try against another's lock is rejected and leaves nothing behin
   const rig = new Rig();
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('k', holder);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const message = rejected(rig.lock('k', other, false), 'locked');
   assert.match(message, new RegExp(`"k" is locked by session ${holder} with token ${token}`));
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   assert.equal(queueOf(rig, 'k').length, 1);
   assert.equal(resultOf(rig.lock('k', holder, false), 'lock').held, true);
   assert.equal(resultOf(rig.lock('free', other, false), 'lock').held, true);
@@ -97,7 +97,7 @@ test('[LOCK-6] breakLock releases the present holder by token, and history shows
   rejected(act(next), 'not-held');
   resultOf(act(token), 'done');
   assert.deepEqual(rig.view('k').lock, { session: second, token: next });
-  const event = rig.events(rig.machine.revision)[0]!.events[0]!;
+  const event = rig.events(rig.machine.view.revision)[0]!.events[0]!;
   assert.equal(event.type, 'delete');
   assert.equal(event.cause, 'broken');
   assert.equal(event.record.node, 'ops');
@@ -168,7 +168,7 @@ test('[LOCK-10] a restored replica knows the same holders and queues', () => {
   for (const session of [c, a, b]) rig.token('k', session);
   rig.token('other', b);
   for (let i = 0; i < 10; i++) rig.put('pad', `${i}`);
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   rig.put('pad', 'more');
   const copy = rig.restored(rig.snapshot());
   assert.deepEqual(queueOf(copy, 'k'), queueOf(rig, 'k'));
@@ -188,15 +188,15 @@ test('[LOCK-11] a read at an old revision names the holder of that revision', ()
   rig.put('k', 'v');
   const token = rig.token('k', one);
   const second = rig.token('k', two);
-  const held = rig.machine.revision;
+  const held = rig.machine.view.revision;
   rig.unlock('k', one, token);
-  const passed = rig.machine.revision;
+  const passed = rig.machine.view.revision;
   rig.close(two);
   const lockAt = (revision: number) => rig.list('k', revision)[0]!.lock;
   assert.equal(lockAt(1), undefined);
   assert.deepEqual(lockAt(held), { session: one, token });
   assert.deepEqual(lockAt(passed), { session: two, token: second });
-  assert.equal(lockAt(rig.machine.revision), undefined);
+  assert.equal(lockAt(rig.machine.view.revision), undefined);
 });
 
 test("[LOCK-12] the queue shows each one's metadata and since when it waits", () => {

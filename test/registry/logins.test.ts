@@ -105,11 +105,11 @@ test('[SM-126] a session belongs to the user who opened it, whatever the login',
   const session = opened(rig, ann);
   const write = (login: number, sequence = 0): RegistryResult =>
     rig.do(put('k', 'secret'), { login, session, sequence });
-  assert.equal(resultOf(write(ann, 1), 'key').revision, rig.machine.revision);
+  assert.equal(resultOf(write(ann, 1), 'key').revision, rig.machine.view.revision);
   // The cached result contains data, so another user does not get it.
   assert.match(rejected(write(bob, 1), 'session-expired'), /another user/);
   rejected(write(0, 1), 'not-logged-in');
-  assert.equal(resultOf(write(other, 1), 'key').revision, rig.machine.revision);
+  assert.equal(resultOf(write(other, 1), 'key').revision, rig.machine.view.revision);
   resultOf(write(1, 2), 'key');
   const copy = rig.restored(rig.snapshot());
   assert.ok(copy.snapshot().equals(rig.snapshot()));
@@ -176,9 +176,9 @@ test('[SM-128] a right holds until the change that revokes it; rejections are ke
     /"ann".*write.*"b"/,
   );
   idOf(rig.putRole({ id: role, name: 'writer', grants: [keys(['write'], 'b', 'c')] }));
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rejected(rig.do(put('a'), header), 'denied');
   rejected(rig.do(put('b'), { ...header, sequence: 2 }), 'denied');
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   resultOf(rig.do(put('b'), { ...header, sequence: 3 }), 'key');
 });

@@ -31,21 +31,21 @@ class Replicas {
     const context = { index: ++this.#index, term: 1, time: this.time };
     const bytes = encodeCommand(header, command);
     const wanted = this.atOnce.apply(bytes, context);
-    const { revision, counts } = this.inSteps;
+    const { revision, counts } = this.inSteps.view;
     const applied = this.inSteps.applyInSteps(bytes, context, true);
     if (applied instanceof Uint8Array) {
       assert.deepEqual(applied, wanted);
       return { index: this.#index, steps: 0 };
     }
     for (let steps = 1; ; steps++) {
-      assert.equal(this.inSteps.isWhole, false);
-      assert.deepEqual([this.inSteps.revision, this.inSteps.counts], [revision, counts]);
-      const since = this.inSteps.eventsSince((revision + 1) as Revision, '', undefined, 1);
+      assert.equal(this.inSteps.view.isWhole, false);
+      assert.deepEqual([this.inSteps.view.revision, this.inSteps.view.counts], [revision, counts]);
+      const since = this.inSteps.feed.eventsSince((revision + 1) as Revision, '', undefined, 1);
       assert.ok(since.type === 'compacted' || since.events.length === 0);
       const step = applied.next();
       if (step.done !== true) continue;
       assert.deepEqual(step.value, wanted);
-      assert.equal(this.inSteps.isWhole, true);
+      assert.equal(this.inSteps.view.isWhole, true);
       return { index: this.#index, steps };
     }
   }

@@ -45,8 +45,8 @@ function act(rig: Rig, step: Step): RegistryResult {
 
 /** Checks that all reads of the model and the registry return the same. */
 function compareReads(rig: Rig, model: Model): void {
-  assert.equal(rig.machine.revision, model.revision);
-  assert.equal(rig.machine.compactRevision, model.compactRevision);
+  assert.equal(rig.machine.view.revision, model.revision);
+  assert.equal(rig.machine.view.compactRevision, model.compactRevision);
   assert.deepEqual(rig.list(), model.list(model.revision));
   for (let at = Math.max(model.compactRevision, 1); at <= model.revision; at++) {
     assert.deepEqual(rig.list('', at), model.list(at), `as of revision ${at}`);
@@ -93,7 +93,7 @@ test('[WATCH-1] [WATCH-2] [WATCH-4] a copy that follows the events equals the re
       for (const step of log) {
         act(rig, step);
         model.apply(step.header, step.command, rig.index, rig.time);
-        for (const { revision, events } of rig.machine.takeEvents()) {
+        for (const { revision, events } of rig.machine.feed.takeEvents()) {
           assert.equal(revision, next++);
           for (const event of events) {
             const record = plain(event.record);
@@ -116,7 +116,7 @@ test('[WATCH-1] [WATCH-4] [TABLE-16] so does a copy of tables, at each revision'
       const past: KeyRecord[][] = [];
       for (const step of log) {
         act(rig, step);
-        for (const { events } of rig.machine.takeEvents()) {
+        for (const { events } of rig.machine.feed.takeEvents()) {
           for (const event of events) {
             const record = plain(event.record);
             play(copy, { ...event, record, previous: event.previous && plain(event.previous) });
@@ -124,7 +124,7 @@ test('[WATCH-1] [WATCH-4] [TABLE-16] so does a copy of tables, at each revision'
           past.push([...copy.values()].toSorted((a, b) => (a.key < b.key ? -1 : 1)));
         }
       }
-      for (let at = Math.max(rig.machine.compactRevision, 1); at <= past.length; at++) {
+      for (let at = Math.max(rig.machine.view.compactRevision, 1); at <= past.length; at++) {
         const records = rig.list('', at).map(({ record }) => record);
         assert.deepEqual(records, past[at - 1], `as of revision ${at}`);
       }
@@ -149,7 +149,7 @@ test('[REG-15] replicas with the same log give the same results and the same sna
           rig.time += advanceMs;
           // A query or snapshot of one replica alone must not change it.
           if (who === 1 && at % 7 === 0) rig.snapshot();
-          if (who === 2 && at % 3 === 0) rig.machine.takeEvents();
+          if (who === 2 && at % 3 === 0) rig.machine.feed.takeEvents();
           if (who === 2 && at % 5 === 0) rig.list();
           return Buffer.from(rig.applyBytes(bytes));
         });

@@ -62,7 +62,7 @@ test('[REG-27] one copy of a name serves all records and results, after a restor
     put(rig, `k${i}`, LONG);
     put(rig, 'same', LONG, session, i);
   }
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   const snapshot = rig.snapshot();
   assert.ok(snapshot.length > 2 * COUNT * LONG.length);
   const copy = new Rig({ historyRevisions: 1 });

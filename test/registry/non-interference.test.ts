@@ -73,13 +73,15 @@ class World extends RightsRig {
 
   /** What a watch of the range would send from the beginning, or why it is rejected. */
   watched(keys: KeyRange): unknown {
-    const required = readRange(keys, { isOpen: (id) => this.machine.openedWith(id) !== undefined });
+    const required = readRange(keys, {
+      isOpen: (id) => this.machine.view.openedWith(id) !== undefined,
+    });
     const rejection = authorize(this.rights, this.login, required);
     return rejection ?? encodeEvents(this.events(1, keys.start, keys.end));
   }
 
   catchUpWith(other: World): void {
-    while (this.machine.revision < other.machine.revision) this.put('padding', '');
+    while (this.machine.view.revision < other.machine.view.revision) this.put('padding', '');
   }
 }
 

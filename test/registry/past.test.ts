@@ -73,10 +73,10 @@ test('[PAST-1] [PAST-2] locks, queues and sessions at a revision are those it ha
         if (i === raiseAfter) rig.raise();
         rig.do(command, header);
         const now = { locks: locksNow(rig), job: queueOf(rig, 'job'), sessions: sessionsNow(rig) };
-        seen.set(rig.machine.revision, now);
+        seen.set(rig.machine.view.revision, now);
       }
       for (const [revision, then] of seen) {
-        if (revision < Math.max(rig.machine.compactRevision, 1)) continue;
+        if (revision < Math.max(rig.machine.view.compactRevision, 1)) continue;
         assert.deepEqual(locksAt(rig, revision), then.locks, `locks at ${revision}`);
         assert.deepEqual(queueOf(rig, 'job', revision), then.job, `queue at ${revision}`);
         assert.deepEqual(sessionsAt(rig, revision), then.sessions, `sessions at ${revision}`);
@@ -178,7 +178,7 @@ test('[PAST-4] changes come in pages, limited by number, size and work', () => {
   assert.deepEqual([page.revisions.length + rest.revisions.length, rest.next], [waiting, 0]);
   assert.match(linesOf(rest).at(-1)![0]!, /^locked job/);
   for (let i = 0; i < 3; i++) rig.put('b', 'x'.repeat(600_000));
-  const newest = rig.machine.revision;
+  const newest = rig.machine.view.revision;
   const large = changes(rig);
   assert.deepEqual([large.revisions.length, large.next], [1, newest]);
   const two = changes(rig, { before: rev(newest - 2), limit: 2 });
@@ -203,7 +203,7 @@ test('[PAST-4] the loss of thousands of locks takes no more work than other chan
   // The page is full, so the next one begins with the whole revision.
   rig.put('k', 'v');
   const page = changes(rig);
-  assert.deepEqual([page.revisions.length, page.next], [1, rig.machine.revision]);
+  assert.deepEqual([page.revisions.length, page.next], [1, rig.machine.view.revision]);
   assert.deepEqual(changes(rig, { before: page.next, limit: 1 }).revisions, [all]);
 });
 

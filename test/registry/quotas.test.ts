@@ -21,7 +21,9 @@ type Tallies = Record<string, readonly [keys: number, bytes: number]>;
 
 function talliesOf({ machine }: Rig): Tallies {
   return Object.fromEntries(
-    machine.use.quotas.all().map(({ quota, keys, bytes: size }) => [quota.prefix, [keys, size]]),
+    machine.view.use.quotas
+      .all()
+      .map(({ quota, keys, bytes: size }) => [quota.prefix, [keys, size]]),
   );
 }
 
@@ -29,7 +31,7 @@ function talliesOf({ machine }: Rig): Tallies {
 function recount(rig: Rig): Tallies {
   const records = rig.list('\x01').map(({ record }) => record!);
   return Object.fromEntries(
-    rig.machine.use.quotas.all().map(({ quota: { prefix } }) => {
+    rig.machine.view.use.quotas.all().map(({ quota: { prefix } }) => {
       const under = records.filter(({ key }) => key.startsWith(prefix));
       const size = under.reduce((sum, { key, value }) => sum + key.length + value.length, 0);
       return [prefix, [under.length, size]];
@@ -59,7 +61,7 @@ function isAbove(most: number, now: number, then: number): boolean {
 
 /** Whether a quota is exceeded, and by more than before. */
 function isWorse(rig: Rig, before: Tallies): boolean {
-  return rig.machine.use.quotas.all().some(({ quota, keys, bytes: size }) => {
+  return rig.machine.view.use.quotas.all().some(({ quota, keys, bytes: size }) => {
     const [keysBefore, bytesBefore] = before[quota.prefix]!;
     return isAbove(quota.maxKeys, keys, keysBefore) || isAbove(quota.maxBytes, size, bytesBefore);
   });
@@ -68,7 +70,7 @@ function isWorse(rig: Rig, before: Tallies): boolean {
 /** Whether the rejected command really exceeds a quota, on a copy whose quotas only count. */
 function isTooMuch(rig: RightsRig, command: RegistryCommand, session: SessionId): boolean {
   const copy = copyOf(rig);
-  const limited = copy.machine.use.quotas.all().map(({ quota }) => quota);
+  const limited = copy.machine.view.use.quotas.all().map(({ quota }) => quota);
   for (const { prefix } of limited) idOf(copy.quota(prefix, Number.MAX_SAFE_INTEGER));
   const before = talliesOf(copy);
   copy.do(command, { session });
@@ -121,7 +123,7 @@ test('[SM-133] a quota rejects what grows beyond it, and says how to go on', () 
   assert.match(rejected(rig.put('team/a', 'longer!'), 'state-full'), /take 13 bytes.* is 12/);
   idOf(rig.quota('team/', 0));
   resultOf(rig.put('team/c', '1'), 'key');
-  assert.deepEqual(rig.machine.use.quotas.all(), []);
+  assert.deepEqual(rig.machine.view.use.quotas.all(), []);
   rejected(rig.quota('team/', 0), 'not-found');
   rejected(rig.quota('\0s', 1), 'invalid-key');
 });

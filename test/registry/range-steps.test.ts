@@ -101,7 +101,7 @@ test('[REG-125] a range is as of its first step, whatever is written or compacte
       const wanted = expected(recordsOf(ask(rig, {})), rangeOf(asked));
       const between = (): void => {
         write(rig, later[rig.index % later.length]!);
-        if (number > 4) rig.do({ type: 'compact', revision: rig.machine.revision });
+        if (number > 4) rig.do({ type: 'compact', revision: rig.machine.view.revision });
       };
       const found = ask(rig, asked, between);
       const limit = asked.limit || Infinity;
@@ -116,7 +116,7 @@ test('[REG-126] the count of what a listing has left is that of a scan, beside w
   const property = fc.property(anyWrites, anyWrites, fc.boolean(), (before, later, descending) => {
     const rig = filled(KEYS);
     for (const one of before) write(rig, one);
-    const { revision } = rig.machine;
+    const { revision } = rig.machine.view;
     for (let at = 0; at < KEYS; at += 40) {
       const rest = descending ? { end: keyOf(KEYS - at) } : { start: keyOf(at) };
       const { length } = recordsOf(ask(rig, { ...rest, revision }));
@@ -134,7 +134,7 @@ const PAGE = 2 * ITEMS_PER_STEP;
 test('[REG-126] each page of a listing beside writes takes as few steps as the first', () => {
   const rig = filled(MANY);
   for (const descending of [false, true]) {
-    const { revision } = rig.machine;
+    const { revision } = rig.machine.view;
     for (let done = 0; done < MANY; done += PAGE) {
       const rest = descending ? { end: keyOf(MANY - done) } : { start: keyOf(done) };
       const page = ask(rig, { ...rest, revision, descending, limit: PAGE });
@@ -149,7 +149,7 @@ test('[REG-126] each page of a listing beside writes takes as few steps as the f
 
 test('[REG-126] the last keys, the newest keys and their count take one step', () => {
   const rig = filled(MANY);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rig.delete(keyOf(1));
   const cheap: readonly Asked[] = [
     { descending: true, limit: 1 },
@@ -190,11 +190,11 @@ test('[REG-127] a reader keeps its revision through compaction, until memory is 
   const rig = filled(100, () => 'a'.repeat(10_000));
   const limit = { heapBytes: 40_000_000, totalBytes: 40_000_000 };
   rig.do({ type: 'setMemoryLimit', limit });
-  const reader = rig.machine.openReader([0 as Revision])!;
+  const reader = rig.machine.view.openReader([0 as Revision])!;
   const { records } = taken(reader.read(rangeOf({ sortBy: 'value' }))).value;
   const overwrite = (): void => {
     for (let i = 0; i < 100; i++) rig.put(keyOf(i), 'b'.repeat(10_000));
-    rig.do({ type: 'compact', revision: rig.machine.revision });
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
   };
   for (let i = 0; i < 2; i++) overwrite();
   assert.equal(reader.isLost, false);
@@ -202,5 +202,5 @@ test('[REG-127] a reader keeps its revision through compaction, until memory is 
   for (let i = 0; i < 10; i++) overwrite();
   assert.equal(reader.isLost, true);
   assert.ok(rig.machine.memory.valueBytes < 6_000_000);
-  assert.equal(rig.machine.openReader([1 as Revision])!.isLost, true);
+  assert.equal(rig.machine.view.openReader([1 as Revision])!.isLost, true);
 });

@@ -174,7 +174,7 @@ export class Rig {
   }
 
   events(from: number, start = '', end?: string): readonly RevisionEvents[] {
-    const since = this.machine.eventsSince(from as Revision, start, end, 1e6);
+    const since = this.machine.feed.eventsSince(from as Revision, start, end, 1e6);
     assert.equal(since.type, 'events');
     return since.type === 'events' ? since.events : [];
   }

@@ -72,7 +72,7 @@ test('[SRV-60] the leader of a closed cluster may still free memory in a full st
   const { leaderSide, memory } = rig.machine;
   leaderSide.elected(rig.time);
   for (let i = 0; i < 100; i++) rig.put('k', 'x'.repeat(10_000));
-  rig.machine.skipEvents();
+  rig.machine.feed.skipEvents();
   for (let i = 0; i < 10; i++) {
     rig.time += 250;
     const due = leaderSide.due(rig.time, { isAgreed: true, level: 3, stateShare: 0.95 });

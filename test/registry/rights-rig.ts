@@ -30,7 +30,7 @@ export class RightsRig extends Rig {
   }
 
   get rights(): Rights {
-    return this.machine.rights;
+    return this.machine.view.rights;
   }
 
   /** Commands are a node's, unless the header names another login. */

@@ -115,10 +115,10 @@ test('[SM-138] names of users may have a colon from level 4 on, and the role roo
   const older = new Rig();
   older.machine.levelRaised(3, { index: older.index, term: 1, time: older.time });
   const user = { id: 0, name: 'ops:pw', roles: [], maxSessions: 0, writesPerSecond: 0 };
-  const put = older.do({ type: 'putUser', at: older.machine.rights.at, user });
+  const put = older.do({ type: 'putUser', at: older.machine.view.rights.at, user });
   assert.match(rejected(put, 'invalid-argument'), /no colon/);
   const plain = { ...user, name: 'ops' };
-  resultOf(older.do({ type: 'putUser', at: older.machine.rights.at, user: plain }), 'rights');
+  resultOf(older.do({ type: 'putUser', at: older.machine.view.rights.at, user: plain }), 'rights');
   const rig = new RightsRig();
   rig.putUser({ name: 'system:master' });
   assert.equal(rig.rights.userNamed('system:master')?.name, 'system:master');

@@ -57,7 +57,7 @@ function filled(keys: number, limits = {}): Rig {
 
 test('[REG-70] ranges of one transaction visit no more keys together than the limit', () => {
   const rig = filled(10);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const fine: [readonly TxnOp[], readonly TxnCompare[]][] = [
     [[], [compareAll()]],
     [[sortedByAge], []],
@@ -75,7 +75,7 @@ test('[REG-70] ranges of one transaction visit no more keys together than the li
   isTooMuch(run(rig, [sortedByAge, { type: 'deleteRange', start: '', end: 'k000002' }]));
   const nested: TxnOp = { type: 'txn', compares: [], success: [countedSince], failure: [] };
   isTooMuch(run(rig, [nested], [compareAll()]));
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   resultOf(run(rig, [{ type: 'deleteRange', start: '', end: undefined }]), 'txn');
 });
 
@@ -116,7 +116,7 @@ test("[REG-15] [REG-70] a transaction's budget does not depend on the progress o
   assert.equal(resultOf(deleted, 'error').code, 'too-large');
   for (let i = 0; i < 1500; i++) rig.delete(`l${i}`);
   isTooMuch(run(rig, [countedSince]));
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   // This replica never had the deleted keys; the other still has some of them.
   const fresh = rig.restored(rig.snapshot());
   for (const replica of [rig, fresh]) {
@@ -138,7 +138,7 @@ test('[REG-15] [REG-70] nor does the reason for which it is rejected', () => {
   rig.token('m', holder);
   rig.put('m', '', { by: holder });
   for (let i = 0; i < 1500; i++) rig.delete(`l${i}`);
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   // This replica never had the deleted keys; the other still has some of them.
   const fresh = rig.restored(rig.snapshot());
   const visitsOne = selected({ sortBy: 'createRevision' }, { end: 'b' });
@@ -150,7 +150,7 @@ test('[REG-71] one result visits at most its limit of keys, and returns where to
   const rig = filled(MAX_QUERY_SCANNED + 1);
   // History is too short to find the last key in it.
   const late = { minModRevision: (MAX_QUERY_SCANNED + 1) as Revision };
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   const last = `k${MAX_QUERY_SCANNED}`;
   const list = responseOf(rig.ask(selected(late, { limit: 5 })), 'range');
   assert.deepEqual([list.views.length, list.more, list.next], [0, true, last]);

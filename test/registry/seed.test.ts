@@ -38,8 +38,8 @@ test('[BACKUP-4] a seed has no sessions, nothing they owned, and no places in qu
   rig.token('job', two);
   const seed = seedOf(rig);
   assert.deepEqual(seed.summary, {
-    revision: rig.machine.revision + 1 + RAISE,
-    compactRevision: rig.machine.revision + 1 + RAISE,
+    revision: rig.machine.view.revision + 1 + RAISE,
+    compactRevision: rig.machine.view.revision + 1 + RAISE,
     time: rig.time,
     keys: 3,
     sessions: 0,
@@ -63,10 +63,10 @@ test('[BACKUP-5] revisions and tokens go on far above those of the old cluster',
   const lostToken = rig.token('job', lost);
   for (let i = 0; i < 100; i++) rig.put('a', `${i}`);
   const copy = grown(rig, snapshot.seed(index, RAISE));
-  assert.equal(copy.machine.eventsSince(3 as never, '', undefined, 10).type, 'compacted');
+  assert.equal(copy.machine.feed.eventsSince(3 as never, '', undefined, 10).type, 'compacted');
   const session = copy.open();
   assert.ok(session > lost);
-  assert.ok(copy.token('job', session) > Math.max(lostToken, rig.machine.revision));
+  assert.ok(copy.token('job', session) > Math.max(lostToken, rig.machine.view.revision));
   const put = resultOf(copy.put('a', 'new'), 'key');
   assert.ok(put.view.record !== undefined && put.view.record.modRevision > RAISE);
 });
@@ -114,8 +114,8 @@ test('[BACKUP-4] the seed of any state is that state once all its sessions have 
       const sessions = Array.from({ length: rig.index + 1 }, (_, id) => id as never);
       rig.do({ type: 'expireSessions', sessions }, { node: '' });
       assert.deepEqual(copy.list(), rig.list());
-      assert.equal(copy.machine.revision, rig.machine.revision + RAISE);
-      assert.equal(copy.machine.compactRevision, copy.machine.revision);
+      assert.equal(copy.machine.view.revision, rig.machine.view.revision + RAISE);
+      assert.equal(copy.machine.view.compactRevision, copy.machine.view.revision);
     }),
     runs,
   );
@@ -139,6 +139,6 @@ test("[BACKUP-13] a cluster's first state is made in steps, with a seed's bytes"
   for await (const chunk of await rig.machine.beginAt(RAISE, source())) chunks.push(chunk);
   const steps = chunks.findIndex(({ length }) => length > 0);
   assert.ok(steps > 1_000, `${steps} steps`);
-  const seed = imageOf(rig).seed(RAISE, RAISE - rig.machine.revision);
+  const seed = imageOf(rig).seed(RAISE, RAISE - rig.machine.view.revision);
   assert.deepEqual(Buffer.concat(chunks), Buffer.concat([...seed.chunks()]));
 });

@@ -26,7 +26,7 @@ test('[SM-154] a claim takes sessions of guests, and none of another user', () =
   for (const replica of [rig.restored(rig.snapshot()), rig]) {
     const close = (session: SessionId): ReturnType<RightsRig['do']> =>
       replica.do({ type: 'closeSession', session }, { login: ada! });
-    assert.equal(replica.machine.sessions.ownedBy(GUEST), 0);
+    assert.equal(replica.machine.view.sessions.ownedBy(GUEST), 0);
     rejected(close(sessions[1]!), 'denied');
     resultOf(close(sessions[0]!), 'done');
   }
@@ -49,6 +49,6 @@ test('[SM-154] once access is closed, a user claims only the sessions that it ha
   const [opened, renewed] = [open(rig, GUEST), open(rig, GUEST)];
   rig.closed();
   rig.do({ type: 'claimSessions', opened: [opened], renewed: [renewed] }, { login });
-  assert.equal(rig.machine.sessions.get(opened)?.owner, rig.rights.userOf(login));
-  assert.equal(rig.machine.sessions.get(renewed)?.owner, GUEST);
+  assert.equal(rig.machine.view.sessions.get(opened)?.owner, rig.rights.userOf(login));
+  assert.equal(rig.machine.view.sessions.get(renewed)?.owner, GUEST);
 });

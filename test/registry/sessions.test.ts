@@ -83,7 +83,7 @@ test('[SESS-2] closing deletes all a session owns in one revision, in key order,
     ],
   );
   rejected(rig.close(session), 'session-expired');
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   assert.deepEqual(rig.keys(), ['kept']);
 });
 
@@ -95,15 +95,15 @@ test('[SESS-3] expiring ends those still open in one revision, and passes over t
   rig.put('c', '', { ephemeral: true, by: three });
   const sessions = [two, 77 as SessionId, one, two];
   resultOf(rig.do({ type: 'expireSessions', sessions }), 'done');
-  const last = rig.events(rig.machine.revision);
+  const last = rig.events(rig.machine.view.revision);
   assert.deepEqual(
     last[0]!.events.map(({ record }) => record.key),
     ['b', 'a'],
   );
   assert.deepEqual(rig.keys(), ['c']);
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rig.do({ type: 'expireSessions', sessions });
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
 });
 
 test('[SESS-4] commands for a session that is not open are rejected', () => {
@@ -117,7 +117,7 @@ test('[SESS-4] commands for a session that is not open are rejected', () => {
     rig.put('k', 'v', { by: 99 as SessionId }),
   ];
   for (const result of results) rejected(result, 'session-expired');
-  assert.equal(rig.machine.revision, 0);
+  assert.equal(rig.machine.view.revision, 0);
 });
 
 test('[SESS-5] a retry gets the first result again and is applied once', () => {

@@ -148,7 +148,7 @@ test('[REG-18] a missing block, or two in the wrong order, are detected', () => 
 test('[REG-18] keys out of order are rejected, though every checksum is right', () => {
   const rig = new Rig();
   for (const key of ['key/1', 'key/2', 'last']) rig.put(key, 'v');
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   const block = Buffer.from([...rig.machine.snapshotChunks()][0]!);
   block[block.indexOf('key/1') + 4] = '3'.charCodeAt(0);
   block.writeUInt32LE(crc32(block.subarray(BLOCK_HEADER_BYTES)), 8);
@@ -166,7 +166,7 @@ test('[REG-16] keys made, changed and deleted, and history cleaned, do not show 
       rig.delete(`key/${(i * 17) % 6000}`);
       rig.put(`new/${parts.length}/${i}`, '');
     }
-    rig.do({ type: 'compact', revision: rig.machine.revision });
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
   }
   assert.ok(Buffer.concat(parts).equals(whole));
   assert.ok(!rig.snapshot().equals(whole));
@@ -206,8 +206,8 @@ test('[REG-20] reading a snapshot that was closed within a revision throws', () 
   }
   for (let round = 0; round < 4; round++) {
     fill('b');
-    rig.machine.takeEvents();
-    rig.do({ type: 'compact', revision: rig.machine.revision });
+    rig.machine.feed.takeEvents();
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
   }
   assert.throws(() => [...abandoned], /snapshot was given up/);
 });

@@ -44,7 +44,7 @@ test('[SRV-60] the count of memory ends where it began, however keys and session
   assert.ok(memory.heapBytes > 1_000_000);
   for (let i = 0; i < 1_000; i++) rig.do(deletion(`k${i}`));
   rig.do({ type: 'closeSession', session }, { session, sequence: 21 });
-  rig.machine.skipEvents();
+  rig.machine.feed.skipEvents();
   // The leader compacts again and again, and its node cleans up without further commands.
   for (let i = 0; i < 100; i++) {
     rig.time += 250;
@@ -52,8 +52,8 @@ test('[SRV-60] the count of memory ends where it began, however keys and session
     if (due !== undefined) rig.applyBytes(due);
     rig.machine.freeMemory();
   }
-  rig.do({ type: 'compact', revision: rig.machine.revision });
-  rig.machine.skipEvents();
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
+  rig.machine.feed.skipEvents();
   for (let i = 0; i < 10; i++) rig.do({ type: 'tick' });
   const none = { heapBytes: 0, valueBytes: 0 };
   const counts = { ...none, live: none, history: none, resultBytes: 0 };
@@ -66,10 +66,10 @@ test('[SRV-60] keys deleted in one step free memory, though no write follows', (
   leaderSide.elected(rig.time);
   const keys = Array.from({ length: 100 }, (_, i) => `k${i}`);
   for (const key of keys) rig.put(key, 'x'.repeat(1_000));
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   const success = keys.map((key) => ({ type: 'delete', key }) as const);
   rig.do({ type: 'txn', compares: [], success, failure: [] });
-  rig.machine.skipEvents();
+  rig.machine.feed.skipEvents();
   assert.ok(memory.valueBytes >= 100_000, 'history still has them');
   for (let i = 0; i < 10; i++) {
     rig.time += 250;

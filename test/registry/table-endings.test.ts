@@ -275,7 +275,7 @@ test('[TABLE-9] exit notices end sessions after those that end anyway, in order 
   rig.connect('link', early!, 'k');
   rig.connect('link', late!, 'k');
   rig.expire(two!, one!);
-  const { events } = rig.events(rig.machine.revision)[0]!;
+  const { events } = rig.events(rig.machine.view.revision)[0]!;
   const ended = events.flatMap(({ record: { key } }) => (key.startsWith('own/') ? [key] : []));
   assert.deepEqual(
     ended,
@@ -290,7 +290,7 @@ test("[TABLE-9] a table is removed entry by entry, which sets the order of sessi
   for (const key of ['c', 'a', 'b']) rig.store(key, '', 'link', sessions['abc'.indexOf(key)]);
   for (const session of sessions) rig.put(`own/${session}`, '', { ephemeral: true, by: session });
   rig.dropTable();
-  const { events } = rig.events(rig.machine.revision)[0]!;
+  const { events } = rig.events(rig.machine.view.revision)[0]!;
   const ended = events.flatMap(({ record: { key } }) => (key.startsWith('own/') ? [key] : []));
   assert.deepEqual(
     ended,

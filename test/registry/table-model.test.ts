@@ -149,10 +149,10 @@ test(`${RULES} tables under random commands equal a naive model`, () => {
           if (chosen !== undefined) {
             const [acting, command] = chosen;
             const expected = model.apply(acting, command, rig.index + 1);
-            const { revision } = rig.machine;
+            const { revision } = rig.machine.view;
             const result = rig.do(command, { session: acting });
             assert.deepEqual(resultOf(result), expected, JSON.stringify(command));
-            assert.ok(rig.machine.revision <= revision + 1, 'one revision');
+            assert.ok(rig.machine.view.revision <= revision + 1, 'one revision');
             assert.deepEqual(copy.do(command, { session: acting }), result);
           }
           if (step === restoredAt) copy = copy.restored(copy.snapshot());

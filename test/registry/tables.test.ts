@@ -55,13 +55,13 @@ test('[TABLE-13] the key of an entry may look like a place in a lock queue', () 
   rig.store('job', 'v');
   assert.deepEqual(rig.ask({ type: 'locks', start: '', end: undefined, limit: 0 }), {
     type: 'locks',
-    revision: rig.machine.revision,
+    revision: rig.machine.view.revision,
     time: rig.time,
     locks: [],
     more: false,
   });
   // At an earlier revision there is no lock of that name either.
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   rig.put('other', '');
   for (const { lock } of rig.list('', revision)) assert.equal(lock, undefined);
   rig.close(session);
@@ -162,12 +162,12 @@ test('[TABLE-11] the retry of a table command gets the first result', () => {
   const results = [store, connect].map((command, i) => {
     return rig.do(command, { session, sequence: i + 1 });
   });
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const copy = rig.restored(rig.snapshot());
   for (const one of [rig, copy]) {
     [store, connect].forEach((command, i) => {
       assert.deepEqual(one.do(command, { session, sequence: i + 1 }), results[i]);
     });
-    assert.equal(one.machine.revision, revision);
+    assert.equal(one.machine.view.revision, revision);
   }
 });

@@ -152,7 +152,7 @@ test('[REG-54] all changes get one revision; without changes the revision stays'
     ['put x 5', 'delete a 5', 'put n 5'],
   );
   assert.equal(resultOf(run(rig, [op.get('x'), op.delete('a')]), 'txn').revision, 5);
-  assert.equal(rig.machine.revision, 5);
+  assert.equal(rig.machine.view.revision, 5);
 });
 
 const nest = (then: TxnOp[], otherwise: TxnOp[] = []): TxnOp => txn([], then, otherwise);
@@ -179,7 +179,7 @@ test('[REG-56] a transaction that may change a key twice is rejected', () => {
       const rig = sample();
       const message = rejected(rig.do(txn([], then!, otherwise)), 'invalid-argument');
       assert.match(message, /key "k" is changed twice/);
-      assert.equal(rig.machine.revision, 4);
+      assert.equal(rig.machine.view.revision, 4);
     }
   }
 });
@@ -200,7 +200,7 @@ test('[REG-57] one locked key rejects the whole transaction, but not its holder'
   const [holder, other] = [rig.open(), rig.open()];
   rig.put('k', 'v', { lock: true, by: holder });
   rig.put('key', 'v');
-  const { revision } = rig.machine;
+  const { revision } = rig.machine.view;
   const acts: readonly TxnOp[] = [
     op.put('k', ''),
     op.increment('k'),
@@ -213,7 +213,7 @@ test('[REG-57] one locked key rejects the whole transaction, but not its holder'
       assert.match(rejected(run(rig, [op.put('b', ''), act], by), 'locked'), /"k" is locked/);
     }
   }
-  assert.equal(rig.machine.revision, revision);
+  assert.equal(rig.machine.view.revision, revision);
   resultOf(rig.do(txn([], [op.get('k')], [op.put('k', '')])), 'txn');
   const [put] = resultsOf(run(rig, [op.put('k', 'mine')], holder));
   assert.equal(put?.type === 'put' && put.view.lock?.session, holder);
@@ -264,7 +264,7 @@ test('[REG-59] every limit of a transaction is named by its rejection', () => {
     [run(rig, [op.range('', 'a', { revision: 9 as Revision })]), 'invalid-argument', /to come/],
   ];
   for (const [result, code, message] of rows) assert.match(rejected(result, code), message);
-  assert.equal(rig.machine.revision, 3);
+  assert.equal(rig.machine.view.revision, 3);
   const cut = resultsOf(run(rig, [op.range('', undefined), op.range('', undefined)])).map(summary);
   assert.deepEqual(cut, ['range a...', 'range ...']);
   assert.throws(() => new Rig({ maxTxnDepth: 33 }), /maxTxnDepth must not be above 32/);
@@ -275,7 +275,7 @@ test('[REG-59] a read at a compacted revision rejects the whole transaction', ()
   rig.do({ type: 'compact', revision: 3 as Revision });
   const ops = [op.put('x', ''), op.range('', undefined, { revision: 2 as Revision })];
   assert.match(rejected(run(rig, ops), 'compacted'), /oldest that can be read is 3/);
-  assert.equal(rig.machine.revision, 4);
+  assert.equal(rig.machine.view.revision, 4);
 });
 
 test('[REG-60] an increment adds to decimal text, keeping TTL and session', () => {
@@ -337,8 +337,8 @@ test('[REG-63] a range is selected, sorted, then cut, as a plain list would be',
       const rig = new Rig();
       for (const { header, command } of log) rig.do(command, header);
       for (const query of queries) {
-        if (query.revision > rig.machine.revision) continue;
-        if (query.revision !== 0 && query.revision < rig.machine.compactRevision) continue;
+        if (query.revision > rig.machine.view.revision) continue;
+        if (query.revision !== 0 && query.revision < rig.machine.view.compactRevision) continue;
         if (query.end !== undefined && query.end < query.start) continue;
         const all = rig.list('', query.revision).map(({ record }) => record!);
         const expected = select(query, all);
@@ -377,8 +377,8 @@ test('a transaction that is sent again returns its values after they were compac
   assert.equal(send(), 'first');
   for (let i = 0; i < 10; i++) {
     rig.put('a', `later ${i}`);
-    rig.machine.skipEvents();
-    rig.do({ type: 'compact', revision: rig.machine.revision });
+    rig.machine.feed.skipEvents();
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
   }
   assert.equal(send(), 'first');
 });

@@ -80,8 +80,8 @@ test('[REG-27] [WATCH-1] events read from history do not change later', () => {
   for (let step = 1; step <= STEPS; step++) {
     act(rig, step);
     if (step % 13 !== 0) continue;
-    const from = (rig.machine.revision - 4) as Revision;
-    const part = rig.machine.eventsSince(from, '', undefined, 10);
+    const from = (rig.machine.view.revision - 4) as Revision;
+    const part = rig.machine.feed.eventsSince(from, '', undefined, 10);
     assert.ok(part.type === 'events');
     const events = part.events.flatMap((revision) => revision.events);
     kept.push({ events, meant: events.map(shown) });
@@ -95,8 +95,8 @@ test('[REG-27] [REG-20] a snapshot does not show later commands', () => {
     act(rig, step);
     if (step % 400 !== 0) continue;
     // Many versions are released at once while the snapshot is read and results are acknowledged.
-    rig.do({ type: 'compact', revision: rig.machine.revision });
-    rig.machine.skipEvents();
+    rig.do({ type: 'compact', revision: rig.machine.view.revision });
+    rig.machine.feed.skipEvents();
     const expected = Buffer.concat([...rig.machine.snapshotChunks()]);
     const chunks = rig.machine.snapshotChunks();
     for (let i = 0; i < 300; i++) act(rig, ++step);

@@ -76,7 +76,7 @@ test('[WHO-17] changes of rights are in the log with the names of roles and user
     client.send(sent(++id, encoded(command)));
     node.turn();
     await delivered();
-    return service.node.registry.rights.records.lastId;
+    return service.node.registry.view.rights.records.lastId;
   };
   const grant = { kind: 'keys', verbs: ['read', 'write'], start: 'a/', end: 'a0' } as const;
   const role = { id: 0, name: 'team', powers: ['backup'], auditsReads: false, grants: [grant] };
@@ -168,6 +168,6 @@ test('[WHO-18] reads are in the audit file under a role that asks for it', async
   assert.deepEqual(await read(true), [
     { ...by, request: 'watch', ranges: [{ from: 'a/', to: 'a0' }] },
     { ...by, request: 'get', keys: ['salary'] },
-    { ...by, request: 'txn', keys: ['salary'], revision: node.registry.revision },
+    { ...by, request: 'txn', keys: ['salary'], revision: node.registry.view.revision },
   ]);
 });

@@ -93,7 +93,7 @@ test('[BACKUP-1] a backup is the state at its start, whatever is written meanwhi
   const restorer = restored.restorer();
   for (const chunk of chunksOf(responses)) restorer.push(chunk);
   restorer.finish();
-  assert.equal(restored.revision, 200);
+  assert.equal(restored.view.revision, 200);
 });
 
 test('[BACKUP-2] no more is sent than credit allows, and one chunk a turn', async () => {
@@ -136,7 +136,7 @@ test('[BACKUP-3] a client that leaves, cancels or gets an error holds no history
   await readAll(service, other, 1);
   assert.equal(other.of(1).at(-1)?.type, 'ok');
   assert.equal(held(), 0);
-  assert.equal(node.registry.revision, 400);
+  assert.equal(node.registry.view.revision, 400);
 });
 
 test('[BACKUP-3] a reader that stalls or is overtaken by changes is given up', async () => {

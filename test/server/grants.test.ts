@@ -64,7 +64,7 @@ class Log {
 /** A registry, its lock waiters, and which of them have been notified. */
 class Model {
   readonly log: Log = new Log(registryWith({}));
-  readonly grants: Grants = new Grants(this.log.registry);
+  readonly grants: Grants = new Grants(this.log.registry.view, this.log.registry.feed);
   readonly reported: QueueEntryRef[] = [];
   readonly waits: GrantWait[] = [];
 
@@ -112,8 +112,8 @@ test('[SRV-24] a release looks only at those it lets in', () => {
   batch();
   const { registry } = log;
   let looks = 0;
-  const standingOf = registry.standingOf.bind(registry);
-  registry.standingOf = (place) => {
+  const standingOf = registry.view.standingOf.bind(registry.view);
+  registry.view.standingOf = (place) => {
     looks++;
     return standingOf(place);
   };
@@ -231,7 +231,7 @@ test('[SRV-24] whatever joins, leaves and ends, a waiter is notified once decide
       model.batch();
       for (const { place } of waits) {
         const times = reported.filter((one) => one === place).length;
-        assert.equal(times, log.registry.standingOf(place) === 'waits' ? 0 : 1);
+        assert.equal(times, log.registry.view.standingOf(place) === 'waits' ? 0 : 1);
       }
     }),
     { numRuns: 200 },
@@ -270,7 +270,7 @@ test('[SRV-23] a wait for a grant returns the state of the place', async () => {
   await delivered();
   const granted = client.single(1);
   assert.ok(granted?.type === 'ok');
-  const { revision } = log.registry;
+  const { revision } = log.registry.view;
   assert.deepEqual(decodeQueryResponse(granted.payload), {
     type: 'lockPlace',
     revision,
@@ -317,7 +317,7 @@ test('[NODE-642] a node is observed while a client waits for a lock or watches',
     await delivered();
     return service.service.isObserved;
   };
-  const all = { start: '', end: undefined, from: log.registry.revision, filter: UNFILTERED };
+  const all = { start: '', end: undefined, from: log.registry.view.revision, filter: UNFILTERED };
   assert.equal(await isObservedAfter(waitFor(1, next)), true);
   assert.equal(await isObservedAfter({ type: 'cancel', id: 1 }), false);
   assert.equal(await isObservedAfter({ type: 'watch', id: 2, ...all }), true);

@@ -20,8 +20,8 @@ test('[ETCD-91] a large revision is read from history in parts, and sent as one'
   const keys = Array.from({ length: CHANGES }, (_, i) => `${i % 2 === 0 ? 'k' : 'other'}${i}`);
   history.append(keys.map((key) => change(key, 2)));
   const source = new RegistryStateMachine();
-  source.eventsSince = (from, ...rest) => history.since(from, history.last, ...rest);
-  const reader = new HistoryReader(source, 1024, 1024);
+  source.feed.eventsSince = (from, ...rest) => history.since(from, history.last, ...rest);
+  const reader = new HistoryReader(source.feed, 1024, 1024);
   const selection = { start: 'k', end: 'l', filter: eventFilter(UNFILTERED) };
   const sent: string[][] = [];
   const scanned: number[] = [];

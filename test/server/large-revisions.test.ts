@@ -29,7 +29,7 @@ test('[WATCH-81] a revision with very many changes reaches each watch whole and 
   model.apply(deleteAll, put('b/1', 'y'));
   // A watch opens during the dispatch, and reads the same revision from history.
   model.hub.dispatch();
-  const late = model.watch({ start: 'a/', end: 'a0' }, model.registry.revision - 1);
+  const late = model.watch({ start: 'a/', end: 'a0' }, model.registry.view.revision - 1);
   const next = model.watch({ start: '', end: undefined });
   let turns = 1;
   for (; model.hub.isBehind; turns++) model.hub.dispatch();
@@ -71,7 +71,7 @@ test('[WATCH-81] a watch that comes while parts are read changes nothing for oth
   model.hub.dispatch();
   const next = model.watch(range);
   while (model.hub.isBehind) model.hub.dispatch();
-  const resumed = model.watch(range, model.registry.revision);
+  const resumed = model.watch(range, model.registry.view.revision);
   model.schedule.drain();
   assert.deepEqual([all, next, resumed].map(counts), [[KEYS], [], [KEYS]]);
 });
@@ -95,8 +95,8 @@ test('[WATCH-81] a large revision stays whole while it is read, whatever follows
 /** Counts how often the hub looks for changes in history. */
 function countSearches({ registry }: WatchModel): () => number {
   let count = 0;
-  const search = registry.eventsSince.bind(registry);
-  registry.eventsSince = (...range) => {
+  const search = registry.feed.eventsSince.bind(registry.feed);
+  registry.feed.eventsSince = (...range) => {
     count++;
     return search(...range);
   };
@@ -126,7 +126,7 @@ test('[WATCH-60] few watches search a large revision in the same turn', () => {
   for (let i = 0; i < KEYS; i++) model.apply(put(`a/${i}`, 'x'));
   model.apply(deleteAll);
   while (model.hub.isBehind) model.hub.dispatch();
-  const runs = watchEachKey(model, model.registry.revision);
+  const runs = watchEachKey(model, model.registry.view.revision);
   const searches = countSearches(model);
   model.schedule.step();
   assert.ok(searches() <= 4, `${searches()} searches`);

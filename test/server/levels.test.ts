@@ -99,7 +99,7 @@ test('[LEVEL-26] broken locks are reported by name on request, at every level', 
     if (level === 2) raise(service);
     const held = lockIn(service);
     const client = service.open();
-    const from = service.node.registry.revision + 1;
+    const from = service.node.registry.view.revision + 1;
     client.send({ ...watch, id: 1, start: 'jobs/', from }, { ...watch, id: 2, start: 'k', from });
     client.send({ ...watch, id: 3, start: 'a', from, filter: UNFILTERED });
     held.break();
@@ -138,7 +138,7 @@ test('[LEVEL-26] a lock broken in the batch in which the level rises is reported
   const client = service.open();
   const filter = { ...UNFILTERED, causes: ['broken'] } as const;
   const watch = { type: 'watch', start: 'jobs/', end: undefined, filter } as const;
-  client.send({ ...watch, id: 1, from: service.node.registry.revision + 1 });
+  client.send({ ...watch, id: 1, from: service.node.registry.view.revision + 1 });
   await settled(service);
   service.node.registry.levelRaised(2, { index: service.node.appliedIndex, term: 1, time: 0 });
   held.break();
@@ -153,7 +153,7 @@ test('[LEVEL-26] a lock broken in the batch in which the level rises is reported
 test('[LEVEL-26] a lock lost before the level rose is reported after it', async () => {
   const service = new TestService();
   const held = lockIn(service);
-  const from = service.node.registry.revision + 1;
+  const from = service.node.registry.view.revision + 1;
   held.break();
   raise(service);
   await settled(service);
@@ -186,5 +186,5 @@ test('[LEVEL-6] a command of a level that was not reached does not get into the 
   service.node.turn();
   await delivered();
   assert.equal(client.single(2)?.type, 'ok');
-  assert.equal(service.node.registry.limits.maxKeyBytes, 9);
+  assert.equal(service.node.registry.view.limits.maxKeyBytes, 9);
 });

@@ -32,7 +32,7 @@ before(async () => {
     tls: { ca, cert: pem(id), key: pem(id), clientCertificates: 'optional' },
   }));
   const { registry } = await cluster.leader();
-  await until(() => registry.level === NEWEST_LEVEL, 'the level is the newest');
+  await until(() => registry.view.level === NEWEST_LEVEL, 'the level is the newest');
   const ops = { id: 0, name: 'ops', roles: [ROOT_ROLE], maxSessions: 0, writesPerSecond: 0 };
   user = await change({ type: 'putUser', at: ANY, user: ops });
   password = await putLogin(await passwordLogin('first'));

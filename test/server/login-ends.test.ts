@@ -91,11 +91,11 @@ class Cluster {
   }
 
   leftMs(id: number): number {
-    return this.machine.loginExpiry.dateOf(id) - this.date;
+    return this.machine.view.loginExpiry.dateOf(id) - this.date;
   }
 
   get logins(): readonly number[] {
-    return [...this.machine.rights.records.logins.keys()];
+    return [...this.machine.view.rights.records.logins.keys()];
   }
 }
 

@@ -188,7 +188,7 @@ test('[SRV-15] cancelling responds at once, and the late result is dropped', asy
   client.send({ type: 'query', id: 1, timeoutMs: 0, consistency: 'local', query: lockQueue });
   node.turn();
   await delivered();
-  assert.equal(node.registry.revision, 1, 'the write happened all the same');
+  assert.equal(node.registry.view.revision, 1, 'the write happened all the same');
   assert.deepEqual(
     client.of(1).map((response) => response.type),
     ['error', 'ok'],

@@ -92,12 +92,12 @@ function perform(model: WatchModel, step: Step): void {
       return;
     case 'open': {
       // From the past, from now (0) and from revisions that are yet to come.
-      const from = step.back === 0 ? 0 : Math.max(1, model.registry.revision + 1 - step.back);
+      const from = step.back === 0 ? 0 : Math.max(1, model.registry.view.revision + 1 - step.back);
       model.watch(step.range, from, step.filter);
       return;
     }
     case 'mark': {
-      const at = Math.max(0, model.registry.revision + step.ahead);
+      const at = Math.max(0, model.registry.view.revision + step.ahead);
       return withOne(model, step.which, (run) => model.askForMark(run, at));
     }
     case 'acknowledge':

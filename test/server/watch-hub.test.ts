@@ -12,7 +12,7 @@ test('[WATCH-53] a watch from before history ends at once and never starts', () 
   const model = new WatchModel({ historyRevisions: 8 });
   for (let i = 1; i <= 40; i++) model.apply(put('a', String(i)));
   model.hub.dispatch();
-  const first = model.registry.compactRevision + 1;
+  const first = model.registry.view.compactRevision + 1;
   const old = model.watch(ALL, first - 1);
   assert.equal(old.target.started, undefined);
   assert.equal(old.target.ended?.code, 'compacted');
@@ -145,7 +145,7 @@ test('[WATCH-56] a watch open while a snapshot is restored sees what the snapsho
   assert.deepEqual(describeEvents(reached.target.revisions, true), ahead.expected(reached, 35));
   assert.equal(reached.target.newest, 35);
   assert.equal(slow.target.ended?.code, 'compacted');
-  assert.equal(slow.target.ended?.resumeFrom, lagging.registry.compactRevision + 1);
+  assert.equal(slow.target.ended?.resumeFrom, lagging.registry.view.compactRevision + 1);
 });
 
 test('[WATCH-57] a watch that sees no events gets progress notifications', () => {

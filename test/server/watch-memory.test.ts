@@ -17,7 +17,7 @@ import { RecordingTarget } from './support/watch-client.ts';
 const KEPT_REVISIONS = 20;
 
 /** Retains few revisions, and tracks all that it has created without retaining them. */
-class ForgetfulSource implements WatchSource {
+class ForgetfulSource {
   readonly machines = { known: new Map(), inForce: new Map(), dropped: new Set<string>() };
   revision = 0 as Revision;
   readonly rights: Rights = new Rights(() => undefined);
@@ -63,7 +63,7 @@ class ForgetfulSource implements WatchSource {
     this.takeEvents();
   }
 
-  eventsSince(from: number): ReturnType<WatchSource['eventsSince']> {
+  eventsSince(from: number): ReturnType<WatchSource['feed']['eventsSince']> {
     const { compactRevision } = this;
     if (from <= compactRevision) return { type: 'compacted', compactRevision };
     const events = this.#kept.filter(({ revision }) => revision >= from).slice(0, 5);
@@ -84,13 +84,16 @@ test('[WATCH-61] watches that do not read hold on to nothing that is to be sent'
   const collectGarbage = runInNewContext('gc') as () => void;
   const source = new ForgetfulSource();
   const schedule = new ManualSchedule();
-  const hub = new WatchHub(source, {
-    defer: schedule.defer,
-    windowBytes: 1000,
-    sliceBytes: 500,
-    maxPayloadBytes: 100_000,
-    markEveryRevisions: 50,
-  });
+  const hub = new WatchHub(
+    { view: source, feed: source },
+    {
+      defer: schedule.defer,
+      windowBytes: 1000,
+      sliceBytes: 500,
+      maxPayloadBytes: 100_000,
+      markEveryRevisions: 50,
+    },
+  );
   const watchers: Watcher[] = [];
   for (let i = 0; i < 50; i++) {
     const selection = { start: 'k', end: 'l', filter: eventFilter(UNFILTERED) };

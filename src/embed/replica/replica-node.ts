@@ -98,7 +98,7 @@ class ReplicaNode extends ClientNode {
   ) {
     const { leaderships, resolved } = process;
     const machines = new LocalMachines(
-      () => process.served?.server.registry ?? process.emptyRegistry,
+      () => (process.served?.server.registry ?? process.emptyRegistry).view,
       leaderships,
       (text) => listeners.log.write('warn', text),
     );

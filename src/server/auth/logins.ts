@@ -6,7 +6,7 @@ import {
   NODE,
   RIGHTS_LEVEL,
   type Login,
-  type RegistryStateMachine,
+  type RegistryView,
 } from '../../registry/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
@@ -23,7 +23,7 @@ import { PasswordThrottle } from './password-throttle.ts';
 
 export interface LoginsOptions {
   readonly node: RecoveringNode & Pick<RaftNode, 'status'>;
-  readonly registry: Pick<RegistryStateMachine, 'level' | 'loginExpiry' | 'rights'>;
+  readonly registry: Pick<RegistryView, 'level' | 'loginExpiry' | 'rights'>;
   readonly environment: Pick<Environment, 'date' | 'log' | 'now' | 'setTimer'>;
   /** The option of the same name in `RegistryServiceOptions`, which explains it. */
   readonly peerRule?: PeerCertificates | undefined;

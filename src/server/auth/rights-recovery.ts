@@ -8,7 +8,7 @@
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
-import { RIGHTS_LEVEL, rightsChangeIn, type RegistryStateMachine } from '../../registry/index.ts';
+import { RIGHTS_LEVEL, rightsChangeIn, type RegistryView } from '../../registry/index.ts';
 
 export type RecoveringNode = Pick<
   RaftNode,
@@ -32,12 +32,12 @@ const NOT_READ: LastChanges = { any: Infinity, ofGuests: Infinity };
 
 export class RightsRecovery {
   readonly #node: RecoveringNode;
-  readonly #registry: Pick<RegistryStateMachine, 'rights'>;
+  readonly #registry: Pick<RegistryView, 'rights'>;
   #isComplete = false;
   #lastChanges = NOT_READ;
   #reading: Promise<void> | undefined = undefined;
 
-  constructor(node: RecoveringNode, registry: Pick<RegistryStateMachine, 'rights'>) {
+  constructor(node: RecoveringNode, registry: Pick<RegistryView, 'rights'>) {
     this.#node = node;
     this.#registry = registry;
   }

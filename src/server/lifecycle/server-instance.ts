@@ -120,7 +120,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     skipEntries: resolved.skipEntries,
     stateBudget: stateBudget(settings.maxStateBytes),
     onApplied: () => {
-      wallClock?.reached(registry.time);
+      wallClock?.reached(registry.view.time);
       service.applied();
       notice.applied();
     },
@@ -132,9 +132,9 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
       fatal(error);
     },
   };
-  const activeLimits = (): RegistryLimits => registry.limits;
+  const activeLimits = (): RegistryLimits => registry.view.limits;
   const notice = new LimitsNotice({ activeLimits, configured: limits, environment });
-  const unhandled = new UnhandledEffects({ registry, environment, isLeader });
+  const unhandled = new UnhandledEffects({ registry: registry.view, environment, isLeader });
   const node = createNode(nodeOptions);
   hooks.onStarting?.(node);
   const service = new RegistryService({

@@ -214,7 +214,7 @@ class Server implements RunningServer {
     const known = Object.entries(membership?.members ?? {});
     const members = new Map(known.map(([id, { address }]) => [id as NodeId, address]));
     const joins = clusterId === '' ? undefined : { clusterId, members };
-    const { level } = this.#instance.registry;
+    const { level } = this.#instance.registry.view;
     this.#instance = this.#assemble(new Map(), joins, level);
     await this.#instance.node.start();
   }

@@ -22,6 +22,6 @@ export async function readStoredRegistry(
   const machine = new RegistryStateMachine({ machines: hostedMachinesOf(checkMachines(machines)) });
   const dates = new WallClock(() => Date.now(), machine);
   const log = await replayStore(store, machine, environment, dates, checkSkipEntries(skipEntries));
-  const { revision, time } = machine;
+  const { revision, time } = machine.view;
   return { ...log, revision, time, chunks: machine.snapshot() };
 }

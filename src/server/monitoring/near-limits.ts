@@ -1,6 +1,6 @@
 /** Finds the quotas and users that are near their limits. */
 import { gauge, type Metric } from '../../metrics/index.ts';
-import { GUEST, type RegistryStateMachine } from '../../registry/index.ts';
+import { GUEST, type RegistryView } from '../../registry/index.ts';
 import { shownBytes } from '../requests/log-text.ts';
 import type { UserLimiter } from '../requests/user-limits.ts';
 
@@ -18,7 +18,7 @@ interface NearLimit {
   readonly limit: number;
 }
 
-type Registry = Pick<RegistryStateMachine, 'rights' | 'use'>;
+type Registry = Pick<RegistryView, 'rights' | 'use'>;
 
 /** Returns the quotas and user limits that are nearly used up, the fullest first. */
 export function nearLimits(registry: Registry, shares: UserLimiter): readonly NearLimit[] {

@@ -1,6 +1,6 @@
 /** Detects state machine effects that are stuck because the leader has no handler for them. */
 import type { Environment } from '../../node/index.ts';
-import type { RegistryStateMachine } from '../../registry/index.ts';
+import type { RegistryView } from '../../registry/index.ts';
 
 /**
  * The interval between checks. An effect that is pending at two consecutive checks counts as stuck.
@@ -8,7 +8,7 @@ import type { RegistryStateMachine } from '../../registry/index.ts';
 const CHECK_INTERVAL_MS = 1_000;
 
 interface UnhandledEffectsOptions {
-  readonly registry: Pick<RegistryStateMachine, 'machines' | 'machineOf'>;
+  readonly registry: Pick<RegistryView, 'machines' | 'machineOf'>;
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
   readonly isLeader: () => boolean;
 }

@@ -2,7 +2,7 @@
 import type { HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
-import { authorize, NODE, RIGHTS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import { authorize, NODE, RIGHTS_LEVEL, type RegistryView } from '../../registry/index.ts';
 import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
@@ -24,7 +24,7 @@ export function isAuthorizedLocally(request: Request): boolean {
 
 /** Returns an error unless this node's applied permissions allow `login` to make the request. */
 export function denialOf(
-  registry: RegistryStateMachine,
+  registry: RegistryView,
   login: number,
   request: Request,
 ): HoldfastError | undefined {
@@ -46,7 +46,7 @@ export function denialOf(
  */
 export function authorizeLatest(
   node: Pick<RaftNode, 'level' | 'readBarrier'>,
-  registry: RegistryStateMachine,
+  registry: RegistryView,
   login: number,
   request: Extract<Request, { type: 'member' | 'transfer' | 'maintain' }>,
 ): Promise<void> | undefined {

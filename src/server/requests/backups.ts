@@ -11,6 +11,8 @@ import type { BackupOrigin } from '../../protocol/index.ts';
 import type { RegistryStateMachine, Rights } from '../../registry/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 
+type BackupSource = Pick<RegistryStateMachine, 'view' | 'snapshotChunks'>;
+
 /** The client that a backup is sent to. */
 export interface BackupTarget {
   /** Whether chunks may be sent now. If not, `Backups.wake` is called when that changes. */
@@ -68,7 +70,7 @@ export interface Backup {
 }
 
 export class Backups {
-  readonly #registry: RegistryStateMachine;
+  readonly #registry: BackupSource;
   readonly #environment: Pick<Environment, 'date' | 'defer' | 'setTimer'>;
   readonly #limits: ServiceLimits;
   readonly #running = new Set<Backup>();
@@ -76,7 +78,7 @@ export class Backups {
   lastAt: number | undefined = undefined;
 
   constructor(
-    registry: RegistryStateMachine,
+    registry: BackupSource,
     environment: Pick<Environment, 'date' | 'defer' | 'setTimer'>,
     limits: ServiceLimits,
   ) {
@@ -97,11 +99,11 @@ export class Backups {
       );
       return undefined;
     }
-    const changedBytesAtStart = this.#registry.changedBytes;
+    const changedBytesAtStart = this.#registry.view.changedBytes;
     const chunks = this.#registry.snapshotChunks();
     const backup: Backup = {
       target,
-      rights: this.#registry.rights,
+      rights: this.#registry.view.rights,
       chunks,
       // Start the generator now: closing one that has not started would not release the snapshot.
       next: chunks.next(),
@@ -140,7 +142,7 @@ export class Backups {
     const { maxBackupGrowthBytes } = this.#limits;
     for (const backup of this.#running) {
       if (!this.#isAllowed(backup)) continue;
-      const grown = this.#registry.changedBytes - backup.changedBytesAtStart;
+      const grown = this.#registry.view.changedBytes - backup.changedBytesAtStart;
       if (grown <= maxBackupGrowthBytes) continue;
       const text =
         `the registry changed by ${grown} bytes before the backup was read, more than ` +
@@ -167,7 +169,7 @@ export class Backups {
 
   /** Ends the backup and returns false if the client is no longer authorized. */
   #isAllowed(backup: Backup): boolean {
-    const { rights } = this.#registry;
+    const { rights } = this.#registry.view;
     if (backup.rights === rights) return true;
     backup.rights = rights;
     const denial = backup.target.denial();

@@ -1,6 +1,6 @@
 /** Annotates a client with its authenticated user, for the log and the audit file. */
 import { byteStringToBytes, oneLine } from '../../base/index.ts';
-import { GUEST, NODE, type RegistryStateMachine, type Rights } from '../../registry/index.ts';
+import { GUEST, NODE, type RegistryView, type Rights } from '../../registry/index.ts';
 import type { ConnectedClient } from './connected-client.ts';
 
 interface Known {
@@ -12,10 +12,10 @@ interface Known {
 const decoder = new TextDecoder();
 
 export class ClientUsers {
-  readonly #registry: Pick<RegistryStateMachine, 'rights'>;
+  readonly #registry: Pick<RegistryView, 'rights'>;
   readonly #known = new WeakMap<ConnectedClient, Known>();
 
-  constructor(registry: Pick<RegistryStateMachine, 'rights'>) {
+  constructor(registry: Pick<RegistryView, 'rights'>) {
     this.#registry = registry;
   }
 

@@ -67,7 +67,7 @@ function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
  * checks them.
  */
 export function checkForLog(
-  { registry, keepsAccessOpen }: Pick<HandlerContext, 'registry' | 'keepsAccessOpen'>,
+  { registry, stateMachine, keepsAccessOpen }: HandlerContext,
   bytes: Uint8Array,
 ): HoldfastError | undefined {
   if (keepsAccessOpen === true && registry.rights.isOpen && rightsChangeIn(bytes) === 'guests') {
@@ -76,7 +76,9 @@ export function checkForLog(
   const needed = levelForCommand(bytes);
   if (needed > registry.level) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
-  return rejection === undefined ? registry.leaderSide.reject(bytes) : errorOfRejection(rejection);
+  return rejection === undefined
+    ? stateMachine.leaderSide.reject(bytes)
+    : errorOfRejection(rejection);
 }
 
 function needsCertificates(): HoldfastError {

@@ -9,7 +9,7 @@ import type {
   Response,
   StatusReport,
 } from '../../protocol/index.ts';
-import type { KeyRange, RegistryStateMachine, Steps } from '../../registry/index.ts';
+import type { KeyRange, RegistryStateMachine, RegistryView, Steps } from '../../registry/index.ts';
 import type { Logins } from '../auth/logins.ts';
 import type { Backups } from './backups.ts';
 import type { ConnectedClient } from './connected-client.ts';
@@ -34,7 +34,8 @@ export interface HandlerContext {
    * This node's applied state. It cannot be read while a long command is unfinished, so
    * `readBarrier` waits until then.
    */
-  readonly registry: RegistryStateMachine;
+  readonly registry: RegistryView;
+  readonly stateMachine: Pick<RegistryStateMachine, 'query' | 'leaderSide'>;
   readonly hub: WatchHub;
   readonly grants: Grants;
   readonly longQueries: LongQueries;

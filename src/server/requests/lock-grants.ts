@@ -2,7 +2,7 @@
  * Clients that wait for a lock. Each gets one response: when its lock queue entry (`place`) is
  * granted or removed. The lock queue reports which entries are affected.
  */
-import type { FencingToken, QueueEntryRef, RegistryStateMachine } from '../../registry/index.ts';
+import type { EventFeed, FencingToken, QueueEntryRef, RegistryView } from '../../registry/index.ts';
 
 /**
  * The most clients that one call of `respondToDecided` responds to, so that the caller can check
@@ -20,14 +20,14 @@ export interface GrantWait {
 }
 
 export class Grants {
-  readonly #registry: RegistryStateMachine;
+  readonly #registry: RegistryView;
   readonly #waits = new Map<FencingToken, Set<GrantWait>>();
   /** Waits whose queue entry may have been granted or removed, and that have no response yet. */
   readonly #due = new Set<GrantWait>();
 
-  constructor(registry: RegistryStateMachine) {
+  constructor(registry: RegistryView, feed: EventFeed) {
     this.#registry = registry;
-    registry.onQueueEntryDecided((token) => {
+    feed.onQueueEntryDecided((token) => {
       const waits = token === undefined ? this.#all() : this.#waits.get(token);
       for (const wait of waits ?? []) this.#due.add(wait);
     });

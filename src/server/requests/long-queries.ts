@@ -1,5 +1,5 @@
 import type { Environment } from '../../node/index.ts';
-import type { RegistryStateMachine, Steps } from '../../registry/index.ts';
+import type { RegistryView, Steps } from '../../registry/index.ts';
 
 /** The approximate time budget of long queries per event loop iteration. */
 const MS_PER_ITERATION = 5;
@@ -19,14 +19,14 @@ export interface LongQuery {
  * round-robin.
  */
 export class LongQueries {
-  readonly #registry: Pick<RegistryStateMachine, 'isWhole'>;
+  readonly #registry: Pick<RegistryView, 'isWhole'>;
   readonly #environment: Pick<Environment, 'now' | 'defer' | 'endsTurn'>;
   /** The queue of queries. Only the first one is running. */
   readonly #queries: LongQuery[] = [];
   #isScheduled = false;
 
   constructor(
-    registry: Pick<RegistryStateMachine, 'isWhole'>,
+    registry: Pick<RegistryView, 'isWhole'>,
     environment: Pick<Environment, 'now' | 'defer' | 'endsTurn'>,
   ) {
     this.#registry = registry;

@@ -119,7 +119,7 @@ export class LongRequests {
       place,
       decided: () => {
         const query = encodeQuery({ ...place, type: 'lockPlace' });
-        const payload = this.#context.registry.query(query, this.#ends.login);
+        const payload = this.#context.stateMachine.query(query, this.#ends.login);
         this.#ends.respond(id, payload);
       },
       stopped: (why) =>

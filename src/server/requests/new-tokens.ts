@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { LOGIN_TERMS_LEVEL, type RegistryStateMachine } from '../../registry/index.ts';
+import { LOGIN_TERMS_LEVEL, type RegistryView } from '../../registry/index.ts';
 import { readCommand } from './read-command.ts';
 
 /**
@@ -7,7 +7,7 @@ import { readCommand } from './read-command.ts';
  * From cluster level 4 on, `apply` shortens the new token's lifetime instead.
  */
 export function checkNewToken(
-  { level, loginExpiry, rights }: Pick<RegistryStateMachine, 'level' | 'loginExpiry' | 'rights'>,
+  { level, loginExpiry, rights }: Pick<RegistryView, 'level' | 'loginExpiry' | 'rights'>,
   creator: number,
   bytes: Uint8Array,
 ): HoldfastError | undefined {

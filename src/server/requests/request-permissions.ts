@@ -20,7 +20,7 @@ import {
 
 /** The registry state on which the required permissions of watches depend. */
 export interface WatchedState extends OpenSessions {
-  /** See `RegistryStateMachine.keyOfQueueEntry`. */
+  /** See `RegistryView.keyOfQueueEntry`. */
   keyOfQueueEntry(name: ByteString, from: number): ByteString;
 }
 

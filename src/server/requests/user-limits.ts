@@ -7,7 +7,7 @@ import {
   GUEST,
   commandsInBatch,
   NODE,
-  type RegistryStateMachine,
+  type RegistryView,
   type User,
 } from '../../registry/index.ts';
 import type { ServiceLimits } from '../limits.ts';
@@ -41,7 +41,7 @@ export interface UserShare extends Held {
 }
 
 export class UserLimiter {
-  readonly #registry: Pick<RegistryStateMachine, 'rights'>;
+  readonly #registry: Pick<RegistryView, 'rights'>;
   readonly #limits: Limits;
   readonly #capacity: NodeCapacity;
   readonly #now: () => number;
@@ -56,7 +56,7 @@ export class UserLimiter {
   readonly #all = { requests: 0, requestBytes: 0 };
 
   constructor(
-    registry: Pick<RegistryStateMachine, 'rights'>,
+    registry: Pick<RegistryView, 'rights'>,
     limits: Limits,
     capacity: NodeCapacity,
     now: () => number,

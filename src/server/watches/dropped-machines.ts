@@ -5,14 +5,14 @@ import {
   machineOfEvents,
   type ByteString,
   type KeyRange,
-  type RegistryStateMachine,
+  type RegistryView,
 } from '../../registry/index.ts';
 
 export class DroppedMachines {
-  readonly #source: Pick<RegistryStateMachine, 'machines'>;
+  readonly #source: Pick<RegistryView, 'machines'>;
   #seen: ReadonlySet<ByteString>;
 
-  constructor(source: Pick<RegistryStateMachine, 'machines'>) {
+  constructor(source: Pick<RegistryView, 'machines'>) {
     this.#source = source;
     this.#seen = source.machines.dropped;
   }

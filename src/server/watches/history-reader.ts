@@ -1,6 +1,7 @@
 import type {
+  EventFeed,
   KeyEvent,
-  RegistryStateMachine,
+  RegistryView,
   Revision,
   RevisionEvents,
 } from '../../registry/index.ts';
@@ -8,17 +9,10 @@ import { splitChunks, chunkOf, revisionBytes, type EventChunk } from './event-ch
 import { selectEvents, wantsPrevious, type WatchSelection } from './event-filter.ts';
 
 /** What watches need from the registry. */
-export type WatchSource = Pick<
-  RegistryStateMachine,
-  | 'revision'
-  | 'compactRevision'
-  | 'rights'
-  | 'machines'
-  | 'takeEvents'
-  | 'takeLarge'
-  | 'skipEvents'
-  | 'eventsSince'
->;
+export interface WatchSource {
+  readonly view: Pick<RegistryView, 'revision' | 'compactRevision' | 'rights' | 'machines'>;
+  readonly feed: Pick<EventFeed, 'takeEvents' | 'takeLarge' | 'skipEvents' | 'eventsSince'>;
+}
 
 export type HistorySlice =
   | {
@@ -52,7 +46,7 @@ const MAX_KEPT_SLICES = 256;
  * slice never changes.
  */
 export class HistoryReader {
-  readonly #source: WatchSource;
+  readonly #feed: WatchSource['feed'];
   readonly #sliceBytes: number;
   readonly #maxKeptBytes: number;
   readonly #kept = new Map<string, HistorySlice>();
@@ -61,8 +55,8 @@ export class HistoryReader {
   #scanned = 0;
 
   /** `maxKeptBytes` is the size limit of the cache. */
-  constructor(source: WatchSource, sliceBytes: number, maxKeptBytes: number) {
-    this.#source = source;
+  constructor(feed: WatchSource['feed'], sliceBytes: number, maxKeptBytes: number) {
+    this.#feed = feed;
     this.#sliceBytes = sliceBytes;
     this.#maxKeptBytes = maxKeptBytes;
   }
@@ -79,7 +73,7 @@ export class HistoryReader {
    * The oldest revision that history still has, if it is later than `from`; undefined otherwise.
    */
   compactedBeyond(from: number): number | undefined {
-    const part = this.#source.eventsSince(from as Revision, '', undefined, 1, 0);
+    const part = this.#feed.eventsSince(from as Revision, '', undefined, 1, 0);
     return part.type === 'compacted' ? part.compactRevision + 1 : undefined;
   }
 
@@ -110,13 +104,7 @@ export class HistoryReader {
   #read(selection: WatchSelection, from: number, before: Gathering | undefined): HistorySlice {
     const { start, end, filter } = selection;
     const skipped = before?.resumeAt ?? 0;
-    const part = this.#source.eventsSince(
-      from as Revision,
-      start,
-      end,
-      REVISIONS_PER_SLICE,
-      skipped,
-    );
+    const part = this.#feed.eventsSince(from as Revision, start, end, REVISIONS_PER_SLICE, skipped);
     if (part.type === 'compacted') {
       this.#drop(cacheKeyOf(selection, from));
       return { type: 'compacted', firstRevision: part.compactRevision + 1 };

@@ -48,7 +48,8 @@ const KEPT_SLICES = 32;
 const EVENTS_AT_ONCE = 1024;
 
 export class WatchHub {
-  readonly #source: WatchSource;
+  readonly #view: WatchSource['view'];
+  readonly #feed: WatchSource['feed'];
   readonly #history: HistoryReader;
   readonly #options: WatchHubOptions;
   readonly #live = new LiveWatches();
@@ -70,15 +71,16 @@ export class WatchHub {
   /** The permissions against which all watches were last authorized. */
   #rights: Rights;
 
-  constructor(source: WatchSource, options: WatchHubOptions) {
-    this.#source = source;
-    this.#history = new HistoryReader(source, options.sliceBytes, KEPT_SLICES * options.sliceBytes);
+  constructor({ view, feed }: WatchSource, options: WatchHubOptions) {
+    this.#view = view;
+    this.#feed = feed;
+    this.#history = new HistoryReader(feed, options.sliceBytes, KEPT_SLICES * options.sliceBytes);
     this.#options = options;
-    this.#dropped = new DroppedMachines(source);
-    this.#rights = source.rights;
-    this.#revision = source.revision;
-    this.#marked = source.revision;
-    this.#compactedAtMark = source.compactRevision;
+    this.#dropped = new DroppedMachines(view);
+    this.#rights = view.rights;
+    this.#revision = view.revision;
+    this.#marked = view.revision;
+    this.#compactedAtMark = view.compactRevision;
   }
 
   /**
@@ -96,7 +98,7 @@ export class WatchHub {
     const watcher = this.#newWatcher(id, selection, from, target, isAllowed);
     const { next } = watcher;
     const firstRevision =
-      next > this.#source.revision ? undefined : this.#history.compactedBeyond(next);
+      next > this.#view.revision ? undefined : this.#history.compactedBeyond(next);
     if (firstRevision !== undefined) {
       this.#endCompacted(watcher, firstRevision);
       return watcher;
@@ -121,8 +123,8 @@ export class WatchHub {
       filter,
       target,
       isAllowed,
-      rights: this.#source.rights,
-      next: from === 0 ? this.#source.revision + 1 : from,
+      rights: this.#view.rights,
+      next: from === 0 ? this.#view.revision + 1 : from,
       credit: this.#options.windowBytes,
       state: 'blocked',
       markWanted: 0,
@@ -182,10 +184,10 @@ export class WatchHub {
    * true: a call returns early at a revision with many changes.
    */
   dispatch(): void {
-    if (this.#rights !== this.#source.rights) this.#reauthorizeAll();
+    if (this.#rights !== this.#view.rights) this.#reauthorizeAll();
     if (this.#live.isEmpty && this.#large === undefined) {
-      this.#source.skipEvents();
-      this.#advanceTo(this.#source.revision);
+      this.#feed.skipEvents();
+      this.#advanceTo(this.#view.revision);
       return;
     }
     this.#large ??= this.#takeLarge();
@@ -193,11 +195,11 @@ export class WatchHub {
       this.#dispatchPart(this.#large);
       return;
     }
-    const applied = this.#source.takeEvents();
+    const applied = this.#feed.takeEvents();
     const first = this.#revision + 1;
-    const whole = (applied[0]?.revision ?? this.#source.revision + 1) === first;
-    if (!whole) this.#source.skipEvents();
-    const last = whole ? first + applied.length - 1 : this.#source.revision;
+    const whole = (applied[0]?.revision ?? this.#view.revision + 1) === first;
+    if (!whole) this.#feed.skipEvents();
+    const last = whole ? first + applied.length - 1 : this.#view.revision;
     if (last >= first) {
       if (whole) this.#dispatchBatch(applied, first, last);
       else this.#jumped(first, last);
@@ -207,7 +209,7 @@ export class WatchHub {
   }
 
   #takeLarge(): GatheredRevision | undefined {
-    const large = this.#source.takeLarge();
+    const large = this.#feed.takeLarge();
     return large && { ...large, gathered: new GatheredChanges() };
   }
 
@@ -255,7 +257,7 @@ export class WatchHub {
 
   /** Whether there are changes that live watchers were not sent yet. */
   get isBehind(): boolean {
-    return this.#revision < this.#source.revision;
+    return this.#revision < this.#view.revision;
   }
 
   #advanceTo(revision: number): void {
@@ -344,13 +346,13 @@ export class WatchHub {
    * since watches that are behind keep reading history while a long command is unfinished.
    */
   #reauthorizeAll(): void {
-    this.#rights = this.#source.rights;
+    this.#rights = this.#view.rights;
     for (const watcher of this.#watchers) this.#ensureAuthorized(watcher);
   }
 
   /** Reauthorizes a watch if permissions have changed. Returns false if that ended the watch. */
   #ensureAuthorized(watcher: Watcher): boolean {
-    const { rights } = this.#source;
+    const { rights } = this.#view;
     if (watcher.rights === rights) return true;
     watcher.rights = rights;
     return this.#authorize(watcher);
@@ -376,7 +378,7 @@ export class WatchHub {
   #markProgress(first: number, last: number, notified: ReadonlySet<WatchGroup>): void {
     if (!this.#markIsDue(first, last)) return;
     this.#marked = last;
-    this.#compactedAtMark = this.#source.compactRevision;
+    this.#compactedAtMark = this.#view.compactRevision;
     const mark = markOf(last);
     for (const group of this.#live.groups()) {
       if (notified.has(group)) continue;
@@ -393,7 +395,7 @@ export class WatchHub {
   #markIsDue(first: number, last: number): boolean {
     const every = this.#options.markEveryRevisions;
     if (Math.floor(last / every) !== Math.floor((first - 1) / every)) return true;
-    return 2 * this.#source.compactRevision > this.#compactedAtMark + this.#marked;
+    return 2 * this.#view.compactRevision > this.#compactedAtMark + this.#marked;
   }
 
   /** Moves a watcher from live to history, beginning at `next`. */
@@ -406,7 +408,7 @@ export class WatchHub {
 
   /** Makes a blocked watcher live if it has caught up, or queues it if its client can read. */
   #proceed(watcher: Watcher): void {
-    if (watcher.next > this.#source.revision) this.#goLive(watcher);
+    if (watcher.next > this.#view.revision) this.#goLive(watcher);
     else if (mayBeSent(watcher)) this.#enqueue(watcher);
   }
 

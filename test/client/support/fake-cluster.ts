@@ -140,7 +140,7 @@ export class FakeNode {
   }
 
   get revision(): number {
-    return Math.min(this.heldBackAt ?? Infinity, this.#cluster.registry.revision);
+    return Math.min(this.heldBackAt ?? Infinity, this.#cluster.registry.view.revision);
   }
 
   cutAll(reason = 'connection reset'): void {
@@ -196,7 +196,7 @@ export class FakeChannel implements Channel {
   announceLeader(): void {
     const { leader: address, registry } = this.#cluster;
     const notice = { type: 'leader', id: 0, address } as const;
-    const { level } = registry;
+    const { level } = registry.view;
     this.#respond(level === FIRST_LEVEL ? notice : { ...notice, level });
   }
 
@@ -225,9 +225,9 @@ export class FakeChannel implements Channel {
   /** A node that is held back learns of no change. */
   #notifyGrants(): void {
     const { registry } = this.#cluster;
-    if (this.#node === undefined || this.#node.revision < registry.revision) return;
+    if (this.#node === undefined || this.#node.revision < registry.view.revision) return;
     for (const [id, place] of this.#grants) {
-      if (this.#over || registry.standingOf(place) === 'waits') continue;
+      if (this.#over || registry.view.standingOf(place) === 'waits') continue;
       this.#grants.delete(id);
       this.#cluster.grantsSent++;
       const payload = registry.query(encodeQuery({ ...place, type: 'lockPlace' }));
@@ -397,7 +397,7 @@ export class FakeChannel implements Channel {
     const { start, end, filter } = watch.request;
     const revision = this.#node?.revision ?? 0;
     while (watch.next <= revision && watch.credit > 0 && !this.#over) {
-      const part = registry.eventsSince(watch.next as Revision, start, end, 3);
+      const part = registry.feed.eventsSince(watch.next as Revision, start, end, 3);
       if (part.type === 'compacted') {
         this.#watches.delete(id);
         const resumeFrom = part.compactRevision + 1;
@@ -433,7 +433,7 @@ export class FakeChannel implements Channel {
       appliedIndex: 0,
       snapshotIndex: 0,
       lastIndex: 0,
-      revision: registry.revision,
+      revision: registry.view.revision,
       store: 'memory',
       storeId: '',
       clusterName: 'fake',

@@ -95,7 +95,7 @@ async function shortened(site: Site, token: string): Promise<Issued> {
   await site.store.close();
   await site.startNode();
   await site.node.registry.revision();
-  const { secret } = registry.rights.records;
+  const { secret } = registry.view.rights.records;
   const endsAt = Date.now() + lifetimeMs;
   return { token: sealAuthToken(secret, { ...openAuthToken(secret, token)!, endsAt }), endsAt };
 }

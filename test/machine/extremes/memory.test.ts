@@ -161,12 +161,12 @@ for (const [name, next] of Object.entries(BURSTS)) {
     let done = 0;
     for (let i = 0; i < BURST; i++) {
       if (next(rig, i).type !== 'error') done++;
-      assert.ok(rig.machine.freeBytes >= -SLACK * LIMIT, `after command ${i}`);
+      assert.ok(rig.machine.view.freeBytes >= -SLACK * LIMIT, `after command ${i}`);
     }
     const used = usedBytes() - before;
     assert.ok(done >= 4, `${done} commands were carried out`);
     assert.ok(used <= (1 + SLACK) * LIMIT, `${used} bytes`);
-    assert.equal(rig.restored(rig.snapshot()).machine.freeBytes, rig.machine.freeBytes);
+    assert.equal(rig.restored(rig.snapshot()).machine.view.freeBytes, rig.machine.view.freeBytes);
   });
 }
 
@@ -188,7 +188,7 @@ test('[REG-121] a full state takes what makes it smaller, and then grows again',
   resultOf(rig.do(hoard({ way: 'clear', name: '', size: 0 })), 'machine');
   const all = nest([{ type: 'deleteRange', start: 'full/', end: 'full0' }], 1);
   resultOf(rig.do(all, { session, sequence: 1 }), 'txn');
-  rig.do({ type: 'compact', revision: rig.machine.revision });
+  rig.do({ type: 'compact', revision: rig.machine.view.revision });
   resultOf(rig.do(text), 'machine');
 });
 
@@ -205,7 +205,8 @@ test('[REG-122] a timer that finds the state full fires once there is space', ()
   const rig = limited();
   rig.do(hoard({ way: 'later', name: 'a', size: SIZE }));
   fillUp(rig);
-  const size = () => rig.machine.machineSizes.map(({ bytes, timers }) => [bytes > SIZE, timers]);
+  const size = () =>
+    rig.machine.view.machineSizes.map(({ bytes, timers }) => [bytes > SIZE, timers]);
   for (let i = 0; i < 3; i++) {
     rig.time += 1000;
     rig.tick();
@@ -272,10 +273,10 @@ test('[REG-122] the more timers find the state full, the longer each waits', () 
   for (let i = 0; i < 1000; i++) rig.do(hoard({ way: 'later', name: `${i}`, size: SIZE }));
   fillUp(rig);
   const revisionsWithin = (ms: number): number => {
-    const before = rig.machine.revision;
+    const before = rig.machine.view.revision;
     rig.time += ms;
     rig.tick();
-    return rig.machine.revision - before;
+    return rig.machine.view.revision - before;
   };
   assert.equal(revisionsWithin(1), 2000);
   assert.equal(revisionsWithin(4000), 0);

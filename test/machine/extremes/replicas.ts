@@ -87,7 +87,7 @@ export class Replicas {
     const other = applyInSteps(this.#second, bytes);
     assert.ok(Buffer.compare(one.result, other.result) === 0, 'the replicas have the same result');
     // The replicas clean up their history at different paces.
-    this.first.machine.skipEvents();
+    this.first.machine.feed.skipEvents();
     return { result: one.result, stepMs: Math.min(one.stepMs, other.stepMs) };
   }
 
@@ -96,6 +96,6 @@ export class Replicas {
     const snapshot = this.first.snapshot();
     assert.ok(snapshot.equals(this.#second.snapshot()), 'the replicas have the same state');
     this.#second = this.first.restored(snapshot);
-    assert.equal(this.#second.machine.freeBytes, this.first.machine.freeBytes);
+    assert.equal(this.#second.machine.view.freeBytes, this.first.machine.view.freeBytes);
   }
 }

@@ -162,10 +162,10 @@ class Trial {
     source.begin();
     const bytes = this.#bytesOf(generate(source, type));
     if (bytes === undefined) return 0;
-    const admission = timed(() => machine.checkItems(bytes));
+    const admission = timed(() => machine.view.checkItems(bytes));
     const { result, stepMs } = replicas.apply(bytes);
     for (const part of resultsIn(result).slice(0, 10)) this.#learn(type, part);
-    known.revision = machine.revision;
+    known.revision = machine.view.revision;
     if (/Limit|Guest/.test(type)) this.settle();
     return Math.max(admission.ms, stepMs);
   }
@@ -205,7 +205,7 @@ function run(seed: number, level: number, isClosed: boolean): Trial {
       if (level < NEWEST_LEVEL) continue;
       assert.ok(stepMs <= MAX_STEP_MS, `${where}: a step took ${stepMs} ms`);
       assert.ok(queryMs <= MAX_STEP_MS, `${where}: the query after it took ${queryMs} ms`);
-      const { freeBytes } = trial.replicas.first.machine;
+      const { freeBytes } = trial.replicas.first.machine.view;
       assert.ok(freeBytes >= -SLACK * MEMORY.heapBytes, `${where}: ${freeBytes} bytes are free`);
     }
     if (round % 3 === 2) trial.replicas.compare();

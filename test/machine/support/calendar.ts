@@ -22,7 +22,7 @@ export function settle(rig: Rig): void {
   for (let left = 10_000; left > 0; left--) {
     const command = rig.machine.leaderSide.due(rig.time);
     if (command === undefined) return;
-    const from = rig.machine.revision + 1;
+    const from = rig.machine.view.revision + 1;
     rig.applyBytes(command);
     for (const { revision, events } of rig.events(from)) {
       const keys = new Set(events.map(({ record }) => record.key));

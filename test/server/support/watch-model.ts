@@ -60,20 +60,20 @@ export class WatchModel {
       const context = { index: ++this.#index, term: 1, time: this.#index * 10 };
       this.registry.apply(command, context);
       this.#reference.apply(command, context);
-      this.everything.push(...this.#reference.takeEvents());
+      this.everything.push(...this.#reference.feed.takeEvents());
     }
   }
 
   /** The events since the last dispatch never reach the hub, as when a snapshot replaced them. */
   loseEvents(): void {
-    this.registry.takeEvents();
+    this.registry.feed.takeEvents();
   }
 
   watch(range: KeyRange, from = 0, filter: WatchFilter = UNFILTERED): WatchRun {
     const target = new RecordingTarget();
     const selection = { ...range, filter: eventFilter(filter) };
     const watcher = this.hub.open(this.#nextId++, selection, from, target);
-    const first = from === 0 ? this.registry.revision + 1 : from;
+    const first = from === 0 ? this.registry.view.revision + 1 : from;
     const run = { range, filter, from: first, target, watcher, markAsked: 0 };
     this.runs.push(run);
     return run;
@@ -126,8 +126,8 @@ export class WatchModel {
     }
     const received = describeEvents(target.revisions, run.filter.previous);
     if (target.ended === undefined) {
-      assert.deepEqual(received, this.expected(run, this.registry.revision));
-      const due = run.markAsked > 0 && run.markAsked <= this.registry.revision;
+      assert.deepEqual(received, this.expected(run, this.registry.view.revision));
+      const due = run.markAsked > 0 && run.markAsked <= this.registry.view.revision;
       assert.ok(!due || target.newest >= run.markAsked, 'a mark that was asked for comes');
       return;
     }
@@ -135,7 +135,7 @@ export class WatchModel {
     const asked = Math.max(run.from - 1, target.newest);
     if (code === 'compacted') {
       // The watch skips exactly the revisions that were compacted by then.
-      assert.ok(resumeFrom > asked + 1 && resumeFrom <= this.registry.compactRevision + 1);
+      assert.ok(resumeFrom > asked + 1 && resumeFrom <= this.registry.view.compactRevision + 1);
       assert.deepEqual(received, this.expected(run, asked));
     } else {
       assert.deepEqual(received, this.expected(run, resumeFrom - 1));
