@@ -68,8 +68,7 @@ class HoldfastNode implements RaftNode {
   }
 
   get replayTarget(): number {
-    const { engine, hasRestored } = this.#lifecycle;
-    return hasRestored ? engine!.earlierRuns.target : Infinity;
+    return this.#lifecycle.running?.engine.earlierRuns.target ?? Infinity;
   }
 
   async *unreplayed(): AsyncGenerator<readonly Entry[]> {

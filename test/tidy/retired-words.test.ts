@@ -39,7 +39,7 @@ const KEPT_WORDS: Readonly<Record<string, RegExp>> = {
   answer: /typed-machine|workloads\/|embed\/machine|^examples\/|raft\/answer-order/,
   // Members of the public contract of transports; an extra and counts of `jepsen-lite`.
   founding: /transport|^src\/node\/(bootstrap|members)\/|faults\/extras|^test\//,
-  refused: /transport|node\/lifecycle|simulation\/peer-link|checkers\/rights|^test\//,
+  refused: /transport|node\/peer-wiring|simulation\/peer-link|checkers\/rights|^test\//,
   told: /checkers[/-]watch|raft\/told-promises/,
   // The type of a request, and a flag of `npm run test:etcd`.
   examine: /pending-call|request-permissions/,

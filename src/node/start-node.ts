@@ -1,0 +1,167 @@
+/** The order in which a node's store, transport, core and main loop come up. */
+import { HoldfastError } from '../base/index.ts';
+import type { RecoveredLog } from '../log-store/index.ts';
+import { FIRST_MACHINE_VERSION, NO_TERM, Raft, type SnapshotMeta } from '../raft/index.ts';
+import { storedAgreement, withoutAgreement } from './bootstrap/bootstrap-agreement.ts';
+import { Bootstrap, type BootstrapOutcome } from './bootstrap/bootstrap.ts';
+import { initializeCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
+import { checkConfiguration } from './bootstrap/peer-list-check.ts';
+import { checkSeed, findSeed, isBlank, withoutSeed, type Seed } from './bootstrap/seed.ts';
+import { noteAt } from './calls/log-notes.ts';
+import { openStore } from './disk/open-store.ts';
+import { notifyVersions } from './disk/restore.ts';
+import { Engine } from './engine.ts';
+import { MainLoop } from './main-loop.ts';
+import { checkNotOutdated } from './members/outdated-store.ts';
+import type { Peers } from './members/peers.ts';
+import { PeerWiring, type WiringContext } from './peer-wiring.ts';
+import type { LoopScheduler } from './runtime/loop-scheduler.ts';
+import { checkVersion } from './runtime/machine-version.ts';
+import { raftOptions } from './runtime/raft-options.ts';
+
+/** A node that takes part in its cluster, and whose state includes its stored snapshot. */
+export interface RunningNode {
+  readonly engine: Engine;
+  readonly mainLoop: MainLoop;
+}
+
+export interface StartContext extends WiringContext {
+  readonly scheduler: LoopScheduler;
+  /** Stops the node after an error that it cannot recover from. */
+  readonly fatal: (error: HoldfastError) => void;
+}
+
+/**
+ * Starts a node. If it rejects, the caller must close the store and the transport, and stop the
+ * engine in `context.progress`.
+ */
+export async function startNode(context: StartContext): Promise<RunningNode> {
+  const { options, progress, scheduler } = context;
+  const { id, peers, store, transport, environment } = options;
+  if (peers.size > 0 && !peers.has(id)) {
+    const text = `the peer list must name this node, ${id}: ${[...peers.keys()].join(', ')}`;
+    throw new HoldfastError('configuration-mismatch', text);
+  }
+  let recovered = await openStore(options);
+  progress.throwIfAborted();
+  progress.storeId = recovered.storeId;
+  for (const line of recovered.repaired) environment.log('warn', line);
+  checkNotOutdated(recovered.metadata);
+  const seed = findSeed(recovered);
+  if (seed !== undefined) checkSeed(seed, options);
+  const wiring = new PeerWiring(context, recovered, seed);
+  const isNew = seed !== undefined || isBlank(recovered);
+  const seeksCluster = seed !== undefined || !knowsCluster(recovered);
+  if (seeksCluster) {
+    await transport.start(wiring.handlers());
+    progress.throwIfAborted();
+    recovered = await findCluster(context, wiring.peers, recovered, seed, isNew);
+  }
+  recovered = await withFirstTerm(store, recovered);
+  progress.throwIfAborted();
+  const node = startEngine(context, wiring.peers, recovered, isNew);
+  if (!seeksCluster) await transport.start(wiring.handlers());
+  progress.throwIfAborted();
+  wiring.peers.announce();
+  scheduler.schedule();
+  const { snapshot } = recovered;
+  if (snapshot !== undefined && snapshot.index > 0) await restore(context, node, snapshot);
+  return node;
+}
+
+/** Whether the store has a membership. A node stopped while joining may have only a term. */
+function knowsCluster({ snapshot, membershipEntries }: RecoveredLog): boolean {
+  return snapshot !== undefined || membershipEntries.length > 0;
+}
+
+/** Bootstraps or joins the cluster, and stores the cluster's initial state. */
+async function findCluster(
+  { options, progress }: StartContext,
+  peers: Peers,
+  recovered: RecoveredLog,
+  seed: Seed | undefined,
+  isNew: boolean,
+): Promise<RecoveredLog> {
+  const { id, address, joins, transport, environment } = options;
+  const outcome = await progress.wait<BootstrapOutcome>((resolve) => {
+    const self = {
+      storeId: progress.storeId,
+      seed,
+      mayBootstrap: isNew,
+      agreed: storedAgreement(recovered.metadata),
+      reconnect: () => transport.identityChanged(),
+    };
+    const bootstrap = new Bootstrap(options, self, resolve);
+    progress.bootstrap = bootstrap;
+    peers.announce();
+    const missing = bootstrap.missing();
+    if (missing.length > 0) environment.log('info', `waiting for ${missing.join(', ')}`);
+    if (options.peers.size === 0 && !joins)
+      environment.log('info', `waits to be added as ${id}=${address}`);
+    bootstrap.begin();
+  });
+  if (outcome.type === 'refused') throw outcome.error;
+  environment.log('info', outcome.how);
+  if (outcome.from !== undefined) peers.joins(outcome.from);
+  if (outcome.type === 'join') {
+    progress.joinedClusterId = outcome.from.clusterId;
+    return seed === undefined ? recovered : withoutSeed(recovered);
+  }
+  return initializeCluster(options, recovered, seed, outcome.record);
+}
+
+function startEngine(
+  { options, runtime, scheduler, progress, fatal }: StartContext,
+  peers: Peers,
+  recovered: RecoveredLog,
+  isNew: boolean,
+): RunningNode {
+  const { stateMachine, environment, notes } = options;
+  const { storeId } = progress;
+  const { snapshot } = recovered;
+  if (snapshot?.term === NO_TERM) progress.bootstrapRecord = snapshot;
+  const start = { ...recovered, metadata: withoutAgreement(recovered.metadata) };
+  const settings = raftOptions(options, storeId, isNew, peers);
+  const openingNote = notes && ((time: number): Uint8Array => noteAt(notes, raft, time));
+  const raft: Raft = new Raft({ ...settings, ...(openingNote && { openingNote }) }, start);
+  if (!isNew) {
+    const lines = checkConfiguration(options, storeId, raft.membership);
+    for (const line of lines) environment.log('warn', line);
+  }
+  checkVersion(stateMachine, raft.membership);
+  // Notify the state machine of the level here only if no restore follows, which would do it.
+  const isBootstrap = snapshot?.index === 0;
+  const version = isBootstrap ? notifyVersions(stateMachine, snapshot) : FIRST_MACHINE_VERSION;
+  const engine = new Engine({
+    runtime,
+    options,
+    raft,
+    peers,
+    storeId,
+    isNew,
+    startTerm: recovered.metadata.term,
+    applied: { index: raft.status().appliedIndex, time: snapshot?.time ?? 0, version },
+    fatal,
+  });
+  progress.engine = engine;
+  const leaderChanged = (): void => options.onLeaderChanged?.();
+  const mainLoop = new MainLoop(engine, scheduler, { leaderChanged });
+  progress.mainLoop = mainLoop;
+  return { engine, mainLoop };
+}
+
+/** Restores the state from the snapshot. The node stays reachable meanwhile. */
+function restore(
+  { progress }: StartContext,
+  { engine, mainLoop }: RunningNode,
+  snapshot: SnapshotMeta,
+): Promise<void> {
+  engine.restore(snapshot);
+  return progress.wait((resolve) => {
+    mainLoop.until(() => {
+      const isDone = engine.applier.restored === undefined;
+      if (isDone) resolve();
+      return isDone;
+    });
+  });
+}
