@@ -37,9 +37,9 @@ export const rightsMutants: readonly Mutant[] = [
     replacement: 'tag === undefined ||',
     also: [
       {
-        file: 'src/server/requests/request-handler.js',
-        text: 'withLogin(this.login, command)',
-        replacement: 'command[5] === 0x1f ? command : withLogin(this.login, command)',
+        file: 'src/server/requests/proposals.js',
+        text: 'withLogin(this.#ends.login, command)',
+        replacement: 'command[5] === 0x1f ? command : withLogin(this.#ends.login, command)',
       },
     ],
     workload: RIGHTS,

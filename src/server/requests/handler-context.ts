@@ -1,17 +1,21 @@
-/** What a request handler needs from its node, and from the client's connection. */
+/** What a request handler and its parts need from the node, the connection and each other. */
+import type { HoldfastError } from '../../base/index.ts';
 import type { TrackedConnection } from '../../connections/index.ts';
-import type { CallOptions, RaftNode } from '../../node/index.ts';
+import type { CallOptions, CallResult, RaftNode } from '../../node/index.ts';
 import type {
   BackupOrigin,
   Diagnostic,
   MaintainAction,
   LeaderNotice,
+  Request,
   Response,
   StatusReport,
 } from '../../protocol/index.ts';
 import type { KeyRange, RegistryStateMachine, RegistryView, Steps } from '../../registry/index.ts';
+import type { ClientLogin } from '../auth/client-login.ts';
 import type { Logins } from '../auth/logins.ts';
 import type { Backups } from './backups.ts';
+import type { ClientLimiter } from './client-limits.ts';
 import type { ConnectedClient } from './connected-client.ts';
 import type { Grants } from './lock-grants.ts';
 import type { ServiceLimits } from '../limits.ts';
@@ -20,6 +24,8 @@ import type { OpenRequest } from './open-request.ts';
 import type { UserLimiter } from './user-limits.ts';
 import type { WatchHub } from '../watches/watch-hub.ts';
 import type { WatchTarget } from '../watches/watcher.ts';
+
+export type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
 
 /** Carries out an operator's request to this node; see `MaintainAction`. */
 export type Maintain = (action: MaintainAction, options: CallOptions) => Promise<void>;
@@ -90,4 +96,26 @@ export interface ResponseSink extends WatchTarget {
   readonly takesEvents?: boolean;
   /** Disconnects the client for a protocol violation, and sends it the reason if possible. */
   abandon(reason: string): void;
+}
+
+/** The request handler, which ends each request with one final response. */
+export interface RequestEnds extends WatchTarget {
+  /** The id of the client's login; see `RequestHandler.login`. */
+  readonly login: number;
+  isOpen(id: number, open: OpenRequest): boolean;
+  finish(response: Response): void;
+  /** Sends the registry's result of a command or query. */
+  respond(id: number, payload: Uint8Array): void;
+  fail(id: number, error: HoldfastError): void;
+  /** Ends a request that `ClientLimiter.begin` has counted, and responds if it is still open. */
+  complete(id: number, open: OpenRequest, result: CallResult): void;
+}
+
+/** Shared by the parts of one client's request handler. */
+export interface ClientScope {
+  readonly context: HandlerContext;
+  readonly sink: ResponseSink;
+  readonly share: ClientLimiter;
+  readonly login: ClientLogin;
+  readonly ends: RequestEnds;
 }

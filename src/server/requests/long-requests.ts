@@ -3,32 +3,25 @@
  * clients share.
  */
 import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
-import type { Request, Response } from '../../protocol/index.ts';
+import type { Request } from '../../protocol/index.ts';
 import { encodeQuery } from '../../registry/index.ts';
 import { checkBackup, type BackupTarget } from './backups.ts';
 import type { ClientLimiter } from './client-limits.ts';
-import type { HandlerContext, ResponseSink } from './handler-context.ts';
+import type {
+  ClientScope,
+  HandlerContext,
+  RequestEnds,
+  RequestOf,
+  ResponseSink,
+} from './handler-context.ts';
 import { eventFilter, withBrokenLocks, type WatchSelection } from '../watches/event-filter.ts';
 import type { GrantWait } from './lock-grants.ts';
 import type { OpenRequest } from './open-request.ts';
 import { denialOf } from './authorize-request.ts';
 import { callOptions, concernsLockQueues, errorOfRejection } from './request-rules.ts';
-import type { WatchTarget } from '../watches/watcher.ts';
 
 /** A rejection as plain data: error code, message and fields. */
 type Rejection = Parameters<typeof errorOfRejection>[0];
-type RequestOf<Type extends Request['type']> = Extract<Request, { type: Type }>;
-
-/** The request handler, which ends each request with one final response. */
-export interface RequestEnds extends WatchTarget {
-  /** The id of the client's login; see `RequestHandler.login`. */
-  readonly login: number;
-  isOpen(id: number, open: OpenRequest): boolean;
-  finish(response: Response): void;
-  /** Sends the registry's result of a command or query. */
-  respond(id: number, payload: Uint8Array): void;
-  fail(id: number, error: HoldfastError): void;
-}
 
 export class LongRequests {
   readonly #context: HandlerContext;
@@ -36,12 +29,7 @@ export class LongRequests {
   readonly #share: ClientLimiter;
   readonly #ends: RequestEnds;
 
-  constructor(
-    context: HandlerContext,
-    sink: ResponseSink,
-    share: ClientLimiter,
-    ends: RequestEnds,
-  ) {
+  constructor({ context, sink, share, ends }: ClientScope) {
     this.#context = context;
     this.#sink = sink;
     this.#share = share;
