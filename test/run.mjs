@@ -116,6 +116,7 @@ const LONG = [
   'test/jepsen-lite/simulation-rights.test.ts',
   'test/jepsen-lite/simulation-sleep.test.ts',
   'test/jepsen-lite/simulation-slow-applying.test.ts',
+  'test/jepsen-lite/simulation-twice.test.ts',
   'test/jepsen-lite/simulation-upgrade.test.ts',
   'test/jepsen-lite/sqlite-syncs.test.ts',
   'test/jepsen-lite/user-log-store.test.ts',

@@ -12,11 +12,13 @@ import {
   NodeCalls,
   type Client,
   type ClientConnection,
+  type EtcdEnvironment,
 } from '../../src/gateways/etcd/node/index.ts';
 import type { UnaryMethod } from '../../src/gateways/etcd/services/index.ts';
 import type { OpenChannel } from '../../src/protocol/index.ts';
 import { errorOf, METHODS, type EtcdMethod } from '../etcd/calls.ts';
-import { watchOnce, type SetTimer } from './etcd-watch.ts';
+import { watchOnce } from './etcd-watch.ts';
+import type { SimulatedProcess } from './process-clock.ts';
 
 const SERVICES = { ...KV, ...LEASE };
 
@@ -35,15 +37,18 @@ const UNLIMITED: ClientConnection = {
 export class EtcdAtNode {
   readonly #client: Client;
   readonly #wake: () => void;
-  readonly #setTimer: SetTimer;
 
   /** @param wake makes the simulation run pending promise callbacks before its next event */
-  constructor(node: EtcdNode, wake: () => void, setTimer: SetTimer) {
-    this.#setTimer = (delayMs, callback) =>
-      setTimer(delayMs, () => {
-        wake();
-        callback();
-      });
+  constructor(node: EtcdNode, wake: () => void, incarnation: SimulatedProcess) {
+    const environment: EtcdEnvironment = {
+      now: () => incarnation.now(),
+      setTimer: (delayMs, callback) =>
+        incarnation.setTimer(delayMs, () => {
+          wake();
+          callback();
+        }),
+      randomBytes: (count) => incarnation.randomBytes(count),
+    };
     const open: OpenChannel = (events) =>
       node.openChannel({
         response: (response) => {
@@ -55,15 +60,16 @@ export class EtcdAtNode {
           events.closed(reason);
         },
       });
-    const calls = new NodeCalls(open, node.status().id);
+    const calls = new NodeCalls(open, node.status().id, environment);
     this.#wake = wake;
     const client: Client = {
       node,
+      environment,
       calls,
       own: calls,
-      headers: new Headers(node),
+      headers: new Headers(node, environment),
       leases: new LeaseNames(node),
-      authors: new Authors(() => Promise.resolve()),
+      authors: new Authors(environment, () => Promise.resolve()),
       connection: UNLIMITED,
       software: 'jepsen-lite',
       address: 'simulated',
@@ -80,7 +86,7 @@ export class EtcdAtNode {
       if (this.#client.node.level() < NEEDED_LEVEL) throw etcdError('notCapable');
       const asked = codec.decode(METHODS[name][1], request);
       if (name === 'Watch') {
-        const response = await watchOnce(this.#client, asked, timeoutMs, this.#setTimer);
+        const response = await watchOnce(this.#client, asked, timeoutMs);
         return codec.encode('WatchResponse', response);
       }
       return await inScope(UNLIMITED, async (scope) =>

@@ -6,7 +6,6 @@ import type { StreamMethod } from '../../src/gateways/etcd/services/index.ts';
 import { WATCH } from '../../src/gateways/etcd/watches/watch.ts';
 
 type Response = Draft<'WatchResponse'>;
-export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 
 /**
  * The share of its timeout for which the watch receives events, before it requests a progress
@@ -15,12 +14,7 @@ export type SetTimer = (delayMs: number, callback: () => void) => () => void;
 const LIVE_SHARE = 0.2;
 const ALL_WATCHES = -1n;
 
-export function watchOnce(
-  client: Client,
-  create: object,
-  timeoutMs: number,
-  setTimer: SetTimer,
-): Promise<Response> {
+export function watchOnce(client: Client, create: object, timeoutMs: number): Promise<Response> {
   return new Promise((resolve, reject) => {
     const events: Draft<'Event'>[] = [];
     const end = (outcome: Response | Error): void => {
@@ -42,8 +36,11 @@ export function watchOnce(
       end: ({ code, message }) => end(new StatusError(code, message)),
     });
     const timers = [
-      setTimer(LIVE_SHARE * timeoutMs, () => void inlet.message({ progress_request: {} })),
-      setTimer(timeoutMs, () => end(etcdError('timeout'))),
+      client.environment.setTimer(
+        LIVE_SHARE * timeoutMs,
+        () => void inlet.message({ progress_request: {} }),
+      ),
+      client.environment.setTimer(timeoutMs, () => end(etcdError('timeout'))),
     ];
     void inlet.message({ create_request: create });
   });

@@ -135,11 +135,7 @@ export class NodeCalls {
   #etcdApiOf(node: SimulatedNode): EtcdAtNode | undefined {
     const known = this.#etcdApis.get(node);
     if (known !== undefined || node.etcd === undefined) return known;
-    const etcd = new EtcdAtNode(
-      node.etcd,
-      () => this.#cluster.world.wakeFully(),
-      (delayMs, callback) => node.incarnation.setTimer(delayMs, callback),
-    );
+    const etcd = new EtcdAtNode(node.etcd, () => this.#cluster.world.wakeFully(), node.incarnation);
     this.#etcdApis.set(node, etcd);
     return etcd;
   }

@@ -39,7 +39,13 @@ export function runProgram(
     openChannel: (events) => openChannel(events),
     nodeId: id,
     clusterName: CLUSTER_NAME,
-    environment: { now: () => incarnation.now(), random: () => incarnation.random(), ...timers },
+    environment: {
+      now: () => incarnation.now(),
+      date: () => incarnation.date(),
+      random: () => incarnation.random(),
+      randomBytes: (count) => incarnation.randomBytes(count),
+      ...timers,
+    },
     settings: registrySettings({}),
     tls: undefined,
   });

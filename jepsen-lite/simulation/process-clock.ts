@@ -239,6 +239,10 @@ export class SimulatedProcess implements Environment {
     return this.#random();
   }
 
+  randomBytes(count: number): Buffer {
+    return Buffer.from(Array.from({ length: count }, () => this.#random() * 256));
+  }
+
   /** Makes each command take `stepMs` to apply, for the next `forMs`. */
   applySlowly(stepMs: number, forMs: number): void {
     this.#slowApplying = { stepMs, untilMs: this.#world.now + forMs };

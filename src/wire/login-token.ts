@@ -1,14 +1,9 @@
 /** Formats and parses login tokens: `hf1.ID.SECRET`, where ID identifies the login. */
-import { randomBytes } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 
-const SECRET_BYTES = 32;
+/** The length of a token's random secret. */
+export const TOKEN_SECRET_BYTES = 32;
 const PATTERN = /^hf1\.(\d{1,16})\.([\w-]{43})$/;
-
-/** Returns the random secret for a new token. */
-export function newTokenSecret(): Uint8Array {
-  return randomBytes(SECRET_BYTES);
-}
 
 export function loginTokenText(id: number, secret: Uint8Array): string {
   return `hf1.${id}.${Buffer.from(secret).toString('base64url')}`;
@@ -22,7 +17,7 @@ export function isLoginToken(text: string): boolean {
 export function readLoginToken(text: string): { readonly id: string; readonly secret: Uint8Array } {
   const [, id, encoded] = PATTERN.exec(text.trim()) ?? [];
   const secret = Buffer.from(encoded ?? '', 'base64url');
-  if (id !== undefined && secret.length === SECRET_BYTES) return { id, secret };
+  if (id !== undefined && secret.length === TOKEN_SECRET_BYTES) return { id, secret };
   const message = 'this is no whole token: one is like hf1.ID.SECRET, and cannot be read again';
   throw new HoldfastError('invalid-argument', message);
 }

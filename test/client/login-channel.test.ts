@@ -5,6 +5,7 @@ import { test } from 'node:test';
 import { credentialsOf } from '../../src/client/auth/credentials.ts';
 import { withLogin } from '../../src/client/auth/login-channel.ts';
 import { tokenLogin } from '../../src/client/auth/new-login.ts';
+import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import {
   encodeLoginResponse,
@@ -24,7 +25,7 @@ class Connection {
   readonly channel: Channel;
   #node: EndpointEvents | undefined = undefined;
 
-  constructor(token = tokenLogin().textFor(7)) {
+  constructor(token = tokenLogin(systemClientEnvironment).textFor(7)) {
     const open = withLogin((_address, node) => {
       this.#node = node;
       return { send: (request) => void this.asked.push(request), close: () => undefined };

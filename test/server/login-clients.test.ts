@@ -10,6 +10,7 @@ import {
   type HoldfastClient,
 } from '../../src/client/index.ts';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
+import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import { decodeResult } from '../../src/protocol/index.ts';
 import type { LoginMethod, Revision, RightsCommand } from '../../src/registry/index.ts';
 import { Asker, TestCluster } from './support/cluster.ts';
@@ -111,7 +112,7 @@ test('[API-527] a client whose login has ended logs in with the new password', a
 });
 
 test('[API-528] who cannot log in learns why at once, and what to do', async () => {
-  const { method, textFor } = tokenLogin();
+  const { method, textFor } = tokenLogin(systemClientEnvironment);
   const login = await putLogin(method);
   const token = textFor(login);
   {

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
+import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import {
   decodeQueryResponse,
   decodeCommand,
@@ -22,7 +23,7 @@ import { ROOT_ROLE } from './support/rights.ts';
 const at = 0 as Revision;
 const START = 1_800_000_000_000;
 const HOUR = 3_600_000;
-const TOKEN = tokenLogin().method;
+const TOKEN = tokenLogin(systemClientEnvironment).method;
 const PASSWORD = await passwordLogin('pass');
 
 function idOf(result: RegistryResult): number {

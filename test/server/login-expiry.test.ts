@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { tokenLogin } from '../../src/client/auth/new-login.ts';
+import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import { UNFILTERED } from '../../src/protocol/index.ts';
 import { encodeQuery, type Revision } from '../../src/registry/index.ts';
 import { put } from './support/registry.ts';
@@ -17,7 +18,7 @@ async function withWatch(): Promise<{ service: ClosedService; client: TestChanne
   service.node.registry.dates.note({ from: 0, origin: service.date });
   const record = { id: 0, name: 'ann', roles: [ROOT_ROLE], maxSessions: 0, writesPerSecond: 0 };
   const user = service.change({ type: 'putUser', at, user: record });
-  const login = { id: 0, user, endsAt: 5_000, method: tokenLogin().method };
+  const login = { id: 0, user, endsAt: 5_000, method: tokenLogin(systemClientEnvironment).method };
   const client = new TestChannel(service.service, service.change({ type: 'putLogin', at, login }));
   client.send({ type: 'watch', id: 1, start: 'a', end: 'b', from: 0, filter: UNFILTERED });
   service.node.turn();

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { test } from 'node:test';
 import { passwordLogin, tokenLogin } from '../../src/client/auth/new-login.ts';
+import { systemClientEnvironment } from '../../src/client/time/environment.ts';
 import { decodeLoginResponse, type SecretType, type Response } from '../../src/protocol/index.ts';
 import { encodeQuery, GUEST, NODE, type Revision } from '../../src/registry/index.ts';
 import {
@@ -120,7 +121,7 @@ test('[SRV-73] a client with the password has the rights of its user, until it e
 
 test('[SRV-73] a token is a login of its own', async () => {
   const { service, user } = withAnn();
-  const { method, textFor } = tokenLogin();
+  const { method, textFor } = tokenLogin(systemClientEnvironment);
   const login = service.change({
     type: 'putLogin',
     at: ANY,

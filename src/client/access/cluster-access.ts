@@ -1,4 +1,3 @@
-import { randomBytes } from 'node:crypto';
 import { HoldfastError, optionNames, checkKnownOptions } from '../../base/index.ts';
 import {
   GUEST,
@@ -37,6 +36,7 @@ import { throwAsUnknown } from '../link/errors.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { explainUnknown } from '../history/past-reads.ts';
 import { passwordLogin, tokenLogin } from '../auth/new-login.ts';
+import { newSecret } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { consistencyOf, parseDuration, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
@@ -80,7 +80,7 @@ export class ClientAccess implements ClusterAccess {
   async close(options: CloseAccessOptions = {}): Promise<void> {
     const { guestRoles = [] } = options;
     const deadline = this.#calls.deadline(options, 'closeAccess');
-    const secret = randomBytes(SECRET_BYTES);
+    const secret = newSecret(this.#calls.environment, SECRET_BYTES);
     await this.#change(deadline, (rights) => {
       const roles = guestRoles.map((name) => rights.role(name).id);
       return { type: 'setGuest', roles, secret };
@@ -229,7 +229,7 @@ export class ClientAccess implements ClusterAccess {
     const lastsMs = expires === undefined ? 0 : parseDuration(expires, 'expires');
     const isOwn = await this.#isOwn(user, deadline);
     const rights = await this.#read(!isOwn, {}, deadline);
-    const made = tokenLogin();
+    const made = tokenLogin(this.#calls.environment);
     const endsAt = lastsMs === 0 ? 0 : rights.timeIn(lastsMs);
     const id = await this.#addLogin(deadline, rights.user(user).id, made.method, endsAt);
     return { id, token: made.textFor(id) };

@@ -7,10 +7,11 @@ import { warnOnce } from '../../system/index.ts';
 import {
   keysOf,
   loginTokenText,
-  newTokenSecret,
   newVerifier,
+  TOKEN_SECRET_BYTES,
   verifierOf,
 } from '../../wire/index.ts';
+import { newSecret, type ClientEnvironment } from '../time/environment.ts';
 
 /** Returns the login record for a new password. Hashing the password takes about 0.1 s. */
 export async function passwordLogin(password: string): Promise<LoginMethod> {
@@ -34,8 +35,8 @@ export interface TokenLogin {
   readonly textFor: (login: number) => string;
 }
 
-export function tokenLogin(): TokenLogin {
-  const secret = newTokenSecret();
+export function tokenLogin(environment: ClientEnvironment): TokenLogin {
+  const secret = newSecret(environment, TOKEN_SECRET_BYTES);
   const method = { type: 'token', ...verifierOf(keysOf(secret)) } as const;
   return { method, textFor: (login) => loginTokenText(login, secret) };
 }

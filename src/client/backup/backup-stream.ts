@@ -6,9 +6,9 @@ import {
   type Request,
   type Response,
 } from '../../protocol/index.ts';
-import { addAbortListener, dateNow, removeAbortListener } from '../../system/index.ts';
+import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import { type Exchange } from '../link/connection.ts';
-import type { ClientEnvironment } from '../time/environment.ts';
+import { dateOf, type ClientEnvironment } from '../time/environment.ts';
 import { errorFromWire } from '../link/errors.ts';
 import type { OpenEndpoint } from '../link/link.ts';
 import { Connection } from '../link/connection.ts';
@@ -34,7 +34,7 @@ export async function* streamBackup(
 ): AsyncGenerator<Uint8Array, void, undefined> {
   const call = await begin(source, options);
   try {
-    yield* encodeBackup({ ...call.origin, savedAt: dateNow() }, call.chunks());
+    yield* encodeBackup({ ...call.origin, savedAt: dateOf(source.environment) }, call.chunks());
   } finally {
     call.close();
   }

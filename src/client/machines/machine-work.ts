@@ -10,11 +10,11 @@ import {
   type KeyRecord,
   type Revision,
 } from '../../registry/schema/index.ts';
-import { dateNow } from '../../system/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { RawWork, RawWorkOptions } from '../api/machines.ts';
 import { readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
+import { dateOf } from '../time/environment.ts';
 import { consistencyOf } from '../values/arguments.ts';
 
 const PAGE_RECORDS = 500;
@@ -43,7 +43,7 @@ export async function* readWork(
   if (kind === 'deadLetters') return;
   const records = recordsUnder(calls, timerKey(machine, ''), isInPlain ? from : '', options);
   for await (const { record, time } of records) {
-    const [id, next] = [idOf(record), dateNow() + record.expiresAt! - time];
+    const [id, next] = [idOf(record), dateOf(calls.environment) + record.expiresAt! - time];
     yield { id, header: {}, body: record.value, next, cursor: PLAIN + id };
   }
 }

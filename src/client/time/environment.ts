@@ -1,12 +1,15 @@
+import { randomBytes } from 'node:crypto';
 import { hostname } from 'node:os';
 import { basename } from 'node:path';
-import { alarms, machineClock } from '../../system/index.ts';
+import { alarms, dateNow, machineClock } from '../../system/index.ts';
 import type { ClientProgram } from '../../wire/index.ts';
 
 /** The clock, timers and random numbers of a client. Tests replace them. */
 export interface ClientEnvironment {
   /** The monotonic time in ms, with fractions. It includes time that the host spends suspended. */
   now(): number;
+  /** Returns the wall-clock time in ms since 1970. If absent, the host's clock is read. */
+  date?(): number;
   /**
    * Calls `callback` once, at the earliest after `delayMs`. Returns a function that cancels the
    * timer.
@@ -24,6 +27,11 @@ export interface ClientEnvironment {
   stallSince?(sinceMs: number): number;
   /** Returns a random number, uniform in [0, 1). */
   random(): number;
+  /**
+   * Returns the bytes of a new secret, such as a token's. Only a simulation should have this
+   * method: if it is absent, secrets come from `node:crypto`.
+   */
+  randomBytes?(count: number): Uint8Array;
   /** Warns the programmer of a probable mistake. If absent, there are no warnings. */
   warn?(text: string): void;
   /**
@@ -39,6 +47,16 @@ export function programNamed(
   { program }: ClientEnvironment,
 ): ClientProgram | undefined {
   return program === undefined || name === '' ? program : { ...program, name };
+}
+
+/** Returns the wall-clock time in ms since 1970. */
+export function dateOf(environment: ClientEnvironment): number {
+  return environment.date?.() ?? dateNow();
+}
+
+/** Returns a new secret of `count` bytes. */
+export function newSecret(environment: ClientEnvironment, count: number): Uint8Array {
+  return environment.randomBytes?.(count) ?? randomBytes(count);
 }
 
 /** The real clock, timers and random numbers. */

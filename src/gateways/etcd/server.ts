@@ -1,10 +1,11 @@
 /** Serves etcd clients: gRPC on HTTP/2 connections, and JSON in other requests. */
+import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
 import { MIB } from '../../base/index.ts';
 import type { HttpExchange } from '../../connections/index.ts';
 import type { RequestsOf } from '../http2/index.ts';
 import type { Metric } from '../../metrics/index.ts';
-import { alarms, MAX_TIMER_MS } from '../../system/index.ts';
+import { alarms, machineClock, MAX_TIMER_MS } from '../../system/index.ts';
 import { etcdError, protobufFormat, statusOf, type MessageFormat } from './api/index.ts';
 import { AUTH } from './auth/auth.ts';
 import { CLUSTER } from './cluster/cluster.ts';
@@ -113,14 +114,16 @@ export class EtcdApiServer {
   started(node: EtcdNode): void {
     this.#isStopping = false;
     this.#maxMessageBytes = node.limits().maxCommandBytes + MESSAGE_MARGIN_BYTES;
-    const own = new NodeCalls(node.openChannel, node.status().id);
+    const environment = { now: machineClock.now, setTimer: alarms.set, randomBytes };
+    const own = new NodeCalls(node.openChannel, node.status().id, environment);
     const leases = new LeaseNames(node);
     this.#served = {
       node,
+      environment,
       own,
-      headers: new Headers(node),
+      headers: new Headers(node, environment),
       leases,
-      authors: new Authors((sessions, timeoutMs) =>
+      authors: new Authors(environment, (sessions, timeoutMs) =>
         own.leaderQuery({ type: 'keepAlive', sessions }, timeoutMs),
       ),
       leaders: new LeaderWatch(node),

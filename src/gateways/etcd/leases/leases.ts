@@ -1,5 +1,4 @@
 /** etcd's Lease service. Each lease is a session of the registry. */
-import { randomBytes } from 'node:crypto';
 import { byteStringToBytes } from '../../../base/index.ts';
 import type { SessionId } from '../../../registry/schema/index.ts';
 import { etcdError, leaseIdOf, positiveId, type Draft, type Message } from '../api/index.ts';
@@ -23,14 +22,14 @@ export const LEASE: Service = {
 };
 
 export async function grant(
-  { calls, headers, address, software }: Client,
+  { calls, headers, address, software, environment }: Client,
   { TTL, ID }: Message<'LeaseGrantRequest'>,
   timeoutMs: number,
 ): Promise<Draft<'LeaseGrantResponse'>> {
   if (TTL > MAX_TTL_S) throw etcdError('leaseTtlTooLarge');
   const query = { type: 'limits' } as const;
   const { limits } = await calls.query('limits', query, 'local', timeoutMs);
-  const id = ID === 0n ? positiveId(randomBytes(8)) : ID;
+  const id = ID === 0n ? positiveId(environment.randomBytes(8)) : ID;
   const longestMs = Math.max(limits.maxSessionTtlMs, limits.maxTtlMs);
   const wanted = leaseRequest(id, TTL, { name: software, host: address, pid: 0 });
   const ttlMs = Math.max(limits.minSessionTtlMs, Math.min(wanted.ttlMs, longestMs));

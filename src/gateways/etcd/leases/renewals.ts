@@ -1,4 +1,3 @@
-import { alarms } from '../../../system/index.ts';
 import { leaseIdOf, statusOf, type Draft, type Message } from '../api/index.ts';
 import { OK } from '../grpc/index.ts';
 import type { Client } from '../node/index.ts';
@@ -67,11 +66,11 @@ export class Renewals implements StreamReceiver<Message<'LeaseKeepAliveRequest'>
 }
 
 /** Renews a lease until the returned function is called. */
-export function keepAlive({ calls }: Client, lease: bigint): () => void {
+export function keepAlive({ calls, environment }: Client, lease: bigint): () => void {
   const leases = [leaseIdOf(lease)];
   let stop: (() => void) | undefined;
   const wait = (): void => {
-    stop = alarms.set(RENEWAL_MS, () => {
+    stop = environment.setTimer(RENEWAL_MS, () => {
       const query = { type: 'leases', renew: true, areSessions: false, leases } as const;
       // Ignore errors: if the lease expires, its lock queue entry is deleted, which the waiting
       // call notices.

@@ -9,7 +9,7 @@ import {
   type RegistryCommand,
   type SessionId,
 } from '../../../registry/schema/index.ts';
-import { alarms } from '../../../system/index.ts';
+import type { EtcdEnvironment } from './environment.ts';
 
 const TTL_MS = 60_000;
 const ROUND_MS = 20_000;
@@ -84,6 +84,7 @@ export class Author {
 
 /** Holds the `Author` of each etcd client of a node, and renews their sessions. */
 export class Authors {
+  readonly #environment: EtcdEnvironment;
   readonly #renew: Renew;
   /** The authors by the key given to `find`. Connections with the same key share an author. */
   readonly #shared = new Map<unknown, Author>();
@@ -91,7 +92,8 @@ export class Authors {
   #cancelTimer: (() => void) | undefined = undefined;
   #isClosed = false;
 
-  constructor(renew: Renew) {
+  constructor(environment: EtcdEnvironment, renew: Renew) {
+    this.#environment = environment;
     this.#renew = renew;
   }
 
@@ -114,7 +116,8 @@ export class Authors {
   }
 
   #renewLater(): void {
-    if (!this.#isClosed) this.#cancelTimer ??= alarms.set(ROUND_MS, () => this.#renewAll());
+    if (this.#isClosed) return;
+    this.#cancelTimer ??= this.#environment.setTimer(ROUND_MS, () => this.#renewAll());
   }
 
   #renewAll(): void {

@@ -91,7 +91,7 @@ export class Callers {
     if (this.#clients.size >= MAX_CLIENTS) this.#dropIdle();
     const software = softwareIn(headers);
     const admitted = this.#admitted;
-    const { address, authors, node } = this.#common;
+    const { address, authors, environment, node } = this.#common;
     // Choose the key by which connections share an `Author`. A user identified by certificate has
     // no `login` here, so its connection is the key.
     const isNamed = login !== undefined || admitted.isGuest;
@@ -104,7 +104,7 @@ export class Callers {
       },
     };
     const open = admitted.channelsFor(login, software);
-    const newCalls = (): NodeCalls => new NodeCalls(open, node.status().id, caller);
+    const newCalls = (): NodeCalls => new NodeCalls(open, node.status().id, environment, caller);
     const client: Client = {
       ...this.#common,
       calls: newCalls(),

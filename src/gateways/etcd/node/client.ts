@@ -1,5 +1,6 @@
 import type { Authors } from './authors.ts';
 import type { Headers } from './node-identity.ts';
+import type { EtcdEnvironment } from './environment.ts';
 import type { ClientConnection, EtcdNode } from './etcd-node.ts';
 import type { LeaseNames } from './lease-names.ts';
 import type { NodeCalls } from './node-calls.ts';
@@ -7,6 +8,7 @@ import type { NodeCalls } from './node-calls.ts';
 /** What all clients of a node share. */
 export interface SharedByClients {
   readonly node: EtcdNode;
+  readonly environment: EtcdEnvironment;
   /** The node's own calls. They have all permissions, and their reads wait while the node lags. */
   readonly own: NodeCalls;
   readonly headers: Headers;

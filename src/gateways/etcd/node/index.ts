@@ -3,6 +3,7 @@ export { Authors } from './authors.ts';
 export { CallScope, inScope } from './call-scope.ts';
 export { Callers } from './callers.ts';
 export type { Client, SharedByClients } from './client.ts';
+export type { EtcdEnvironment } from './environment.ts';
 export {
   NEEDED_LEVEL,
   type ClientConnection,

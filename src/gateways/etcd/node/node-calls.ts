@@ -33,9 +33,9 @@ import {
   type Request,
   type Response,
 } from '../../../protocol/index.ts';
-import { alarms, machineClock } from '../../../system/index.ts';
 import { etcdError } from '../api/index.ts';
 import { NO_SESSION, type Author } from './authors.ts';
+import type { EtcdEnvironment } from './environment.ts';
 
 const GONE = 'the client is gone';
 
@@ -105,6 +105,7 @@ const NODE_ITSELF: Caller = { isGuest: false, author: undefined };
 export class NodeCalls {
   readonly #openChannel: OpenChannel;
   readonly #node: string;
+  readonly #environment: EtcdEnvironment;
   readonly #caller: Caller;
   readonly #waiting = new IdTable<Receiver>();
   #channel: Channel | undefined = undefined;
@@ -115,7 +116,13 @@ export class NodeCalls {
   #isLeaving = false;
 
   /** @param node the node's id, which the registry records with each write */
-  constructor(open: OpenChannel, node: string, caller: Caller = NODE_ITSELF) {
+  constructor(
+    open: OpenChannel,
+    node: string,
+    environment: EtcdEnvironment,
+    caller: Caller = NODE_ITSELF,
+  ) {
+    this.#environment = environment;
     this.#openChannel = open;
     this.#node = utf8ToByteString(node);
     this.#caller = caller;
@@ -191,7 +198,8 @@ export class NodeCalls {
   ): Promise<Result> {
     const node = this.#node;
     const bytes = encodeCommand({ session, sequence: 0, acknowledged: 0, node }, command);
-    const endsAtMs = machineClock.now() + timeoutMs;
+    const environment = this.#environment;
+    const endsAtMs = environment.now() + timeoutMs;
     const write = (): Promise<Result> =>
       this.#call({ type: 'propose', command: bytes, timeoutMs }, read, (error) => {
         if (!(error instanceof HoldfastError)) return undefined;
@@ -204,8 +212,8 @@ export class NodeCalls {
           });
         }
         const waitMs = error.fields?.retryAfterMs;
-        if (waitMs === undefined || machineClock.now() + waitMs >= endsAtMs) return undefined;
-        return new Promise<void>((resolve) => alarms.set(waitMs, resolve)).then(write);
+        if (waitMs === undefined || environment.now() + waitMs >= endsAtMs) return undefined;
+        return new Promise<void>((resolve) => environment.setTimer(waitMs, resolve)).then(write);
       });
     return write();
   }

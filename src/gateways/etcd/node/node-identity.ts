@@ -1,8 +1,8 @@
 /** Numeric cluster and member ids, and the header that most responses carry. */
 import { createHash } from 'node:crypto';
-import { machineClock } from '../../../system/index.ts';
 import { positiveId } from '../api/lease-numbers.ts';
 import type { Draft } from '../api/messages.ts';
+import type { EtcdEnvironment } from './environment.ts';
 import type { EtcdNode } from './etcd-node.ts';
 
 /** How long the Raft term for response headers is cached. */
@@ -19,14 +19,16 @@ export function idOf(name: string): bigint {
 /** Builds the headers of one node's responses. */
 export class Headers {
   readonly #node: EtcdNode;
+  readonly #environment: EtcdEnvironment;
   #ids: { readonly cluster_id: bigint; readonly member_id: bigint } | undefined = undefined;
   #term = 0;
   #readAtMs = -Infinity;
   /** The last header, cached since consecutive responses mostly have the same one. */
   #last: Draft<'ResponseHeader'> = {};
 
-  constructor(node: EtcdNode) {
+  constructor(node: EtcdNode, environment: EtcdEnvironment) {
     this.#node = node;
+    this.#environment = environment;
   }
 
   /**
@@ -34,7 +36,7 @@ export class Headers {
    * @param revision by default the latest that the node has applied
    */
   at(revision: number = this.#node.revision()): Draft<'ResponseHeader'> {
-    const now = machineClock.now();
+    const now = this.#environment.now();
     if (this.#ids === undefined || now - this.#readAtMs > TERM_AGE_MS) {
       const { clusterId, id, term } = this.#node.status();
       this.#ids ??= { cluster_id: idOf(clusterId), member_id: idOf(id) };

@@ -1,5 +1,4 @@
 /** etcd's Watch service: one stream carries many watches. */
-import { alarms } from '../../../system/index.ts';
 import type { Draft, Message } from '../api/index.ts';
 import type { Client } from '../node/index.ts';
 import { stream, type Service, type StreamReceiver, type StreamSink } from '../services/index.ts';
@@ -129,7 +128,7 @@ class Watches implements StreamReceiver<Message<'WatchRequest'>>, WatchOwner {
   }
 
   #scheduleProgress(): () => void {
-    return alarms.set(PROGRESS_MS, () => {
+    return this.client.environment.setTimer(PROGRESS_MS, () => {
       const revision = this.client.node.revision();
       for (const watch of this.#watches.values()) watch.markIfQuiet(revision);
       this.#cancelTimer = this.#scheduleProgress();
