@@ -5,7 +5,7 @@
  */
 
 /** This release; the same as `version` in package.json. */
-export const RELEASE = '0.4.0';
+export const RELEASE = '0.5.0';
 
 export interface Level {
   readonly level: number;
@@ -63,6 +63,7 @@ export const LEVELS: readonly Level[] = [
       "etcd's UserAdd is one write",
     ],
   },
+  { level: 5, release: '0.5.0', brings: [] },
 ];
 
 /** The level of a cluster whose log does not name one. */

@@ -58,7 +58,7 @@ async function commandsAtSpare(service: Service): Promise<void> {
     await printed('get', 'k', '--discover', service.discover().join(',')),
     await at('get', 'k'),
   );
-  assert.match(await at('level'), /at level 4/);
+  assert.match(await at('level'), /at level 5/);
   assert.match(await at('machine', 'list'), /idle/);
   await at('verify');
   await at('snapshot', 'save', join(folder, 'backup'));

@@ -8,6 +8,7 @@ import { after, test } from 'node:test';
 import { crc32 } from 'node:zlib';
 import { LevelLogStore } from '../../adapters/level/index.ts';
 import { SqliteLogStore } from '../../adapters/sqlite/index.ts';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
   FileLogStore,
   Holdfast,
@@ -26,6 +27,7 @@ import {
   encodeQuery,
   RegistryStateMachine,
 } from '../../src/registry/index.ts';
+import { versionOfLevel } from '../../src/registry/schema/codec/format.ts';
 import { SETTINGS } from './support/cluster.ts';
 
 interface Expected {
@@ -142,8 +144,8 @@ test('[LEVEL-1] records of a later release are not reported as damage', () => {
   assert.deepEqual(decodeMembership(encodeMembership(membership)), membership);
   const bytes = encodeMembership(membership).slice();
   assert.deepEqual([...bytes.subarray(0, 2)], [3, 2], 'version and level come first');
-  bytes[1] = 7;
-  assert.throws(() => decodeMembership(bytes), /its cluster has level 7, but release/);
+  bytes[1] = 70;
+  assert.throws(() => decodeMembership(bytes), /its cluster has level 70, but release/);
 });
 
 async function startedOn(store: LogStore): Promise<void> {
@@ -159,7 +161,7 @@ test('[LEVEL-1] a log with entries of a later release is rejected and left uncha
   const last = (await entriesOf(store)).at(-1)!;
   const index = (last.index + 1) as LogIndex;
   const membership = encodeMembership({ ...initialMembership('c', {}), level: 2 }).slice();
-  membership[1] = 7;
+  membership[1] = 70;
   const raised = { ...last, index, type: 'membership', data: membership } as const;
   await store.open({ newStoreId: 'unused' });
   await store.write({ entries: [{ ...raised, recorded: undefined }] });
@@ -175,7 +177,7 @@ test('[LEVEL-1] a node stops when it has to apply a command of a later release',
   const last = (await entriesOf(store)).findLast(({ type }) => type === 'command')!;
   const index = ((await entriesOf(store)).at(-1)!.index + 1) as LogIndex;
   const data = last.data.slice();
-  data[0] = 9;
+  data[0] = versionOfLevel(NEWEST_LEVEL + 1);
   await store.open({ newStoreId: 'unused' });
   await store.write({ entries: [{ ...last, index, data, recorded: undefined }] });
   await store.close();
