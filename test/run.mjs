@@ -8,13 +8,17 @@
  *
  * Both flags set HOLDFAST_LONG, which gives tests their full length. Property tests draw the same
  * values in each run; `PROPERTY_SEED=17` draws others.
+ *
+ * A process that exceeds its time limit is killed. `HOLDFAST_TEST_TIMEOUT_S=60` sets another limit,
+ * and 0 removes it.
  */
-import { mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { join, resolve } from 'node:path';
+import { join } from 'node:path';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
-import { pathToFileURL } from 'node:url';
+import { writeEntry } from './runner/entries.mjs';
+import { TimeLimit } from './runner/time-limit.mjs';
 
 const wanted = process.argv.slice(2).filter((one) => !['--long', '--extremes'].includes(one));
 const isLong = process.argv.includes('--long');
@@ -165,11 +169,11 @@ const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
 const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 6 : 30;
 /** A file that measures the heap gets its own process, too. */
 const MEASURES_HEAP = /--expose-gc/;
-/** `process.exit` would silently skip the remaining tests of a shared process. */
-const NO_EXIT = `process.exit = () => {
-  throw new Error('a test must not end the process it shares with others');
-};
-`;
+/** The time limits of one process: several times what the slowest takes on two busy cores. */
+const LIMIT_S = 10 * 60;
+const LONG_LIMIT_S = 30 * 60;
+/** The longest delay that `setTimeout` takes: 24 days. */
+const NO_LIMIT_MS = 2 ** 31 - 1;
 
 function* testFiles(directory) {
   for (const entry of readdirSync(directory, { withFileTypes: true })) {
@@ -179,7 +183,6 @@ function* testFiles(directory) {
   }
 }
 
-const compiled = (path) => resolve('dist', path.replace(/\.ts$/, '.js'));
 const areaOf = (path) => path.split('/')[1];
 
 function isIsolated(path) {
@@ -203,36 +206,20 @@ function planned(paths) {
   return groups.toSorted((one, other) => rank(one) - rank(other));
 }
 
-function hasProperties(path) {
-  return readFileSync(path, 'utf8').includes("from 'fast-check'");
-}
-
-/**
- * The module to start for a group: its only file, or one that imports all. Each file is a suite, so
- * its hooks are for its own tests.
- */
-function entryOf(paths, number) {
-  const seeds = paths.some(hasProperties) ? `import '${pathToFileURL(seeding).href}';\n` : '';
-  if (paths.length === 1 && seeds === '') return compiled(paths[0]);
-  const entry = join(directory, `${areaOf(paths[0])}-${number}.mjs`);
-  const urls = paths.map((path) => pathToFileURL(compiled(path)));
-  const suites = paths.map(
-    (path, i) => `describe('${path}', async () => {\n  await import('${urls[i]}');\n});\n`,
-  );
-  const code =
-    paths.length === 1
-      ? `import '${urls[0]}';\n`
-      : `import { describe } from 'node:test';\n${NO_EXIT}${suites.join('')}`;
-  writeFileSync(entry, seeds + code);
-  return entry;
-}
-
 function isWanted(path) {
   if (wanted.length > 0 && !wanted.some((part) => path.includes(part))) return false;
   if (isExtreme) return EXTREMES.includes(path);
   if (isLong && EXTREMES.includes(path)) return false;
   if (isLong) return LONG.includes(path) || readFileSync(path, 'utf8').includes('HOLDFAST_LONG');
   return wanted.length > 0 || !LONG.includes(path);
+}
+
+function limitMsFor(paths) {
+  const isSlow = process.env.HOLDFAST_LONG === '1' || paths.some((path) => LONG.includes(path));
+  const seconds = Number(process.env.HOLDFAST_TEST_TIMEOUT_S || (isSlow ? LONG_LIMIT_S : LIMIT_S));
+  if (seconds >= 0) return Math.min(seconds * 1000 || NO_LIMIT_MS, NO_LIMIT_MS);
+  console.error('HOLDFAST_TEST_TIMEOUT_S is a number of seconds, or 0 for no limit');
+  return process.exit(2);
 }
 
 const paths = [...testFiles('test')].filter(isWanted);
@@ -242,17 +229,18 @@ if (paths.length === 0) {
 }
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
-const seeding = join(directory, 'seeding.mjs');
-writeFileSync(
-  seeding,
-  `import { configureGlobal } from '${import.meta.resolve('fast-check')}';
-configureGlobal({ seed: ${Number(process.env.PROPERTY_SEED ?? 1)} });
-`,
-);
+const groups = planned(paths).map((files, number) => writeEntry(directory, files, number));
+const timeLimit = new TimeLimit(groups, limitMsFor(paths));
+// The reports come last, so that the tail of a log has them.
+process.once('beforeExit', () => {
+  for (const report of timeLimit.reports) console.log(`\n${report}`);
+  if (timeLimit.reports.length > 0) process.exitCode = 1;
+});
 const abort = new AbortController();
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => {
     process.exitCode = 1;
+    if (!abort.signal.aborted) timeLimit.interrupt();
     abort.abort();
   });
 }
@@ -261,8 +249,7 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 process.execArgv.push('--single-threaded-gc');
 // Source maps make the start of a process a third slower, so only a run of chosen files has them.
 if (wanted.length > 0) process.execArgv.push('--enable-source-maps');
-const files = planned(paths).map(entryOf);
-run({ files, concurrency: PROCESSES, signal: abort.signal })
+run({ files: groups.map(({ entry }) => entry), concurrency: PROCESSES, signal: abort.signal })
   .on('test:fail', () => (process.exitCode = 1))
   .compose(new spec())
   .pipe(process.stdout);
