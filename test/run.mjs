@@ -145,6 +145,7 @@ const LONG = [
   'test/process/large-ranges.test.ts',
   'test/process/skip-runbook.test.ts',
   'test/process/typed-settings.test.ts',
+  'test/runner/ci-script.test.ts',
 ];
 /** At full length these bound how long a node is busy, so they run one at a time. */
 const EXTREMES = [

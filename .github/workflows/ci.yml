@@ -1,4 +1,5 @@
-# Runs `.ci/run`, the same script that contributors run. `npm run test:deploy` lints this file.
+# Runs each part of `.ci/run`, the same script that contributors run, as a job of its own.
+# `npm run test:deploy` lints this file.
 name: CI
 
 on:
@@ -15,8 +16,14 @@ concurrency:
 
 jobs:
   ci:
+    name: ${{ matrix.part }}
+    strategy:
+      fail-fast: false
+      matrix:
+        part: [test, long, extremes, replicas, etcd, releases, debian, platforms]
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    # `.ci/run` ends earlier by itself, with its summary.
+    timeout-minutes: 100
     # The suites install Debian's packages as root, and create mount and network namespaces.
     # Their overlay mounts need a /tmp that is not itself an overlay.
     container:
@@ -34,4 +41,7 @@ jobs:
         with:
           micromamba-binary-path: /usr/local/bin/micromamba
           init-shell: none
-      - run: .ci/run
+      - name: Install `ip`, with which a test drops packets
+        if: matrix.part == 'long'
+        run: apt-get update && apt-get install --yes iproute2
+      - run: .ci/run ${{ matrix.part }}

@@ -13,6 +13,6 @@ export function checkWorkflow(directory) {
   run('micromamba', ['create', '-q', '-y', '-p', prefix, '-c', 'conda-forge', PACKAGE]);
   run(join(prefix, 'bin/actionlint'), [FILE]);
   const { jobs } = parse(readFileSync(FILE, 'utf8'));
-  assert.equal(jobs.ci.steps.at(-1).run, '.ci/run');
+  assert.equal(jobs.ci.steps.at(-1).run, '.ci/run ${{ matrix.part }}');
   console.log(`actionlint accepts ${FILE}`);
 }

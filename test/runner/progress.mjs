@@ -54,14 +54,13 @@ export async function loadSuite(file, url) {
 /** Once all tests and hooks have ended, records what keeps the process alive. Call it last. */
 export function recordHandlesAtEnd() {
   after(() => {
-    const recordHandles = () => record({ type: 'handles', handles: activeHandles() });
     recordHandles();
     setInterval(recordHandles, HANDLES_INTERVAL_MS).unref();
   });
 }
 
-function activeHandles() {
+function recordHandles() {
   // Node.js also lists the pipes to the runner, which keep no process alive.
   for (const stream of [process.stdout, process.stderr]) stream.unref?.();
-  return process.getActiveResourcesInfo();
+  record({ type: 'handles', handles: process.getActiveResourcesInfo() });
 }

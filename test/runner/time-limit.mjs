@@ -91,7 +91,8 @@ function kill(child, group) {
 /** Describes what a process is doing, in lines of text. */
 function stateOf(child, { files, progress }) {
   const filesLine = `files: ${files.join(', ')}`;
-  if (hasExited(child)) return ['it has exited, but a child process holds its output', filesLine];
+  if (child.exitCode !== null)
+    return ['it has exited, but a child process holds its output', filesLine];
   const { activities, handles } = readProgress(progress);
   if (activities.length > 0) return activities;
   if (handles === undefined) return ['it is starting, or running a hook', filesLine];

@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawn, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { hasEnded } from './processes.ts';
 
 /** Long enough for a process to start on a busy machine. */
 const LIMIT_S = 4;
@@ -21,7 +22,7 @@ const forever = () => new Promise((resolve) => setTimeout(resolve, ${LIFETIME_MS
 const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${LIFETIME_MS});
 `;
 const PASSES = "test('passes', () => {}); test('skips', (t) => t.skip());";
-const EXCEEDED = `A test process exceeded its time limit of ${LIMIT_S} s (HOLDFAST_TEST_TIMEOUT_S):`;
+const EXCEEDED = `exceeded its time limit of ${LIMIT_S} s (HOLDFAST_TEST_TIMEOUT_S):`;
 
 interface Run {
   readonly code: number | null;
@@ -51,23 +52,17 @@ async function run(
   const begunAt = performance.now();
   const runner = spawn(process.execPath, [resolve('test/run.mjs')], { cwd: root, env });
   let output = '';
-  for (const stream of [runner.stdout, runner.stderr])
-    stream.on('data', (text) => (output += text));
+  runner.stdout.on('data', (text) => (output += text));
+  runner.stderr.on('data', (text) => (output += text));
   await Promise.all([once(runner, 'close'), meanwhile?.(runner, root)]);
   rmSync(root, { recursive: true });
   assert.ok(performance.now() - begunAt < LIFETIME_MS, 'the runner waited for a hung process');
   const reports = [...output.matchAll(/^A test process .*\n((?: {2}.*\n)+)/gm)];
-  const linesOf = (text: string): string[] => text.trim().split('\n  ');
-  return { code: runner.exitCode, output, reports: reports.map(([, text]) => linesOf(text!)) };
-}
-
-function isRunning(pid: string): boolean {
-  try {
-    // A zombie has no command line.
-    return readFileSync(`/proc/${pid}/cmdline`).length > 0;
-  } catch {
-    return false;
-  }
+  return {
+    code: runner.exitCode,
+    output,
+    reports: reports.map(([, text]) => text!.trim().split('\n  ')),
+  };
 }
 
 describe('the time limit of a test process', { concurrency: true }, () => {
@@ -100,36 +95,29 @@ describe('the time limit of a test process', { concurrency: true }, () => {
       });`,
     });
     assert.equal(code, 1);
-    assert.deepEqual(
-      reports.toSorted((one, other) => one[2]!.localeCompare(other[2]!)),
-      [
-        [
-          'all tests have ended, but it did not exit',
-          'open handles: Timeout',
-          'files: test/process/a.test.ts',
-        ],
-        [
-          'all tests have ended, but it did not exit',
-          'open handles: TCPServerWrap, Timeout',
-          'files: test/raft/a.test.ts, test/raft/b.test.ts',
-        ],
-      ],
-    );
+    const shared = 'test/raft/a.test.ts, test/raft/b.test.ts';
+    const ended = 'all tests have ended, but it did not exit';
+    assert.deepEqual(reports.map((lines) => lines.join('; ')).toSorted(), [
+      `${ended}; open handles: TCPServerWrap, Timeout; files: ${shared}`,
+      `${ended}; open handles: Timeout; files: test/process/a.test.ts`,
+    ]);
   });
 
   test('names and kills a child process that holds the pipes', { skip: !HAS_PROC }, async () => {
     const leaks = `test('leaks a child', () => {
-      spawn('/bin/sleep', ['${LIFETIME_MS / 1000}'], { stdio: 'inherit', detached: true }).unref();
+      spawn('sleep', ['${LIFETIME_MS / 1000}'], { stdio: 'inherit', detached: true }).unref();
     });`;
     const { code, reports } = await run({ 'process/a': leaks });
     assert.equal(code, 1);
     const [state, files, child = ''] = reports.flat();
     assert.equal(state, 'it has exited, but a child process holds its output');
     assert.equal(files, 'files: test/process/a.test.ts');
-    assert.match(child, /^child process \d+: \/bin\/sleep 60$/);
-    assert.equal(isRunning(/\d+/.exec(child)![0]), false);
+    assert.match(child, /^child process \d+: sleep 60$/);
+    assert.ok(await hasEnded(/\d+/.exec(child)![0]));
   });
+});
 
+describe('a run that ends before the time limit', { concurrency: true }, () => {
   test('an interrupted run names its test, and kills a process that ignores SIGTERM', async () => {
     const ignores = `process.on('SIGTERM', () => {});
       test('blocks', () => { writeFileSync('begun', ''); block(); });`;

@@ -1,0 +1,118 @@
+/** Runs `.ci/run` with a stand-in for npm. */
+import assert from 'node:assert/strict';
+import { spawn, type ChildProcess } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { delimiter, join } from 'node:path';
+import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parse } from 'yaml';
+import { hasEnded } from './processes.ts';
+
+/** A hanging suite has a child that ignores SIGTERM, and ends by itself after two minutes. */
+const NPM = `#!/bin/sh
+name=\${2:-$1}
+echo "$name" >>"$STAND_IN/calls"
+echo "output of $name"
+case " $FAILS " in *" $name "*) exit 1 ;; esac
+case " $HANGS " in *" $name "*)
+  (trap '' TERM; exec sleep 120) &
+  echo $! >>"$STAND_IN/children"
+  wait
+esac
+`;
+
+interface Run {
+  readonly code: number | null;
+  readonly output: string;
+  /** The scripts that npm was asked to run, and `ci`. */
+  readonly calls: string[];
+}
+
+function linesOf(path: string): string[] {
+  return existsSync(path) ? readFileSync(path, 'utf8').trim().split('\n') : [];
+}
+
+/** Also checks that no child of a hanging suite is left. */
+async function run(
+  parts: readonly string[],
+  variables: Readonly<Record<string, string>> = {},
+  meanwhile?: (script: ChildProcess, children: () => string[]) => Promise<void>,
+): Promise<Run> {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-ci-'));
+  writeFileSync(join(directory, 'npm'), NPM, { mode: 0o755 });
+  const env = {
+    PATH: `${directory}${delimiter}${process.env['PATH']}`,
+    STAND_IN: directory,
+    HOLDFAST_CI_GRACE_S: '1',
+    ...variables,
+  };
+  const script = spawn('.ci/run', parts, { env });
+  let output = '';
+  script.stdout.on('data', (text) => (output += text));
+  script.stderr.on('data', (text) => (output += text));
+  const children = (): string[] => linesOf(join(directory, 'children'));
+  await Promise.all([once(script, 'close'), meanwhile?.(script, children)]);
+  for (const pid of children()) assert.ok(await hasEnded(pid), 'a child of a suite is left');
+  const calls = linesOf(join(directory, 'calls'));
+  rmSync(directory, { recursive: true });
+  return { code: script.exitCode, output, calls };
+}
+
+describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, () => {
+  test("the workflow's jobs run each suite of the whole script once", async () => {
+    const whole = await run([]);
+    assert.equal(whole.code, 0, whole.output);
+    assert.deepEqual(whole.calls.slice(0, 3), ['ci', 'test', 'test:long']);
+    const workflow = parse(readFileSync('.github/workflows/ci.yml', 'utf8')) as {
+      jobs: { ci: { strategy: { matrix: { part: string[] } } } };
+    };
+    const suites: string[] = [];
+    for (const part of workflow.jobs.ci.strategy.matrix.part) {
+      const { code, calls } = await run([part]);
+      assert.deepEqual([code, calls[0]], [0, 'ci']);
+      suites.push(...calls.slice(1));
+    }
+    assert.deepEqual(suites.toSorted(), whole.calls.slice(1).toSorted());
+  });
+
+  test('a failed suite fails the run, and later suites still run', async () => {
+    const { code, output, calls } = await run([], { FAILS: 'test test:deploy' });
+    assert.equal(code, 1);
+    assert.match(
+      output,
+      /test:deploy\.log <==\noutput of test:deploy\n[^]*FAILED .* test:deploy\n/,
+    );
+    assert.ok(calls.includes('test:long') && calls.includes('test:browser'));
+  });
+
+  test('a failed installation or an unknown part runs no suite', async () => {
+    const failed = await run([], { FAILS: 'ci' });
+    assert.deepEqual([failed.code, failed.calls], [1, ['ci']]);
+    const unknown = await run(['tes']);
+    assert.deepEqual([unknown.code, unknown.calls], [2, []]);
+  });
+
+  test('a suite that exceeds its limit is ended and named, and later suites run', async () => {
+    const { code, output } = await run([], { HANGS: 'test:replicas', HOLDFAST_CI_MINUTE_S: '1' });
+    assert.equal(code, 1);
+    const summary = output.slice(output.indexOf('==>'));
+    assert.match(summary, /test:replicas\.log <==\noutput of test:replicas\n/);
+    assert.match(summary, /TIMEOUT +\d+ s {2}npm run test:replicas: exceeded its limit of 10 s\n/);
+    assert.match(summary, /passed .* npm run test:etcd/);
+  });
+
+  for (const signal of ['SIGINT', 'SIGTERM'] as const) {
+    test(`${signal} ends both lanes`, async () => {
+      const hangs = { HANGS: 'test:upgrade test:deploy' };
+      const { code, output, calls } = await run([], hangs, async (script, children) => {
+        while (children().length < 2 && script.exitCode === null) await sleep(20);
+        script.kill(signal);
+      });
+      assert.equal(code, 1);
+      assert.match(output, /the run was interrupted/);
+      assert.deepEqual(calls.slice(-2).toSorted(), ['test:deploy', 'test:upgrade']);
+    });
+  }
+});
