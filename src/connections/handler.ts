@@ -18,7 +18,10 @@ export type Phase =
   | 'headers'
   /** Waiting for the rest of a request's body. */
   | 'body'
-  /** Not waiting for the client: the node is working on a request or serving a watch. */
+  /**
+   * Not waiting for the client: the node is working on a request or serving a watch. TCP keep-alive
+   * detects a client that has vanished.
+   */
   | 'busy'
   /** Waiting for the client to read a response. */
   | 'response'

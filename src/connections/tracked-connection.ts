@@ -9,7 +9,7 @@ import type { Account, ConnectionBudget } from './connection-budget.ts';
 import type { PacedRequests } from './paced-requests.ts';
 import { PacedWork } from './paced-work.ts';
 import type { LargeResponse, ResponseScheduler } from './response-scheduler.ts';
-import { queuedWrites, sentBytes } from './socket-queue.ts';
+import { isDisconnected, queuedWrites, sentBytes } from './socket-state.ts';
 
 /** The heap that a write takes while it waits in a socket. */
 const QUEUED_WRITE_BYTES = 200;
@@ -269,7 +269,7 @@ export class TrackedConnection {
 
   /**
    * Called on each tick of the tracker's timer. Recounts the memory, pings a client that has long
-   * been idle, and closes the connection if it has missed its deadline.
+   * been idle, and closes the connection if it has missed its deadline or its client is gone.
    */
   check(elapsedMs: number): void {
     this.#queuedWrites = queuedWrites(this.#socket);
@@ -278,7 +278,7 @@ export class TrackedConnection {
     const { phase } = activity;
     const beforeMs = this.#clock.waitedMs;
     this.#clock.advance(activity, elapsedMs);
-    if (phase === 'busy') return;
+    if (phase === 'busy') return this.#closeIfGone();
     const { waitedMs } = this.#clock;
     const { unreadBytes } = this;
     const factors = { isHttpPort: this.#isHttpPort, idleMs: this.#handler?.idleMs, unreadBytes };
@@ -288,6 +288,15 @@ export class TrackedConnection {
     if (beforeMs >= probeMs && waitedMs >= limitMs) {
       this.cut(phase, timeoutReason(phase, limitMs, unreadBytes));
     }
+  }
+
+  /**
+   * The phase `busy` has no deadline, and relies on the socket to close when the client is gone.
+   * But Node.js stops reading a socket whose input is not consumed, and then misses a reset or a
+   * failed TCP keep-alive.
+   */
+  #closeIfGone(): void {
+    if (this.#socket.readableLength > 0 && isDisconnected(this.#tcp)) this.#socket.destroy();
   }
 
   #activity(): Activity {

@@ -1,6 +1,11 @@
-/** The table of a node's entry points, by the phase in which a client stalls. */
-import { frame, GET, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
+/** The tables of a node's entry points: by the phase in which a client stalls, and by its wait. */
+import { codec } from '../../src/gateways/etcd/api/index.ts';
+import { frameMessage } from '../../src/gateways/etcd/grpc/messages.ts';
+import { UNFILTERED } from '../../src/protocol/index.ts';
+import { encodeQuery, type LockHolder } from '../../src/registry/index.ts';
+import { END_STREAM, frame, GET, RawClient, Type, uint32 } from '../http2/support/raw-client.ts';
 import {
+  grpcCall,
   grpcGet,
   grpcHeaders,
   http2Request,
@@ -9,6 +14,7 @@ import {
   jsonGet,
   nativeGet,
   nativeHello,
+  nativeRequest,
   times,
 } from './raw-requests.ts';
 import type { Dial, Setup } from './small-cluster.ts';
@@ -137,3 +143,112 @@ export function casesFor(setup: Setup): Case[] {
     ...row('page', PAGE, { protocol: 'http', toPage: true }),
   ];
 }
+
+/** A client that waits for the node. */
+export interface Wait {
+  readonly name: string;
+  readonly sends: Uint8Array;
+  /** What a live client sends again and again. */
+  readonly trickles?: Uint8Array;
+  /** The node stops reading, so the client's FIN waits behind unread input. */
+  readonly isPaused?: boolean;
+}
+
+/** The name of a lock that others hold, in Holdfast's API and in etcd's. Its key never changes. */
+export const HELD = 'held';
+const HELD_BASE64 = Buffer.from(HELD).toString('base64');
+export const JSON_LOCK: Buffer = httpRequest('POST /v3/lock/lock', `{"name":"${HELD_BASE64}"}`);
+const WATCH_BODY = `{"create_request":{"key":"${HELD_BASE64}"}}`;
+const JSON_WATCH = httpRequest('POST /v3/watch', WATCH_BODY);
+/**
+ * Node.js itself responds to this request with 417. Behind an open response it queues these, and
+ * stops reading once they exceed its output buffer of at most 64 kB.
+ */
+const UNKNOWN_EXPECTATION = join('GET / HTTP/1.1\r\nhost: localhost\r\nexpect: x\r\n\r\n');
+const PIPELINE = times(1_000, () => UNKNOWN_EXPECTATION);
+/**
+ * This also fills the socket's input buffer in each version of Node.js. The rest fits into the
+ * kernel's buffer: a client's system would keep a closed socket with unsent data for minutes.
+ */
+const LONG_PIPELINE = times(2_400, () => UNKNOWN_EXPECTATION);
+/** More cancelled calls than the node lets run before it stops reading. */
+const CANCELLED_CALLS = 1_200;
+const PAUSED = { isPaused: true };
+
+function grpcLock(call: number): Buffer {
+  const message = codec.encode('LockRequest', { name: Buffer.from(HELD) });
+  return grpcCall(call, '', message, { ':path': '/v3lockpb.Lock/Lock' });
+}
+
+function grpcPut(call: number): Buffer {
+  return grpcCall(call, 'KV/Put', codec.encode('PutRequest', { key: Buffer.from('k') }));
+}
+
+function cancel(call: number): Buffer {
+  return frame(Type.reset, 0, 2 * call - 1, uint32(8));
+}
+
+function cancelled(request: (call: number) => Buffer): Buffer {
+  return join(
+    OPENING,
+    times(CANCELLED_CALLS, (call) => join(request(call), cancel(call))),
+  );
+}
+
+/**
+ * The waits that may last for ever.
+ * @param queued an entry that waits in the queue of the lock `HELD`
+ */
+export function endlessWaits(queued: LockHolder): Wait[] {
+  const range = { start: HELD, end: `${HELD}0`, from: 1, filter: UNFILTERED };
+  const watch = nativeRequest({ type: 'watch', id: 1, ...range });
+  const grant = nativeRequest({ type: 'awaitGrant', id: 1, name: HELD, ...queued });
+  const create = codec.encode('WatchRequest', { create_request: { key: Buffer.from(HELD) } });
+  const grpcWatch = join(
+    grpcHeaders(1, 'Watch/Watch'),
+    frame(Type.data, 0, 1, frameMessage(create)),
+  );
+  const body = frame(Type.data, END_STREAM, 1, join(WATCH_BODY));
+  const http2Watch = join(http2Request(1, 'POST /v3/watch'), body);
+  return [
+    { name: 'native, a watch', sends: join(nativeHello(), watch) },
+    { name: 'native, a lock', sends: join(nativeHello(), grant) },
+    { name: 'grpc, a watch', sends: join(OPENING, grpcWatch), ...PING },
+    { name: 'grpc, a lock', sends: join(OPENING, grpcLock(1)), ...PING },
+    { name: 'HTTP/2, a watch', sends: join(OPENING, http2Watch), ...PING },
+    { name: 'json, a watch', sends: JSON_WATCH },
+    { name: 'json, a lock', sends: JSON_LOCK },
+    { name: 'json, a request behind a watch', sends: join(JSON_WATCH, jsonGet()) },
+    { name: 'json, a pipeline behind a lock', sends: join(JSON_LOCK, PIPELINE), ...PAUSED },
+    {
+      name: 'json, a long pipeline behind a watch',
+      sends: join(JSON_WATCH, LONG_PIPELINE),
+      ...PAUSED,
+    },
+  ];
+}
+
+/** The clients that have stopped reading, so that the node has stopped reading from them. */
+export const BACKPRESSURE: readonly Wait[] = [
+  { name: 'native, unread responses', sends: join(nativeHello(), times(UNREAD, nativeGet)) },
+  { name: 'grpc, unread responses', sends: join(WIDE_WINDOWS, times(UNREAD, grpcGet)) },
+  { name: 'json, unread responses', sends: times(UNREAD, () => jsonGet()) },
+];
+
+const LINEARIZABLE_GET = nativeRequest({
+  type: 'query',
+  id: 1,
+  timeoutMs: 600_000,
+  consistency: 'linearizable',
+  query: encodeQuery({ type: 'get', key: HELD }),
+});
+
+/** The requests that wait because the node has no quorum. */
+export const WITHOUT_QUORUM: readonly Wait[] = [
+  { name: 'native, a read', sends: join(nativeHello(), LINEARIZABLE_GET) },
+  { name: 'grpc, a write', sends: join(OPENING, grpcPut(1)) },
+  { name: 'grpc, cancelled writes', sends: cancelled(grpcPut) },
+  { name: 'grpc, cancelled locks', sends: cancelled(grpcLock) },
+  { name: 'json, a read', sends: jsonGet(HELD) },
+  { name: 'json, a lock', sends: JSON_LOCK },
+];

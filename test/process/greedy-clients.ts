@@ -94,8 +94,14 @@ export class SmallNode implements AsyncDisposable {
     return this.#report;
   }
 
+  /** Suspends the process until it is disposed. Its sockets stay open. */
+  freeze(): void {
+    this.#process.kill('SIGSTOP');
+  }
+
   async [Symbol.asyncDispose](): Promise<void> {
     if (!this.lives) return;
+    this.#process.kill('SIGCONT');
     this.#process.disconnect();
     await once(this.#process, 'exit');
   }

@@ -60,14 +60,14 @@ export function http2Request(call: number, line: string): Buffer {
 }
 
 /** A call with one message, which has to fit into the first window of 65,535 bytes. */
-export function grpcCall(call: number, method: string, message: Uint8Array): Buffer {
+export function grpcCall(call: number, method: string, message: Uint8Array, more = {}): Buffer {
   const body = frameMessage(message);
   const count = Math.ceil(body.length / MAX_DATA_BYTES);
   const data = times(count, (part) => {
     const bytes = body.subarray((part - 1) * MAX_DATA_BYTES, part * MAX_DATA_BYTES);
     return frame(Type.data, part === count ? END_STREAM : 0, 2 * call - 1, bytes);
   });
-  return join(grpcHeaders(call, method), data);
+  return join(grpcHeaders(call, method, more), data);
 }
 
 export function grpcGet(call: number): Buffer {

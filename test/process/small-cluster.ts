@@ -4,7 +4,7 @@ import { once } from 'node:events';
 import { readFileSync } from 'node:fs';
 import { connect as connectTcp, createServer, type AddressInfo, type Socket } from 'node:net';
 import { connect as connectTls } from 'node:tls';
-import { connect, type ConnectOptions } from '../../src/client/index.ts';
+import { connect, type ConnectOptions, type HoldfastClient } from '../../src/client/index.ts';
 import type { ServiceLimits } from '../../src/index.ts';
 import { Bystander, SmallNode, until } from './greedy-clients.ts';
 
@@ -51,6 +51,7 @@ export class SmallCluster implements AsyncDisposable {
   readonly #port: number;
   readonly #pagePort: number;
   readonly #sockets: Socket[] = [];
+  readonly #tcpOf = new WeakMap<Socket, Socket>();
 
   private constructor(setup: Setup, nodes: readonly SmallNode[], ports: readonly number[]) {
     this.#setup = setup;
@@ -90,21 +91,25 @@ export class SmallCluster implements AsyncDisposable {
     return { requestTimeout: '30s', ...(this.#setup.hasTls && { tls: tlsOf('web') }) };
   }
 
+  /** Connects an ordinary client to the leader. */
+  connect(): Promise<HoldfastClient> {
+    return connect({ endpoints: [this.leader.address], ...this.#clientOptions });
+  }
+
+  /** Leaves the leader without a quorum. */
+  freezeFollowers(): void {
+    this.#followers.freeze();
+  }
+
   /** Writes over a new connection. */
   async put(key: string, value: string | Uint8Array): Promise<void> {
-    await using client = await connect({
-      endpoints: [this.leader.address],
-      ...this.#clientOptions,
-    });
+    await using client = await this.connect();
     await client.registry.put(key, value);
   }
 
   /** Writes `count` short keys that begin with `many/`. */
   async fill(count: number): Promise<void> {
-    await using client = await connect({
-      endpoints: [this.leader.address],
-      ...this.#clientOptions,
-    });
+    await using client = await this.connect();
     for (let from = 0; from < count; from += FILL_BATCH) {
       const batch = Array.from({ length: FILL_BATCH }, (_, i) => `many/${from + i}`);
       await Promise.all(batch.map((key) => client.registry.put(key, '')));
@@ -122,8 +127,14 @@ export class SmallCluster implements AsyncDisposable {
     const shown = lacks === 'certificate' ? {} : identity;
     const socket = connectTls({ socket: tcp, host: '127.0.0.1', ca, ...shown });
     this.#sockets.push(socket.on('error', () => undefined));
+    this.#tcpOf.set(socket, tcp);
     await once(socket, 'secureConnect');
     return socket;
+  }
+
+  /** Ends a connection from `dial` with a TCP reset. */
+  reset(socket: Socket): void {
+    (this.#tcpOf.get(socket) ?? socket).resetAndDestroy();
   }
 
   /** Runs `work`, and checks that an old and a new client are served and that the leader stays. */
@@ -144,6 +155,7 @@ export class SmallCluster implements AsyncDisposable {
   }
 
   async [Symbol.asyncDispose](): Promise<void> {
+    for (const socket of this.#sockets.splice(0)) socket.destroy();
     await Promise.all([this.leader, this.#followers].map((node) => node[Symbol.asyncDispose]()));
   }
 }

@@ -2,7 +2,9 @@
  * Nodes in a separate process, which is forked with a small heap. It ends with its parent. The
  * argument is a list of their options in JSON. Logs and reports are those of the first node.
  */
+import { subscribe } from 'node:diagnostics_channel';
 import { existsSync, readFileSync } from 'node:fs';
+import type { Socket } from 'node:net';
 import { Holdfast, MemoryLogStore, type RegistryNodeOptions } from '../../src/index.ts';
 
 export type SmallOptions = Partial<Omit<RegistryNodeOptions, 'store' | 'log'>>;
@@ -15,6 +17,8 @@ export interface Report {
   readonly peaks: Readonly<Record<string, number>>;
   /** The most processor time between two turns of the event loop, since the wish `time`. */
   readonly stallMs: number;
+  /** The remote address of each inbound socket that the process has not closed. */
+  readonly openFrom: readonly string[];
 }
 
 const SAMPLE_MS = 50;
@@ -24,6 +28,12 @@ const all = JSON.parse(process.argv[2]!) as readonly SmallOptions[];
 process.once('disconnect', () => process.exit());
 // A line may be logged while the parent leaves.
 process.once('error', () => process.exit());
+const inbound = new Map<Socket, string>();
+subscribe('net.server.socket', (message) => {
+  const { socket } = message as { socket: Socket };
+  inbound.set(socket, socket.remoteAddress ?? '');
+  socket.once('close', () => inbound.delete(socket));
+});
 const nodes = await Promise.all(
   all.map((options, i) =>
     Holdfast.start({
@@ -75,7 +85,8 @@ process.on('message', (message) => {
   if (message === 'time') timeStalls();
   sample();
   const { role, term } = node.status();
-  const report: Report = { memory: process.memoryUsage(), role, term, peaks, stallMs };
+  const openFrom = [...inbound.values()];
+  const report: Report = { memory: process.memoryUsage(), role, term, peaks, stallMs, openFrom };
   process.send?.({ report });
 });
 process.send?.({ address: node.address });
