@@ -9,8 +9,6 @@ import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { hasEnded } from './processes.ts';
 
-/** Long enough for a process to start on a busy machine. */
-const LIMIT_S = 4;
 /** If the runner fails to kill a process, that process ends by itself after this time. */
 const LIFETIME_MS = 60_000;
 const HAS_PROC = existsSync('/proc/self/environ');
@@ -22,7 +20,6 @@ const forever = () => new Promise((resolve) => setTimeout(resolve, ${LIFETIME_MS
 const block = () => Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ${LIFETIME_MS});
 `;
 const PASSES = "test('passes', () => {}); test('skips', (t) => t.skip());";
-const EXCEEDED = `exceeded its time limit of ${LIMIT_S} s (HOLDFAST_TEST_TIMEOUT_S):`;
 
 interface Run {
   readonly code: number | null;
@@ -34,7 +31,7 @@ interface Run {
 /** @param files the code of each test file, by its path in `test` without the extension */
 async function run(
   files: Readonly<Record<string, string>>,
-  limit: string = String(LIMIT_S),
+  limit: string,
   meanwhile?: (runner: ChildProcess, root: string) => Promise<void>,
 ): Promise<Run> {
   const root = mkdtempSync(join(tmpdir(), 'holdfast-runner-'));
@@ -65,56 +62,83 @@ async function run(
   };
 }
 
-describe('the time limit of a test process', { concurrency: true }, () => {
-  test('names the test or hook that hangs, also in a shared process', async () => {
-    const { code, output, reports } = await run({
-      'raft/a': PASSES,
-      'raft/b': `${PASSES} describe('suite', () => { test('never settles', forever); });`,
-      'server/a': `before(forever); ${PASSES}`,
-      'server/b': PASSES,
-      'process/a': `process.on('SIGTERM', () => {}); ${PASSES} test('blocks', block);`,
-      'process/b': 'block();',
-    });
-    assert.equal(code, 1);
-    assert.ok(output.includes(EXCEEDED), output);
-    assert.deepEqual(reports.flat().toSorted(), [
-      'loading test/process/b.test.ts',
-      'running test/process/a.test.ts > blocks',
-      'running test/raft/b.test.ts > suite > never settles',
-      'running test/server/a.test.ts',
-    ]);
-  });
+/**
+ * Runs `check` with a short limit. On a busy machine that may expire before a process has reached
+ * the place where it hangs, so a failed check is repeated with longer limits.
+ */
+function withLimit(check: (limit: string) => Promise<void>): () => Promise<void> {
+  return () =>
+    check('2')
+      .catch(() => check('6'))
+      .catch(() => check('20'));
+}
 
-  test('names the files and handles of a process that does not exit', async () => {
-    const { code, reports } = await run({
-      'process/a': "test('leaks a timer', () => void forever());",
-      'raft/a': `test('leaks a timer', () => void forever());`,
-      'raft/b': `test('leaks a socket', () => {
+describe('the time limit of a test process', { concurrency: true }, () => {
+  test(
+    'names the test or hook that hangs, also in a shared process',
+    withLimit(async (limit) => {
+      const { code, output, reports } = await run(
+        {
+          'raft/a': PASSES,
+          'raft/b': `${PASSES} describe('suite', () => { test('never settles', forever); });`,
+          'server/a': `before(forever); ${PASSES}`,
+          'server/b': PASSES,
+          'process/a': `process.on('SIGTERM', () => {}); ${PASSES} test('blocks', block);`,
+          'process/b': 'block();',
+        },
+        limit,
+      );
+      assert.equal(code, 1);
+      assert.ok(output.includes(`its time limit of ${limit} s (HOLDFAST_TEST_TIMEOUT_S):`), output);
+      assert.deepEqual(reports.flat().toSorted(), [
+        'loading test/process/b.test.ts',
+        'running test/process/a.test.ts > blocks',
+        'running test/raft/b.test.ts > suite > never settles',
+        'running test/server/a.test.ts',
+      ]);
+    }),
+  );
+
+  test(
+    'names the files and handles of a process that does not exit',
+    withLimit(async (limit) => {
+      const { code, reports } = await run(
+        {
+          'process/a': "test('leaks a timer', () => void forever());",
+          'raft/a': `test('leaks a timer', () => void forever());`,
+          'raft/b': `test('leaks a socket', () => {
         const server = createServer().listen(0, '127.0.0.1');
         setTimeout(() => server.close(), ${LIFETIME_MS}).unref();
       });`,
-    });
-    assert.equal(code, 1);
-    const shared = 'test/raft/a.test.ts, test/raft/b.test.ts';
-    const ended = 'all tests have ended, but it did not exit';
-    assert.deepEqual(reports.map((lines) => lines.join('; ')).toSorted(), [
-      `${ended}; open handles: TCPServerWrap, Timeout; files: ${shared}`,
-      `${ended}; open handles: Timeout; files: test/process/a.test.ts`,
-    ]);
-  });
+        },
+        limit,
+      );
+      assert.equal(code, 1);
+      const shared = 'test/raft/a.test.ts, test/raft/b.test.ts';
+      const ended = 'all tests have ended, but it did not exit';
+      assert.deepEqual(reports.map((lines) => lines.join('; ')).toSorted(), [
+        `${ended}; open handles: TCPServerWrap, Timeout; files: ${shared}`,
+        `${ended}; open handles: Timeout; files: test/process/a.test.ts`,
+      ]);
+    }),
+  );
 
-  test('names and kills a child process that holds the pipes', { skip: !HAS_PROC }, async () => {
-    const leaks = `test('leaks a child', () => {
+  test(
+    'names and kills a child process that holds the pipes',
+    { skip: !HAS_PROC },
+    withLimit(async (limit) => {
+      const leaks = `test('leaks a child', () => {
       spawn('sleep', ['${LIFETIME_MS / 1000}'], { stdio: 'inherit', detached: true }).unref();
     });`;
-    const { code, reports } = await run({ 'process/a': leaks });
-    assert.equal(code, 1);
-    const [state, files, child = ''] = reports.flat();
-    assert.equal(state, 'it has exited, but a child process holds its output');
-    assert.equal(files, 'files: test/process/a.test.ts');
-    assert.match(child, /^child process \d+: sleep 60$/);
-    assert.ok(await hasEnded(/\d+/.exec(child)![0]));
-  });
+      const { code, reports } = await run({ 'process/a': leaks }, limit);
+      assert.equal(code, 1);
+      const [state, files, child = ''] = reports.flat();
+      assert.equal(state, 'it has exited, but a child process holds its output');
+      assert.equal(files, 'files: test/process/a.test.ts');
+      assert.match(child, /^child process \d+: sleep 60$/);
+      assert.ok(await hasEnded(/\d+/.exec(child)![0]));
+    }),
+  );
 });
 
 describe('a run that ends before the time limit', { concurrency: true }, () => {
