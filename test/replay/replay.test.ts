@@ -1,0 +1,42 @@
+/** Replays the recorded log of each level; see README.md beside this file. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { LEVELS } from '../../src/base/index.ts';
+import { THIS_BUILD } from './builds.ts';
+import { firstDifference } from './differences.ts';
+import { readLog } from './log-file.ts';
+import { replay } from './replica.ts';
+
+const REMEDY =
+  'A replica of this build would diverge from one of the recording release. Undo the change, or ' +
+  'keep the old rule at this level and apply the new one from a new level on: see "Adding a ' +
+  'level" in docs/releasing.md. Only the log of an unreleased level may be recorded again.';
+
+for (const { level, release } of LEVELS) {
+  test(`[LEVEL-41] the log of level ${level} replays as ${release} recorded it`, async () => {
+    const log = readLog(level);
+    assert.deepEqual([log.level, log.releases[0]], [level, release]);
+    for (const section of log.sections) {
+      for (const mode of ['continuous', 'restoring'] as const) {
+        const difference = firstDifference(section, await replay(THIS_BUILD, level, section, mode));
+        if (difference === undefined) continue;
+        assert.fail(`level ${level}, ${mode} replay of ${difference}\n${REMEDY}`);
+      }
+    }
+  });
+}
+
+test('[LEVEL-41] releases differ only in the text for one malformed command', () => {
+  const differences = LEVELS.flatMap(({ level }) =>
+    readLog(level).sections.flatMap(({ name, entries }) =>
+      entries.flatMap(({ index, changes = [] }) =>
+        changes.map(({ release }) => `level ${level}, "${name}", entry ${index}: ${release}`),
+      ),
+    ),
+  );
+  assert.deepEqual(differences, [
+    'level 1, "changes of limits", entry 8: 0.2.0',
+    'level 1, "changes of limits", entry 8: 0.3.0',
+    'level 2, "changes of limits", entry 9: 0.3.0',
+  ]);
+});

@@ -1,0 +1,25 @@
+/** The scenarios from which a level's log is recorded. Replaying a log does not use them. */
+import type { Scenario } from '../recorder.ts';
+import { COLLECTIONS } from './collections.ts';
+import { KEYS } from './keys.ts';
+import { LIMITS } from './limits.ts';
+import { MACHINES } from './machines.ts';
+import { MEMORY } from './memory.ts';
+import { PERMISSIONS } from './permissions.ts';
+import { SESSIONS } from './sessions.ts';
+import { TIMERS } from './timers.ts';
+import { TRANSACTIONS } from './transactions.ts';
+import { UPGRADES } from './upgrades.ts';
+
+export const SCENARIOS: readonly Scenario[] = [
+  ...KEYS,
+  ...SESSIONS,
+  ...TRANSACTIONS,
+  ...COLLECTIONS,
+  ...LIMITS,
+  ...PERMISSIONS,
+  ...MACHINES,
+  ...TIMERS,
+  ...MEMORY,
+  ...UPGRADES,
+];
