@@ -1,9 +1,8 @@
 /** The configuration that a seed draws for a run. */
-import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
+import { FIRST_LEVEL, levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import type { NodeSettings } from '../../src/node/index.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
-import { MACHINES_LEVEL } from '../../src/registry/schema/codec/machine.ts';
 import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
 import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
@@ -249,7 +248,7 @@ function drawLevels(
   dice: RandomSource,
   { nodes, settings, workload }: Pick<Configuration, 'nodes' | 'settings' | 'workload'>,
 ): Partial<Configuration> {
-  const olderLevel = workload === JOBS ? MACHINES_LEVEL : FIRST_LEVEL;
+  const olderLevel = workload === JOBS ? levelFor('hostedMachines') : FIRST_LEVEL;
   const isOlder = Array.from({ length: nodes }, () => dice.chance(0.5));
   isOlder[dice.below(nodes)] = true;
   const areAllOlder = dice.chance(ALL_OLDER);

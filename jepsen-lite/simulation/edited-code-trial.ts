@@ -3,9 +3,8 @@
  * new version. That node has to stop serving the machine. The registry and other nodes keep
  * working.
  */
-import { HoldfastError } from '../../src/base/index.ts';
+import { HoldfastError, supports } from '../../src/base/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
-import { CALENDAR_LEVEL } from '../../src/registry/index.ts';
 import type { EditedCode } from '../workloads/workload.ts';
 import type { ClientNetwork } from './client-network.ts';
 import type { SimulatedCluster } from './cluster.ts';
@@ -34,7 +33,7 @@ export async function tryEditedCode(
   const isUp = (id: string): boolean => cluster.hosts.get(id)?.node?.isStarted === true;
   // With fewer voters the restart could make the edited node the leader.
   if (leader === undefined || voters.length < 3 || !voters.every(isUp)) return;
-  if (violations.isOver || cluster.state.levelOf(leader.id) < CALENDAR_LEVEL) return;
+  if (violations.isOver || !supports(cluster.state.levelOf(leader.id), 'machineDigests')) return;
   const host = cluster.at(voters.find((id) => id !== leader.id)!);
   cluster.end(host.id, false);
   // Do not observe its machine, whose state is meant to differ.

@@ -1,4 +1,5 @@
 /** etcd's API at one simulated node: the real method handlers, without HTTP. */
+import { supports } from '../../src/base/index.ts';
 import { codec, etcdError, statusOf } from '../../src/gateways/etcd/api/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
 import { KV } from '../../src/gateways/etcd/kv/kv.ts';
@@ -8,7 +9,6 @@ import {
   Headers,
   inScope,
   LeaseNames,
-  NEEDED_LEVEL,
   NodeCalls,
   type Client,
   type ClientConnection,
@@ -83,7 +83,7 @@ export class EtcdAtNode {
     this.#wake();
     const method = SERVICES[name] as UnaryMethod;
     try {
-      if (this.#client.node.level() < NEEDED_LEVEL) throw etcdError('notCapable');
+      if (!supports(this.#client.node.level(), 'etcdApi')) throw etcdError('notCapable');
       const asked = codec.decode(METHODS[name][1], request);
       if (name === 'Watch') {
         const response = await watchOnce(this.#client, asked, timeoutMs);

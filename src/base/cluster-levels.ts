@@ -7,71 +7,127 @@
 /** This release; the same as `version` in package.json. */
 export const RELEASE = '0.5.0';
 
+/** The first release that supports each level, from level 1 on. */
+const RELEASES = ['0.1.0', '0.2.0', '0.3.0', '0.4.0', '0.5.0'];
+
+/**
+ * Every format and rule that came after the first release, with the level that brings it. Add one
+ * for every change of the log's or the snapshots' format, and of what `apply` does; see
+ * docs/releasing.md. Code asks for a feature by `supports`, and never for a level by its number.
+ */
+const FEATURES = {
+  /** Memberships, snapshots and notices name the level, and a reserved key records it. */
+  storedLevel: 2,
+  /** Lock queues have reserved keys: every key that does not begin with a zero byte is free. */
+  reservedQueueKeys: 2,
+  /** Compaction keeps the newest revision, so it can always be watched. */
+  watchableNewestRevision: 2,
+  /** The command `changeLimits` changes limits while the cluster runs. */
+  changeLimits: 2,
+  /** The default limits for keys, values and transactions are larger. */
+  largerDefaultLimits: 2,
+  /** A command waits for the expiry of a few keys only, and of those that it names. */
+  boundedExpiry: 2,
+  /** A transaction is rejected if a bound of one of its ranges is too long for a key. */
+  txnBoundsCheck: 2,
+  /** The membership has the active version of a user's state machine. */
+  machineVersions: 2,
+
+  /** The commands that a client sends together are one log entry. */
+  batches: 3,
+  /** Users' state machines run beside the registry, within limits of their own. */
+  hostedMachines: 3,
+  /** Leaders write notes into no-op entries. Release 0.2 takes one for a comparison of states. */
+  leaderNotes: 3,
+  /** The dates of changes are in the state, so they stay the same after restarts and restores. */
+  storedDates: 3,
+  /** Members respond to an `EntryQuery`. */
+  entryQueries: 3,
+  /** The membership has one election timeout for all nodes. */
+  sharedElectionTimeout: 3,
+  /** Sessions have lease ids, and may last for years without a renewal. */
+  leases: 3,
+  /** Nodes serve etcd's API, which needs the operation `leasePut`. */
+  etcdApi: 3,
+  /** The log has users, roles, logins and quotas, and commands name their login. */
+  authorization: 3,
+
+  /** `apply` checks the number of a command's items before anything else. */
+  itemLimitFirst: 4,
+  /** The log sets how much memory the state may take, and the limit holds after each command. */
+  replicatedMemoryLimit: 4,
+  /** All users, roles and logins together have a size limit. */
+  permissionsSizeLimit: 4,
+  /** An increment reads at most 1 KiB. */
+  incrementReadLimit: 4,
+  /** A transaction's ranges of earlier revisions count against `maxTxnScanned`. */
+  pastRangeScanLimit: 4,
+  /** A transaction reads the last keys of a range without visiting the others. */
+  reverseRangeScan: 4,
+  /** The results of transactions that come through etcd's API omit what it does not return. */
+  shortTxnResults: 4,
+  /** Errors of the registry have structured fields. */
+  errorFields: 4,
+  /** State machines have dates, timers for a date, and schedules. */
+  schedules: 4,
+  /** Timers and effects are never lost: they are retried, or become dead letters. */
+  deadLetters: 4,
+  /** The log has digests of what state machines did, and nodes compare theirs with them. */
+  machineDigests: 4,
+  /** A new version of a state machine may migrate its state. */
+  migrations: 4,
+  /** A command's events keep their order across topics. */
+  eventOrder: 4,
+  /** The JSON that state machines read has limits for its depth and its number of items. */
+  jsonLimits: 4,
+  /** Sessions that a client opened before it had a login pass to its user. */
+  sessionClaims: 4,
+  /** Tokens keep the date of their expiry, and end with the token that created them. */
+  loginTerms: 4,
+  /** One command adds a user with its logins, as etcd's UserAdd does. */
+  userWithLogins: 4,
+  /** A user's name may have a colon, like `system:master` in Kubernetes. */
+  colonsInUserNames: 4,
+  /** Derived lease ids are apart from those that clients choose, and stay in keys' history. */
+  leaseIdSpace: 4,
+  /** etcd's clients can take compaction over, and their quiet watches outlast the cluster's. */
+  compactionTakeover: 4,
+} as const;
+
+export type Feature = keyof typeof FEATURES;
+
 export interface Level {
   readonly level: number;
   /** The first release that supports this level. */
   readonly release: string;
-  /** What a cluster can do, or does differently, from this level on. */
-  readonly brings: readonly string[];
+  /** The features that a cluster has from this level on. */
+  readonly brings: readonly Feature[];
 }
-
-/**
- * All levels in order. Add one for every change of the log's or the snapshots' format, and of what
- * `apply` does; see docs/releasing.md.
- */
-export const LEVELS: readonly Level[] = [
-  { level: 1, release: '0.1.0', brings: ['the formats of the first release'] },
-  {
-    level: 2,
-    release: '0.2.0',
-    brings: [
-      'lock queues under reserved keys: every key that does not begin with a zero byte is free',
-      'the newest revision can always be watched, and a new registry begins at revision 1',
-      'limits that are changed while the cluster runs',
-      'larger default limits for keys, values and transactions',
-    ],
-  },
-  {
-    level: 3,
-    release: '0.3.0',
-    brings: [
-      'faster writes: what a client sends together is one entry of the log',
-      'state machines of your own beside the registry',
-      'dates of changes that stay the same after restarts and restores',
-      'sessions that last for years without a renewal',
-      'one election timeout for all nodes, which can be changed while lease reads go on',
-    ],
-  },
-  {
-    level: 4,
-    release: '0.4.0',
-    brings: [
-      'the size of a command is checked before anything else',
-      'the memory limit holds after each command',
-      'timers are never lost: they are postponed, or become dead letters, as effects do',
-      'dates, schedules and migrations for state machines, and digests of what they did',
-      'limits for the JSON that state machines read, and for all permissions together',
-      'ranges of earlier revisions count against maxTxnScanned, and increments read 1 KiB at most',
-      'a transaction reads the last keys of a range without visiting the others',
-      'errors of the registry have fields',
-      'sessions that a client opened before it had a login pass to its user',
-      'names of users may have a colon',
-      'tokens keep the date of their end, and end with the token that created them',
-      "users who are added through etcd's API log in by the common name of a certificate only",
-      'the ids of leases are apart from those of sessions, and stay with their keys in history',
-      "etcd's clients can take compaction over, and their quiet watches outlast the cluster's",
-      "etcd's UserAdd is one write",
-    ],
-  },
-  { level: 5, release: '0.5.0', brings: [] },
-];
 
 /** The level of a cluster whose log does not name one. */
 export const FIRST_LEVEL = 1;
+
+/** All levels in order. */
+export const LEVELS: readonly Level[] = RELEASES.map((release, position) => {
+  const level = FIRST_LEVEL + position;
+  const brings = (Object.keys(FEATURES) as Feature[]).filter((one) => FEATURES[one] === level);
+  return { level, release, brings };
+});
+
 /** The highest level that this release supports. */
 export const NEWEST_LEVEL: number = LEVELS.at(-1)!.level;
 
+/** Whether a cluster of this level has the feature. */
+export function supports(level: number, feature: Feature): boolean {
+  return level >= FEATURES[feature];
+}
+
+/** Returns the level that brings a feature, for formats and messages that name it. */
+export function levelFor(feature: Feature): number {
+  return FEATURES[feature];
+}
+
 /** Returns the first release that supports a level; undefined for an unknown level. */
 export function releaseOf(level: number): string | undefined {
-  return LEVELS.find((known) => known.level === level)?.release;
+  return RELEASES[level - FIRST_LEVEL];
 }

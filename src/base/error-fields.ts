@@ -3,9 +3,6 @@ import type { ByteReader, ByteWriter } from './bytes.ts';
 import { FieldReader, FieldWriter } from './tagged-fields.ts';
 import { oneLine } from './printable.ts';
 
-/** The first cluster level at which members store and exchange the fields of errors. */
-export const ERROR_FIELDS_LEVEL = 4;
-
 const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-query'] as const;
 
 /**

@@ -21,8 +21,9 @@ export class NewerFormatError extends MalformedBytesError {
 /** The error for stored data of a newer release. The data are not damaged. */
 export function needsNewerRelease(error: NewerFormatError): HoldfastError {
   const { release } = error;
-  const needed = release === undefined ? `a release after ${RELEASE}` : `${release} or later`;
-  const remedy = `start this node with Holdfast ${needed}`;
+  const needed =
+    release === undefined ? `a release after ${RELEASE}` : `Holdfast ${release} or later`;
+  const remedy = `start this node with ${needed}`;
   const message = `the data was written by a newer release (${error.message}): ${remedy}`;
   return new HoldfastError('wrong-version', `${message}. Nothing was changed`, { cause: error });
 }

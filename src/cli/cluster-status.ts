@@ -1,4 +1,4 @@
-import type { ReplicaSummary } from '../base/index.ts';
+import { FIRST_LEVEL, type ReplicaSummary } from '../base/index.ts';
 import type { ConnectOptions, EndpointStatus, StatusReport } from '../client/index.ts';
 import { EXIT, ExitError, rejected } from './exit.ts';
 
@@ -6,7 +6,7 @@ import { EXIT, ExitError, rejected } from './exit.ts';
  * Returns the cluster level in a status. Nodes of release 0.1.0 report none, and work at level 1.
  */
 export function levelIn({ level }: StatusReport): number {
-  return level?.level ?? 1;
+  return level?.level ?? FIRST_LEVEL;
 }
 
 /**

@@ -1,9 +1,9 @@
 /** Decodes commands from the log. Any client may have written them, so they are untrusted input. */
-import { HoldfastError } from '../base/index.ts';
+import { HoldfastError, levelFor, supports } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
 import { MAX_BATCH, MAX_ERROR_CHARS, type EffectFailure } from './effects/effect.ts';
-import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
+import { checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import { decodeMessage, checkIsJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
 
@@ -28,32 +28,32 @@ export class CommandDecoder<C> {
   command(bytes: Uint8Array, level: number): C {
     const codec = this.#codec;
     if (codec === undefined) return this.#json(bytes, level) as C;
-    if (level >= CHECKED_LEVEL && readsJson(codec)) this.#check(bytes, MAX_VALUE_DEPTH);
+    if (supports(level, 'jsonLimits') && readsJson(codec)) this.#check(bytes, MAX_VALUE_DEPTH);
     return unawaited('a codec', codec.decode(bytes.subarray(1)));
   }
 
   /** Decodes the ids of completed effects. */
   acknowledgement(bytes: Uint8Array, level: number): Iterable<string> {
     const ids = this.#json(bytes, level);
-    if (level < CHECKED_LEVEL || isListOfText(ids)) return ids as string[];
+    if (!supports(level, 'jsonLimits') || isListOfText(ids)) return ids as string[];
     throw new HoldfastError('invalid-value', 'an acknowledgement is a list of ids of effects');
   }
 
   /** Decodes the ids of dead letters: timers or effects that failed, and were set aside. */
   ids(bytes: Uint8Array): readonly string[] {
-    const ids = this.#json(bytes, CHECKED_LEVEL);
+    const ids = this.#json(bytes, levelFor('jsonLimits'));
     if (isListOfText(ids) && ids.length <= MAX_BATCH) return ids;
     throw new HoldfastError('invalid-value', `expected at most ${MAX_BATCH} ids of dead letters`);
   }
 
   failures(bytes: Uint8Array): readonly EffectFailure[] {
-    const list = this.#json(bytes, CHECKED_LEVEL);
+    const list = this.#json(bytes, levelFor('jsonLimits'));
     if (Array.isArray(list) && list.length <= MAX_BATCH && list.every(isFailure)) return list;
     throw new HoldfastError('invalid-value', `expected at most ${MAX_BATCH} failures of effects`);
   }
 
   #json(bytes: Uint8Array, level: number): unknown {
-    if (level < CHECKED_LEVEL) return decodeMessage(bytes);
+    if (!supports(level, 'jsonLimits')) return decodeMessage(bytes);
     this.#check(bytes, MAX_DEPTH);
     const value = decodeMessage(bytes);
     // Parsing can yield non-JSON values: `1e999` becomes Infinity, and an empty body undefined.

@@ -1,5 +1,5 @@
 /** Implements `context.keys`, through which `apply` uses the registry's keys and locks. */
-import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions, supports } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import {
@@ -10,7 +10,7 @@ import {
 } from '../client/values/records.ts';
 import type { Codec, Duration, Key, RegistryRecord, Value } from '../client/index.ts';
 import type { ByteString, FencingToken, MachineCall } from '../registry/index.ts';
-import { CHECKED_LEVEL, checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
+import { checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
 import type { OpenCommand } from './open-command.ts';
 import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, mix } from './state/digest.ts';
 import { noteSource } from './state/strings.ts';
@@ -83,7 +83,7 @@ export class OpenKeys implements CommandKeys {
     // byte.
     if (record === undefined || record.value.length <= MAX_VALUE_DEPTH) return record;
     noteSource(record.value.length);
-    return registry.level >= CHECKED_LEVEL ? withJsonLimits(record) : record;
+    return supports(registry.level, 'jsonLimits') ? withJsonLimits(record) : record;
   }
 
   put(key: Key, value: Value, options: CommandPutOptions = {}): void {

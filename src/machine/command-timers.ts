@@ -1,8 +1,8 @@
 /** Events, timers and schedules within `apply`. */
-import { HoldfastError, utf8ToByteString } from '../base/index.ts';
+import { HoldfastError, supports, utf8ToByteString } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import type { Duration } from '../client/index.ts';
-import { CALENDAR_LEVEL, scheduleId, type ByteString } from '../registry/index.ts';
+import { scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from './schedules.ts';
@@ -47,7 +47,8 @@ export class OpenTimers<C, Event> {
 
   readonly after = (delay: Duration, command: C): string => {
     const registry = this.#command.registryFor('after');
-    const hasPassed = typeof delay === 'number' && delay < 0 && registry.level >= CALENDAR_LEVEL;
+    const hasPassed =
+      typeof delay === 'number' && delay < 0 && supports(registry.level, 'schedules');
     // A delay of 0 becomes 1 ms, so that the timer never fires in the entry that sets it. From
     // level 4 on, so does a negative delay.
     const ms = delay === 0 || hasPassed ? 1 : parseTtl(delay, 'the delay');

@@ -3,12 +3,12 @@ import {
   HoldfastError,
   isPromise,
   messageOf,
+  supports,
   utf8ToByteString,
   type StateEntry,
 } from '../base/index.ts';
 import type { ApplyContext } from '../node/index.ts';
 import {
-  CALENDAR_LEVEL,
   OWN_PROGRAM,
   RejectedCall,
   type HostedMachine,
@@ -181,7 +181,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
       for (const id of this.#decoder.acknowledgement(command, level)) this.stored.remove(id);
       return undefined;
     }
-    if ('caller' in context && level >= CALENDAR_LEVEL) {
+    if ('caller' in context && supports(level, 'deadLetters')) {
       if (kind === CommandKind.failures) {
         return this.stored.fail(this.#decoder.failures(command), context);
       }
@@ -238,7 +238,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   readonly #effect = (effect: E): void => {
     const call = this.#command.context;
     if (call === undefined) return this.#state.assertOpen();
-    const isNoted = 'caller' in call && call.level >= CALENDAR_LEVEL;
+    const isNoted = 'caller' in call && supports(call.level, 'deadLetters');
     this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined);
     // Count only after `add` has succeeded, so that effect ids match those of release 0.2.0.
     this.#effects += 1;

@@ -1,5 +1,5 @@
 /** Serves the queries of tools that lack the definition: the command line and the live page. */
-import { HoldfastError, isPromise } from '../base/index.ts';
+import { HoldfastError, isPromise, levelFor } from '../base/index.ts';
 import type {
   EncodedCommand,
   Inspected,
@@ -10,7 +10,6 @@ import type {
 import { requestOf } from './command-body.ts';
 import { CommandDecoder } from './command-decoder.ts';
 import { listedEffect } from './effects/pending.ts';
-import { CHECKED_LEVEL } from './json-limits.ts';
 import { QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
 import { pageOf } from './state/pages.ts';
@@ -44,7 +43,7 @@ export function inspect<S extends object, I, C, R, Q, A, E, V>(
       return respond(() => {
         if (typeof request !== 'string') return options.codec !== undefined;
         const bytes = Buffer.from(request, 'base64');
-        return new CommandDecoder(options.codec).command(bytes, CHECKED_LEVEL);
+        return new CommandDecoder(options.codec).command(bytes, levelFor('jsonLimits'));
       });
     case undefined:
     default:

@@ -7,11 +7,6 @@
 import { endOfJsonString, HoldfastError } from '../base/index.ts';
 
 /**
- * The cluster level from which the limits apply. Below it, nodes of release 0.3.0 may be members,
- * and they accept such JSON.
- */
-export const CHECKED_LEVEL = 4;
-/**
  * Maximum nesting depth of JSON in a registry key that `apply` reads, and in a command with a JSON
  * codec. Only nodes check this limit; clients do not.
  */

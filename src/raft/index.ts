@@ -17,6 +17,6 @@ export {
   raisesVersions,
   sameMembership,
 } from './membership.ts';
-export { decodeMembership, encodeMembership, TIMEOUT_LEVEL } from './membership-codec.ts';
+export { decodeMembership, encodeMembership } from './membership-codec.ts';
 export { majority } from './quorum.ts';
 export { Raft } from './raft.ts';

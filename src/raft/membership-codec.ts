@@ -8,6 +8,7 @@ import {
   NEWEST_LEVEL,
   NewerFormatError,
   releaseOf,
+  supports,
 } from '../base/index.ts';
 import {
   FIRST_MACHINE_VERSION,
@@ -28,8 +29,6 @@ const WITHOUT_LEVEL = 2;
 const WITH_LEVEL = 3;
 /** The format version from level 3 on. It ends with the election timeout and machine version. */
 const WITH_TIMEOUT = 4;
-/** The first cluster level at which a membership may set the election timeout of all members. */
-export const TIMEOUT_LEVEL = 3;
 /** The value written when the membership sets no election timeout. */
 const NO_TIMEOUT = 0;
 
@@ -77,28 +76,28 @@ export function encodeMembership(membership: Membership): Uint8Array {
 }
 
 function writeLevel(writer: ByteWriter, level: number): void {
-  if (level === FIRST_LEVEL) writer.u8(WITHOUT_LEVEL);
+  if (!supports(level, 'storedLevel')) writer.u8(WITHOUT_LEVEL);
   else writer.u8(versionAt(level)).varint(level).text(releaseOf(level)!);
 }
 
 function versionAt(level: number): number {
-  return level < TIMEOUT_LEVEL ? WITH_LEVEL : WITH_TIMEOUT;
+  return supports(level, 'sharedElectionTimeout') ? WITH_TIMEOUT : WITH_LEVEL;
 }
 
 function writeEnd(writer: ByteWriter, membership: Membership): void {
   const { electionTimeoutMs } = membership;
   const level = levelOf(membership);
-  if (level >= TIMEOUT_LEVEL) writer.varint(electionTimeoutMs ?? NO_TIMEOUT);
+  if (supports(level, 'sharedElectionTimeout')) writer.varint(electionTimeoutMs ?? NO_TIMEOUT);
   else invariant(electionTimeoutMs === undefined, 'this level has no common timeout', level);
   const machineVersion = machineVersionOf(membership);
   if (machineVersion === FIRST_MACHINE_VERSION) return;
-  invariant(level > FIRST_LEVEL, 'the first level knows no machine versions');
+  invariant(supports(level, 'machineVersions'), 'the first level knows no machine versions');
   writer.varint(machineVersion);
 }
 
 function readEnd(reader: ByteReader, level: number): Partial<Membership> {
-  const electionTimeoutMs = level < TIMEOUT_LEVEL ? NO_TIMEOUT : reader.varint();
-  const hasVersion = level > FIRST_LEVEL && reader.remaining > 0;
+  const electionTimeoutMs = supports(level, 'sharedElectionTimeout') ? reader.varint() : NO_TIMEOUT;
+  const hasVersion = supports(level, 'machineVersions') && reader.remaining > 0;
   const machineVersion = hasVersion ? reader.varint() : FIRST_MACHINE_VERSION;
   reader.end();
   return {

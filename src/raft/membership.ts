@@ -1,5 +1,5 @@
 /** The members of a cluster, and the steps from one membership to the next (section 6). */
-import { FIRST_LEVEL, invariant } from '../base/index.ts';
+import { FIRST_LEVEL, invariant, supports } from '../base/index.ts';
 import { NO_INDEX, NO_TERM } from './entry.ts';
 import type { Member, Membership, MembershipTarget, NodeId, SnapshotMeta } from './types.ts';
 
@@ -36,7 +36,7 @@ export function raisesVersions(current: Versions, target: Versions): boolean {
 export function namedVersions(versions: Versions): Versions {
   const [level, machineVersion] = [levelOf(versions), machineVersionOf(versions)];
   return {
-    ...(level === FIRST_LEVEL ? {} : { level }),
+    ...(supports(level, 'storedLevel') ? { level } : {}),
     ...(machineVersion === FIRST_MACHINE_VERSION ? {} : { machineVersion }),
   };
 }

@@ -1,4 +1,5 @@
 /** Applies log entries to a state: one command, or each command of a batch. */
+import { supports } from '../base/index.ts';
 import type { CommandOf } from './execution-context.ts';
 import { checkBatchLogin } from './login-checks.ts';
 import { beginCommand, notApplied } from './apply.ts';
@@ -14,7 +15,7 @@ import type { SessionLeases } from './leader/leases.ts';
 import { parseCommand, type ParsedCommand, parsePart } from './parse-command.ts';
 import type { RegistryContext, RegistryCounts } from './node-contract.ts';
 import type { ResultPool } from './result-pool.ts';
-import { SHORT_TXN_LEVEL, shortTxnResult } from './short-txn-result.ts';
+import { shortTxnResult } from './short-txn-result.ts';
 import type { RegistryState } from './state.ts';
 import { andThen, begun, type Steps } from './steps.ts';
 
@@ -161,7 +162,8 @@ export class EntryApplier {
   ): Uint8Array | Steps<Uint8Array> {
     // A command with a sequence number may get a cached result, so its result is never shortened.
     const isNew = 'command' in decoded && decoded.header.sequence === 0;
-    const command = isNew && this.#state.level >= SHORT_TXN_LEVEL ? decoded.command : undefined;
+    const command =
+      isNew && supports(this.#state.level, 'shortTxnResults') ? decoded.command : undefined;
     const result = command?.type === 'txn' ? shortTxnResult(command, full) : full;
     if (hasManyRecords(result)) return encodeTxnResult(result);
     return this.#pool.encode<RegistryResult>(writeResult, result);

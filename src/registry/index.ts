@@ -26,7 +26,6 @@ export {
 } from './authorization/permissions.ts';
 export { READ_ALL, readKey, readRange } from './authorization/raw-key-permissions.ts';
 export { commandsInBatch } from './schema/codec/command.ts';
-export { LOGIN_TERMS_LEVEL } from './schema/codec/rights.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './node-contract.ts';
 export type { EventFeed } from './event-feed.ts';
 export type { RegistryView } from './registry-view.ts';

@@ -1,7 +1,6 @@
 /** Converts the state when the cluster's level rises; see `LEVELS`. */
-import { FIRST_LEVEL } from '../base/index.ts';
+import { supports } from '../base/index.ts';
 import { storeEndDates } from './commands/login-expiry.ts';
-import { LOGIN_TERMS_LEVEL } from './schema/codec/rights.ts';
 import { parseQueueKey, queueEntryKey } from './schema/lock-queue-keys.ts';
 import { LEVEL_KEY } from './schema/reserved-keys.ts';
 import type { RegistryState } from './state.ts';
@@ -12,8 +11,8 @@ import { NO_SESSION, type Revision } from './schema/basics.ts';
  * once: the conversion of level N runs if the state was below N.
  */
 export function raiseLevel(state: RegistryState, level: number): void {
-  if (state.level === FIRST_LEVEL) moveQueueKeys(state);
-  if (state.level < LOGIN_TERMS_LEVEL && level >= LOGIN_TERMS_LEVEL) storeEndDates(state);
+  if (!supports(state.level, 'reservedQueueKeys')) moveQueueKeys(state);
+  if (!supports(state.level, 'loginTerms') && supports(level, 'loginTerms')) storeEndDates(state);
   state.setLevel(level);
   recordLevel(state);
 }

@@ -1,8 +1,8 @@
 import {
   byteStringToUtf8,
-  FIRST_LEVEL,
   limitFields,
   MalformedBytesError,
+  supports,
   type ErrorFields,
 } from '../base/index.ts';
 import { hasQueueShape } from './schema/lock-queue-keys.ts';
@@ -86,7 +86,7 @@ function checkUnreserved(key: ByteString, { level }: KeyRules): RegistryError | 
       `key ${show(key)} is reserved: keys that begin with a zero byte are the registry's own`,
     );
   }
-  if (level === FIRST_LEVEL && hasQueueShape(key)) {
+  if (!supports(level, 'reservedQueueKeys') && hasQueueShape(key)) {
     return registryError(
       'invalid-key',
       `key ${show(key)} is reserved: keys that end in "/" and 16 ` +

@@ -1,5 +1,5 @@
 /** Decodes a command for `apply`, and rejects commands that cannot be executed. */
-import { limitFields, MalformedBytesError, NewerFormatError } from '../base/index.ts';
+import { limitFields, MalformedBytesError, NewerFormatError, supports } from '../base/index.ts';
 import {
   decodeWithin,
   type DecodedCommand,
@@ -7,7 +7,7 @@ import {
   isBatchable,
   levelForCommand,
 } from './schema/codec/command.ts';
-import { type OversizedCommand, SIZES_FIRST_LEVEL } from './schema/codec/item-limit.ts';
+import { type OversizedCommand } from './schema/codec/item-limit.ts';
 import type { CommandHeader, RegistryError } from './schema/types.ts';
 import { registryError } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
@@ -44,7 +44,11 @@ export function parseCommand(
     return registryError('invalid-command', `the command cannot be carried out yet: ${why}`);
   }
   try {
-    const read = decodeWithin(bytes, level < SIZES_FIRST_LEVEL ? undefined : limits, loginOfBatch);
+    const read = decodeWithin(
+      bytes,
+      supports(level, 'itemLimitFirst') ? limits : undefined,
+      loginOfBatch,
+    );
     return 'command' in read ? read : { header: read.header, rejection: tooManyItems(read) };
   } catch (error) {
     if (!(error instanceof MalformedBytesError)) throw error;

@@ -1,8 +1,6 @@
 /** Shortens the results of transactions that come through etcd's API. */
 import type { TxnBranchResult, TxnCommand, TxnOpResult } from './schema/types.ts';
 
-export const SHORT_TXN_LEVEL = 4;
-
 const BARE_PUT: TxnOpResult = { type: 'put', view: { record: undefined, lock: undefined } };
 
 /**

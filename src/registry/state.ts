@@ -1,4 +1,4 @@
-import { FIRST_LEVEL } from '../base/index.ts';
+import { FIRST_LEVEL, supports } from '../base/index.ts';
 import { HostedMachines } from './hosted-machines.ts';
 import { MemoryBudget } from './memory-budget.ts';
 import type { RegistryContext } from './node-contract.ts';
@@ -11,7 +11,6 @@ import { MvccStore, RECORD_OVERHEAD_BYTES } from './store/mvcc-store.ts';
 import { LeaderDates } from './store/leader-dates.ts';
 import { Rights } from './store/rights.ts';
 import type { LeaseId, Revision, SessionId } from './schema/basics.ts';
-import { TAKEOVER_LEVEL } from './schema/codec/compact.ts';
 import { derivedLease } from './schema/lease-id.ts';
 import type { ClockStep } from './schema/clock-steps.ts';
 import type { RegistryLimits } from './schema/cluster-limits.ts';
@@ -131,8 +130,8 @@ export class RegistryState {
   setLevel(level: number): void {
     this.#level = level;
     this.store.sessions.level = level;
-    this.compaction.notesDeletes = level >= TAKEOVER_LEVEL;
-    this.compaction.keepsNewest = level > FIRST_LEVEL;
+    this.compaction.notesDeletes = supports(level, 'compactionTakeover');
+    this.compaction.keepsNewest = supports(level, 'watchableNewestRevision');
   }
 
   /**

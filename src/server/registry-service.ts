@@ -1,5 +1,5 @@
 import type { Socket } from 'node:net';
-import { FIRST_LEVEL, type HoldfastError, type ReplicaStatus } from '../base/index.ts';
+import { supports, type HoldfastError, type ReplicaStatus } from '../base/index.ts';
 import { connectionOf, type ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { defaultSettings, type Environment, type RaftNode } from '../node/index.ts';
@@ -349,7 +349,7 @@ export class RegistryService {
       for (const client of this.#clients) client.handler.claims.claim();
     }
     if (level !== this.#level) {
-      const hadQueueKeysMoved = this.#level > FIRST_LEVEL;
+      const hadQueueKeysMoved = supports(this.#level, 'reservedQueueKeys');
       this.#level = level;
       for (const client of this.#clients) {
         if (!hadQueueKeysMoved) client.handler.queueKeysMoved();
@@ -417,7 +417,7 @@ export class RegistryService {
     const members = this.#voters;
     const leader = { type: 'leader', id: 0, address: this.#leaderAddress } as const;
     const notice = members.length === 0 ? leader : { ...leader, members };
-    return this.#level === FIRST_LEVEL ? notice : { ...notice, level: this.#level };
+    return supports(this.#level, 'storedLevel') ? { ...notice, level: this.#level } : notice;
   }
 
   /** Returns the node's status, filtered by the permissions of the caller's `login`. */

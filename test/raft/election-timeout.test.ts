@@ -1,7 +1,7 @@
 /** An election timeout that is part of the membership, and the leases that rest on it. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { TIMEOUT_LEVEL } from '../../src/raft/index.ts';
+import { levelFor } from '../../src/base/index.ts';
 import type { NodeId, TickSettings, Raft } from '../../src/raft/index.ts';
 import { heartbeatResponse, HEARTBEAT_TICKS, LoneCore, voteRequest } from './lone-core.ts';
 
@@ -28,7 +28,7 @@ function settledLeader(): LoneCore {
 function changeTimeout(raft: Raft, electionTimeoutMs: number): void {
   const { voters, learners, promotable, members } = raft.membership;
   const target = { voters, learners, promotable, members };
-  const changed = { ...target, level: TIMEOUT_LEVEL, electionTimeoutMs };
+  const changed = { ...target, level: levelFor('sharedElectionTimeout'), electionTimeoutMs };
   assert.equal(raft.changeMembership(changed, 0).type, 'appended');
 }
 

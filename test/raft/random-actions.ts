@@ -1,6 +1,5 @@
 /** The actions of a random run. Each does one thing, chosen by the run's seeded randomness. */
-import { invariant } from '../../src/base/index.ts';
-import { TIMEOUT_LEVEL } from '../../src/raft/index.ts';
+import { invariant, levelFor } from '../../src/base/index.ts';
 import type { LogIndex, Membership, NodeId } from '../../src/raft/index.ts';
 import type { Cluster } from './cluster.ts';
 import { targetOf } from './member-target.ts';
@@ -357,7 +356,7 @@ function timeout({ cluster, rng }: RunState): void {
     learners,
     promotable,
     members,
-    level: TIMEOUT_LEVEL,
+    level: levelFor('sharedElectionTimeout'),
     electionTimeoutMs: rng.between(4, 40),
   });
   if (result?.type === 'appended') cluster.oracle.count('timeoutChanged');

@@ -1,5 +1,6 @@
 /** Random requests over names that a restricted user may and may not see. */
 import * as fc from 'fast-check';
+import { levelFor } from '../../src/base/index.ts';
 import {
   EXCLUSIVE,
   queueKey,
@@ -12,7 +13,7 @@ import {
   type SessionId,
   type TxnOp,
 } from '../../src/registry/index.ts';
-import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
+import { derivedLease, leaseWith } from '../../src/registry/schema/lease-id.ts';
 import { queueEntryKey } from '../../src/registry/schema/lock-queue-keys.ts';
 import {
   mapEntryPrefix,
@@ -102,7 +103,7 @@ export const QUERY_GENERATORS: Generators = {
   sessions: fc.record({ after: afterSession, limit: fc.nat(1) }),
   session: fc.record({
     session: fc.constantFrom(0 as SessionId, ...SESSIONS),
-    lease: session.map((id) => derivedLease(id, LEASE_SPACE_LEVEL)),
+    lease: session.map((id) => derivedLease(id, levelFor('leaseIdSpace'))),
     after: fc.constant(''),
     limit: small,
   }),
@@ -139,7 +140,7 @@ export const leaseQuery: fc.Arbitrary<LeaseQuery> = fc.oneof(
     leases: fc.array(
       fc.oneof(
         session.map(leaseWith),
-        session.map((id) => derivedLease(id, LEASE_SPACE_LEVEL)),
+        session.map((id) => derivedLease(id, levelFor('leaseIdSpace'))),
       ),
     ),
   }),

@@ -1,6 +1,7 @@
 /** Which users may renew a session, and see its remaining time. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { levelFor } from '../../src/base/index.ts';
 import {
   decodeLeaseResponse,
   decodeResult,
@@ -10,7 +11,7 @@ import {
   type SessionId,
 } from '../../src/registry/index.ts';
 import { withLeaseLogin } from '../../src/registry/schema/codec/lease.ts';
-import { derivedLease, LEASE_SPACE_LEVEL, leaseWith } from '../../src/registry/schema/lease-id.ts';
+import { derivedLease, leaseWith } from '../../src/registry/schema/lease-id.ts';
 import { idOf, RightsRig } from './rights-rig.ts';
 import { NONE, rejected, resultOf } from './rig.ts';
 
@@ -70,7 +71,9 @@ test('[SM-150] who may see sessions sees how long they have left, but does not r
   const outsider = rig.userWith('bob', []);
   const viewer = rig.userWith('viewer', [], ['sessions']);
   const look = (login: number, renew: boolean, areSessions = true): number => {
-    const leases = [areSessions ? leaseWith(session) : derivedLease(session, LEASE_SPACE_LEVEL)];
+    const leases = [
+      areSessions ? leaseWith(session) : derivedLease(session, levelFor('leaseIdSpace')),
+    ];
     const result = rig.responseTo(login, { type: 'leases', renew, areSessions, leases });
     return result.type === 'leases' ? result.leases[0]!.ttlMs : -1;
   };

@@ -1,5 +1,6 @@
 /** The command export: prints many keys, for `import` or for a spreadsheet. */
 import type { Command } from 'commander';
+import { supports } from '../../base/index.ts';
 import type { ConnectOptions } from '../../client/index.ts';
 import { levelIn, newestStatus } from '../cluster-status.ts';
 import { withClient, type ClientContext } from '../context.ts';
@@ -22,7 +23,7 @@ function queueKeyTest(target: ConnectOptions): (key: string) => Promise<boolean>
   return async (key) => {
     if (!LOCK_QUEUE_KEY.test(key)) return false;
     level ??= levelIn(await newestStatus(target));
-    return level === 1;
+    return !supports(level, 'reservedQueueKeys');
   };
 }
 

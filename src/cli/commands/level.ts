@@ -1,5 +1,6 @@
 /** The commands level and limits, which concern the whole cluster. */
 import type { Command } from 'commander';
+import { FIRST_LEVEL } from '../../base/index.ts';
 import type { MemberStatus, StatusReport } from '../../client/index.ts';
 import { newestStatus } from '../cluster-status.ts';
 import { withClient } from '../context.ts';
@@ -7,7 +8,12 @@ import { examples } from '../help.ts';
 import { parseSettings } from '../node-settings.ts';
 import { printJson, printLine, printText, table, type Format } from '../output.ts';
 
-const FIRST = { release: '0.1.0', level: 1, newestLevel: 1, waitsFor: '' } as const;
+const FIRST = {
+  release: '0.1.0',
+  level: FIRST_LEVEL,
+  newestLevel: FIRST_LEVEL,
+  waitsFor: '',
+} as const;
 
 function printLevel(format: Format, { level = FIRST, members }: StatusReport): void {
   const { newestLevel, waitsFor } = level;

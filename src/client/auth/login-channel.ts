@@ -1,5 +1,5 @@
 import { randomBytes } from 'node:crypto';
-import { IdTable, MalformedBytesError, messageOf } from '../../base/index.ts';
+import { IdTable, MalformedBytesError, messageOf, supports } from '../../base/index.ts';
 import {
   decodeLoginResponse,
   finishes,
@@ -10,7 +10,6 @@ import {
   type Request,
   type Response,
 } from '../../protocol/index.ts';
-import { RIGHTS_LEVEL } from '../../registry/schema/index.ts';
 import {
   isNodesProof,
   prove,
@@ -139,7 +138,7 @@ class LoginChannel implements Channel, EndpointEvents {
       if (this.#state === 'ready') this.#begin();
       return;
     }
-    const hasUsers = response.type === 'leader' && (response.level ?? 0) >= RIGHTS_LEVEL;
+    const hasUsers = response.type === 'leader' && supports(response.level ?? 0, 'authorization');
     if (hasUsers && this.#state === 'guest') this.#begin();
     this.#events.response(response);
   }

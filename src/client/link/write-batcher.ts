@@ -1,11 +1,6 @@
 /** Batches the writes that a program makes in one tick into one request. */
-import type { HoldfastError } from '../../base/index.ts';
-import {
-  encodeBatch,
-  BATCHING_LEVEL,
-  MAX_PART_BYTES,
-  splitResults,
-} from '../../registry/schema/index.ts';
+import { supports, type HoldfastError } from '../../base/index.ts';
+import { encodeBatch, MAX_PART_BYTES, splitResults } from '../../registry/schema/index.ts';
 import { addAbortListener, queueMicrotask, removeAbortListener } from '../../system/index.ts';
 import { abortedBy, copyOf, TRANSIENT_CODES, readResponse } from './errors.ts';
 import type { CallOutcome, LinkResult, LinkCall, LinkRequest } from './link.ts';
@@ -76,7 +71,7 @@ export function mayBeBatched(call: LinkCall, level: number): call is BatchableCa
   const { request, joins } = call;
   return (
     joins === true &&
-    level >= BATCHING_LEVEL &&
+    supports(level, 'batches') &&
     request.type === 'propose' &&
     request.command.length <= MAX_PART_BYTES
   );

@@ -1,7 +1,7 @@
 /** Serves etcd clients: gRPC on HTTP/2 connections, and JSON in other requests. */
 import { randomBytes } from 'node:crypto';
 import type { Socket } from 'node:net';
-import { MIB } from '../../base/index.ts';
+import { MIB, supports } from '../../base/index.ts';
 import type { HttpExchange } from '../../connections/index.ts';
 import type { RequestsOf } from '../http2/index.ts';
 import type { Metric } from '../../metrics/index.ts';
@@ -34,7 +34,6 @@ import {
   Headers,
   LeaderWatch,
   LeaseNames,
-  NEEDED_LEVEL,
   NodeCalls,
   Readiness,
   type EtcdNode,
@@ -236,7 +235,7 @@ function begin({ node, leaders, streams }: Served, callers: Callers, any: AnyCal
   const { call } = any;
   const method = METHODS.get(call.path);
   if (method === undefined) return reject(call, unknown(call.path));
-  if (node.level() < NEEDED_LEVEL) return reject(call, tooEarly(node));
+  if (!supports(node.level(), 'etcdApi')) return reject(call, tooEarly(node));
   const needsLeader = call.metadata['hasleader'] === 'true';
   if (needsLeader && !leaders.hasLeader) return reject(call, etcdError('noLeader'));
   const handler = ofCaller(callers, method, any);
@@ -276,11 +275,11 @@ function unknown(path: string): Status {
 }
 
 /**
- * Returns the error for a call while this node is below `NEEDED_LEVEL`. If the node only lags
+ * Returns the error for a call while this node lacks the feature `etcdApi`. If the node only lags
  * behind the cluster, or has no leader, `noLeader` makes clients try another node.
  */
 function tooEarly(node: EtcdNode): Status {
   const { leader, level } = node.status();
-  const hasRisen = level !== undefined && level.level >= NEEDED_LEVEL;
+  const hasRisen = level !== undefined && supports(level.level, 'etcdApi');
   return etcdError(hasRisen || leader === '' ? 'noLeader' : 'notCapable');
 }

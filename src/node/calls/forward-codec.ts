@@ -2,11 +2,11 @@
 import {
   ByteReader,
   ByteWriter,
-  ERROR_FIELDS_LEVEL,
   fieldsOf,
   HoldfastError,
   MalformedBytesError,
   readErrorFields,
+  supports,
   writeErrorFields,
 } from '../../base/index.ts';
 import type { ErrorCode } from '../../base/index.ts';
@@ -71,7 +71,7 @@ const ResultTag = { error: 0, ok: 1, errorWithFields: 2 } as const;
 
 export function encodeResults(results: readonly SlotResult[], level: number): Uint8Array {
   const writer = new ByteWriter();
-  const hasFields = level >= ERROR_FIELDS_LEVEL;
+  const hasFields = supports(level, 'errorFields');
   writer.varint(results.length);
   for (const { slot, result } of results) {
     writer.varint(slot);

@@ -2,16 +2,12 @@
  * Notes are data that the leader writes to the log beside the commands. They are stored in no-op
  * entries: the first of each term, and later ones when a note is outdated.
  */
+import { supports } from '../../base/index.ts';
 import { levelOf, NO_BYTES } from '../../raft/index.ts';
 import type { Entry, Raft } from '../../raft/index.ts';
 import type { LogNoteKeeper } from '../runtime/contract.ts';
 import { encodeNote, noteIn } from '../runtime/log-note.ts';
 
-/**
- * The first cluster level at which leaders write notes into no-op entries. Release 0.2 would
- * mistake a note for a request to compare states.
- */
-const NOTES_LEVEL = 3;
 /** The minimum time between two notes of one term. */
 const MIN_GAP_MS = 1_000;
 
@@ -50,13 +46,13 @@ export class LogNotes {
 }
 
 /**
- * Returns the data of a no-op entry with the note for this cluster time; empty while the cluster is
- * below `NOTES_LEVEL`.
+ * Returns the data of a no-op entry with the note for this cluster time; empty while the cluster
+ * lacks the feature `leaderNotes`.
  */
 export function noteAt(
   keeper: LogNoteKeeper,
   { membership }: Pick<Raft, 'membership'>,
   time: number,
 ): Uint8Array {
-  return levelOf(membership) < NOTES_LEVEL ? NO_BYTES : encodeNote(keeper.write(time));
+  return supports(levelOf(membership), 'leaderNotes') ? encodeNote(keeper.write(time)) : NO_BYTES;
 }

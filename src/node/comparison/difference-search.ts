@@ -1,6 +1,6 @@
 /** Finds the state entries in which replicas differ. */
 import { createHash } from 'node:crypto';
-import { messageOf } from '../../base/index.ts';
+import { messageOf, supports } from '../../base/index.ts';
 import type { NodeId } from '../../raft/index.ts';
 import type { StateDetail } from '../../transport/index.ts';
 import type { Peers } from '../members/peers.ts';
@@ -9,9 +9,6 @@ import { nextIteration, type Runtime } from '../runtime/runtime.ts';
 import { bucketsToList, differencesIn } from './differences.ts';
 import { decodeList, decodeSums, type BucketSum } from './entry-hashes.ts';
 import type { EntryQuery, EntryQueries } from './entry-queries.ts';
-
-/** The first cluster level at which all members can respond to an `EntryQuery`. */
-const RESPONDS_FROM_LEVEL = 3;
 
 export type Differences = Pick<StateVerification, 'differences' | 'hasMore' | 'note'>;
 
@@ -120,7 +117,7 @@ export class DifferenceSearch {
    */
   #olderMember(): string | undefined {
     for (const { id, release } of this.#peers.all()) {
-      if (release !== undefined && release.newestLevel >= RESPONDS_FROM_LEVEL) continue;
+      if (release !== undefined && supports(release.newestLevel, 'entryQueries')) continue;
       const text = 'which cannot tell the entries that differ: upgrade it first';
       return `${id} runs release ${release?.release ?? '0.1.0'}, ${text}`;
     }

@@ -1,12 +1,12 @@
 /** Replaces the state of a state machine by the snapshot in the store. */
 import {
   comesFromProcess,
-  FIRST_LEVEL,
   HoldfastError,
   needsNewerRelease,
   NewerFormatError,
   messageOf,
   plainBytes,
+  supports,
   WrongProgramError,
 } from '../../base/index.ts';
 import type { LogStore, SnapshotReader } from '../../log-store/index.ts';
@@ -27,7 +27,7 @@ export function notifyVersions(machine: StateMachine, at: SnapshotMeta): number 
   const { index, term, time, membership } = at;
   const version = checkVersion(machine, membership);
   const level = levelOf(membership);
-  if (level > FIRST_LEVEL)
+  if (supports(level, 'storedLevel'))
     machine.levelRaised?.(level, { index, term, time, version } satisfies ApplyContext);
   return version;
 }

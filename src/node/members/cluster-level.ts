@@ -2,14 +2,13 @@
  * Decides when the cluster's level (its version) and the state machine's version may be raised, and
  * raises them on the leader.
  */
-import { FIRST_LEVEL, HoldfastError, releaseOf } from '../../base/index.ts';
+import { FIRST_LEVEL, HoldfastError, releaseOf, supports } from '../../base/index.ts';
 import {
   FIRST_MACHINE_VERSION,
   levelOf,
   machineVersionOf,
   NO_TERM,
   raisesVersions,
-  TIMEOUT_LEVEL,
 } from '../../raft/index.ts';
 import type { LogIndex, Membership, MembershipTarget, NodeId, Raft } from '../../raft/index.ts';
 import type { ReleaseIdentity } from '../../transport/index.ts';
@@ -136,7 +135,7 @@ export class ClusterLevel {
     const { voters, learners, promotable, members } = this.#raft.membership;
     const level = Math.max(levelOf(this.#raft.membership), commonLevel(known));
     // At the first level, the membership format has no field for a machine version.
-    const machineVersion = level > FIRST_LEVEL ? commonVersion(known) : undefined;
+    const machineVersion = supports(level, 'machineVersions') ? commonVersion(known) : undefined;
     const target = { voters, learners, promotable, members, level, ...this.#timeoutAt(level) };
     return machineVersion === undefined ? target : { ...target, machineVersion };
   }
@@ -147,7 +146,7 @@ export class ClusterLevel {
    */
   #timeoutAt(level: number): Pick<Membership, 'electionTimeoutMs'> {
     const isNamed = this.#raft.membership.electionTimeoutMs !== undefined;
-    if (level < TIMEOUT_LEVEL || isNamed) return {};
+    if (!supports(level, 'sharedElectionTimeout') || isNamed) return {};
     return { electionTimeoutMs: wholeTimeout(this.#runtime.settings) };
   }
 

@@ -1,6 +1,6 @@
 /** From level 4 on, a login ends at its end date, or when the token that created it ends. */
+import { supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
-import { LOGIN_TERMS_LEVEL } from '../schema/codec/rights.ts';
 import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type { Login } from '../schema/rights-types.ts';
 import type { RegistryState } from '../state.ts';
@@ -17,7 +17,7 @@ export function withTerms(
   { state, login: creator = GUEST }: ExecutionContext,
   login: Login,
 ): Login {
-  if (state.level < LOGIN_TERMS_LEVEL) return login;
+  if (!supports(state.level, 'loginTerms')) return login;
   const by = state.rights.records.logins.get(creator);
   const parent = login.method.type === 'token' && by?.method.type === 'token' ? by : undefined;
   const endDate = earlier(endDateOf(login, state.store.time, state.dates), parent?.endDate);

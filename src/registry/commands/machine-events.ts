@@ -1,11 +1,10 @@
 /** The events that machines emit in one command. */
-import { byteStringToBytes, limitFields } from '../../base/index.ts';
+import { byteStringToBytes, limitFields, supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall } from '../hosted-machines.ts';
 import { checkEntryKey, registryError } from '../limit-checks.ts';
 import { bytesOfRecord, mayGrow, growthError } from './machine-growth.ts';
 import { eventOrderKey, eventsKey } from '../schema/reserved-keys.ts';
-import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import type { RegistryError } from '../schema/types.ts';
 
@@ -75,7 +74,8 @@ export class MachineEventBuffer {
    * order.
    */
   #records(): Iterable<readonly [key: ByteString, list: ByteString]> {
-    if (this.#lists.size < 2 || this.#context.state.level < CALENDAR_LEVEL) return this.#lists;
+    if (this.#lists.size < 2 || !supports(this.#context.state.level, 'eventOrder'))
+      return this.#lists;
     const records = [...this.#lists];
     for (const [machine, keys] of this.#orders) {
       const numbers = new Map(Array.from(new Set(keys), (key, number) => [key, number]));

@@ -1,5 +1,5 @@
 /** The timers and schedules that machines set and cancel in one command. */
-import { bytesToByteString, limitFields } from '../../base/index.ts';
+import { bytesToByteString, levelFor, limitFields, supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { RejectedCall, throwIfRejected } from '../hosted-machines.ts';
 import { checkTtl, checkValue, registryError } from '../limit-checks.ts';
@@ -8,7 +8,6 @@ import { datedTimerKey, timerId, timerKey } from '../schema/reserved-keys.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MAX_BATCH } from '../schema/machine-kinds.ts';
 import {
-  CALENDAR_LEVEL,
   decodeTimer,
   encodeTimer,
   scheduleId,
@@ -99,8 +98,9 @@ export class MachineTimerChanges {
 
   #checkDated(call: string, body: Uint8Array): void {
     const { level, limits } = this.#context.state;
-    if (level < CALENDAR_LEVEL) {
-      const text = `\`${call}\` needs level ${CALENDAR_LEVEL}; \`holdfast level\` shows the level`;
+    if (!supports(level, 'schedules')) {
+      const needed = levelFor('schedules');
+      const text = `\`${call}\` needs level ${needed}; \`holdfast level\` shows the level`;
       throw new RejectedCall(registryError('wrong-version', text));
     }
     throwIfRejected(checkValue(body, limits));

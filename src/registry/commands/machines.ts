@@ -7,13 +7,13 @@ import {
   limitFields,
   messageOf,
   oneLine,
+  supports,
   utf8ToByteString,
 } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
 import { registryError, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
-import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
 import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
@@ -178,7 +178,7 @@ export class OpenMachines {
   keep(): void {
     const { machines, level, date } = this.#context.state;
     machines.lastIndex = this.#lastIndex;
-    if (level >= CALENDAR_LEVEL) machines.lastDate = date;
+    if (supports(level, 'schedules')) machines.lastDate = date;
     for (const hosted of this.#machines) hosted.commit();
     this.#keys?.keep();
     this.#events?.keep();
@@ -197,7 +197,7 @@ export function noteDigest(
   { digest }: HostedMachine,
   isRejected: boolean,
 ): void {
-  if (digest === undefined || state.level < CALENDAR_LEVEL) return;
+  if (digest === undefined || !supports(state.level, 'machineDigests')) return;
   state.machines.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
 }
 

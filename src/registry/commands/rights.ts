@@ -1,7 +1,6 @@
-import { KIB, limitFields, MIB, unreachable } from '../../base/index.ts';
+import { KIB, limitFields, MIB, supports, unreachable } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { NO_SESSION } from '../schema/basics.ts';
-import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
 import type { RegistryLimits } from '../schema/cluster-limits.ts';
 import { RIGHTS_KEY } from '../schema/reserved-keys.ts';
 import type {
@@ -48,8 +47,6 @@ const MAX_SALT_BYTES = 64;
  * It is bounded because nodes compute the hash when a browser logs in.
  */
 const MAX_HASH_WORK = 2 ** 21;
-/** From this level on, a user name may contain a colon, like `system:master` in Kubernetes. */
-const COLONS_FIRST_LEVEL = 4;
 const ROOT_IS_FIXED = 'the role "root" is built in, and never changes';
 
 /**
@@ -101,7 +98,7 @@ function checkSize({ state }: ExecutionContext, changed: Rights): RegistryError 
   const share = MEMORY_SHARE * (state.budget.limit?.heapBytes ?? Infinity);
   const max = Math.floor(Math.max(MIN_BYTES, Math.min(MAX_BYTES, share)));
   const { bytes } = changed;
-  if (state.level < SIZES_FIRST_LEVEL || bytes <= Math.max(max, state.rights.bytes))
+  if (!supports(state.level, 'permissionsSizeLimit') || bytes <= Math.max(max, state.rights.bytes))
     return undefined;
   const rule = `the limit is ${max}; remove those that are not needed`;
   return registryError('too-large', `users, roles, logins and quotas of ${bytes} bytes: ${rule}`);
@@ -159,7 +156,7 @@ function putUser(
   if (user.id !== 0 && !users.has(user.id)) return unknown('user', user.id);
   const rejection =
     checkName('user', user.name) ??
-    (state.level < COLONS_FIRST_LEVEL ? checkColon(user) : undefined) ??
+    (supports(state.level, 'colonsInUserNames') ? undefined : checkColon(user)) ??
     checkFree('user', user, users.values()) ??
     checkCount(user.id === 0 ? users.size + 1 : 0, MAX_USERS, 'users') ??
     checkRoles(state.rights, user.roles);

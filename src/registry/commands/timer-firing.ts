@@ -2,17 +2,12 @@
  * Fires timers and schedules. From level 4 on none is lost: its command is applied, or the timer is
  * postponed, or it becomes a dead letter.
  */
-import { backoffMs, byteStringToUtf8 } from '../../base/index.ts';
+import { backoffMs, byteStringToUtf8, supports } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Caller } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { suffixAfterName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
-import {
-  CALENDAR_LEVEL,
-  decodeTimer,
-  encodeTimer,
-  type TimerRecord,
-} from '../schema/timer-record.ts';
+import { decodeTimer, encodeTimer, type TimerRecord } from '../schema/timer-record.ts';
 import type { RegistryError, RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -54,7 +49,8 @@ export function fireTimer(state: RegistryState, entry: KeyEntry): void {
   const result = callMachine(context, { type: 'machine', machine, needs: 1, body });
   state.commit();
   if (result.type !== 'error') return;
-  if (state.level < CALENDAR_LEVEL) state.machines.observer?.timerLost(machine, result.message);
+  if (!supports(state.level, 'deadLetters'))
+    state.machines.observer?.timerLost(machine, result.message);
   else keepFailed(state, timer, result);
 }
 

@@ -1,5 +1,5 @@
 /** Decides what a transaction will do, and whether it is allowed, before anything is changed. */
-import { limitFields, unreachable } from '../../base/index.ts';
+import { limitFields, supports, unreachable } from '../../base/index.ts';
 import { type ExecutionContext, checkNotLocked } from '../execution-context.ts';
 import {
   byteStringOf,
@@ -8,7 +8,6 @@ import {
   type KeyVersion,
 } from '../store/key-version.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
-import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
 import {
   bytesOfRead,
   checkRange,
@@ -262,7 +261,8 @@ export class Planner {
   #sum({ key, by }: Extract<TxnOp, { type: 'increment' }>): number {
     const { store, level } = this.#context.state;
     const record = store.find(key)?.live;
-    const isTooLong = level >= SIZES_FIRST_LEVEL && (record?.valueLength ?? 0) > MAX_NUMBER_BYTES;
+    const isTooLong =
+      supports(level, 'incrementReadLimit') && (record?.valueLength ?? 0) > MAX_NUMBER_BYTES;
     const stored = isTooLong
       ? record!.value.subarray(0, MAX_NUMBER_BYTES)
       : (record?.stored ?? '0');
@@ -303,7 +303,7 @@ export class Planner {
    */
   *#readAhead(query: RangeQuery): Steps<void> {
     const { state, keepsResult } = this.#context;
-    if (state.level < SIZES_FIRST_LEVEL || query.select?.countOnly === true) return;
+    if (!supports(state.level, 'pastRangeScanLimit') || query.select?.countOnly === true) return;
     const { maxTxnReadBytes } = state.limits;
     const isUncharged = query.revision !== 0 && isPlainRange(state, query);
     const maxBytes = heapOfResults(maxTxnReadBytes, maxTxnReadBytes / RECORD_BYTES);

@@ -1,14 +1,11 @@
 import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
-import type { HoldfastError } from '../../base/index.ts';
+import { supports, type HoldfastError } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
 import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
 import { limitsAt, sameLimits } from '../schema/limits.ts';
 import type { RegistryState } from '../state.ts';
-import { MACHINES_LEVEL } from '../schema/codec/machine.ts';
-import { MEMORY_LIMIT_LEVEL } from '../schema/codec/memory-limit.ts';
 import { MACHINES_SHARE, SMALL_HISTORY_SHARE } from '../memory-budget.ts';
-import { RIGHTS_LEVEL } from '../schema/codec/rights.ts';
 import { NODE } from '../store/rights.ts';
 import type { RegistryCommand } from '../schema/types.ts';
 import type { ByteString, Revision } from '../schema/basics.ts';
@@ -101,7 +98,7 @@ export class RegistryLeaderSide {
    */
   #memoryLimit({ level, memoryLimit }: ClusterView): Uint8Array | undefined {
     const { limit } = this.#state().budget;
-    if (level < MEMORY_LIMIT_LEVEL || memoryLimit === undefined) return undefined;
+    if (!supports(level, 'replicatedMemoryLimit') || memoryLimit === undefined) return undefined;
     const { heapBytes, totalBytes } = memoryLimit;
     if (heapBytes === limit?.heapBytes && totalBytes === limit.totalBytes) return undefined;
     return encodeCommand(BARE_HEADER, { type: 'setMemoryLimit', limit: memoryLimit });
@@ -114,7 +111,7 @@ export class RegistryLeaderSide {
   #machines(cluster: ClusterView): Uint8Array | undefined {
     const { machines, level } = this.#state();
     const { versions, mayGrow } = machines.inForce;
-    if (machines.known.size === 0 || Math.max(cluster.level, level) < MACHINES_LEVEL)
+    if (machines.known.size === 0 || !supports(Math.max(cluster.level, level), 'hostedMachines'))
       return undefined;
     const newer = machines.hasNewer ? Array.from(cluster.machines ?? []) : [];
     const rising = newer.filter(
@@ -246,7 +243,7 @@ export class RegistryLeaderSide {
    * can send the same command types, so `apply` authorizes them.
    */
   #ordered(command: RegistryCommand): Uint8Array {
-    const mayHaveLogin = this.#state().level >= RIGHTS_LEVEL;
+    const mayHaveLogin = supports(this.#state().level, 'authorization');
     return encodeCommand(mayHaveLogin ? { ...BARE_HEADER, login: NODE } : BARE_HEADER, command);
   }
 

@@ -1,11 +1,17 @@
 /** What the leader proposes for users' state machines: runs of schedules, digests, migrations. */
-import { byteStringToUtf8, messageOf, oneLine, utf8ToByteString } from '../../base/index.ts';
+import {
+  byteStringToUtf8,
+  messageOf,
+  oneLine,
+  supports,
+  utf8ToByteString,
+} from '../../base/index.ts';
 import { tryMigration } from '../commands/machine-migration.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { BARE_HEADER, encodeCommand } from '../schema/codec/command.ts';
 import type { SchedulePlan } from '../schema/machine-types.ts';
 import { suffixAfterName, nameIn } from '../schema/reserved-keys.ts';
-import { CALENDAR_LEVEL, decodeTimer } from '../schema/timer-record.ts';
+import { decodeTimer } from '../schema/timer-record.ts';
 import type { RegistryState } from '../state.ts';
 
 /**
@@ -59,7 +65,8 @@ export class MachineTasks {
   migration(time: number, cluster: { readonly machines?: Versions }): Uint8Array | undefined {
     const state = this.#state();
     const { machines, level } = state;
-    if (!machines.hasNewer || level < CALENDAR_LEVEL || time < this.#migrationAt) return undefined;
+    if (!machines.hasNewer || !supports(level, 'migrations') || time < this.#migrationAt)
+      return undefined;
     for (const [machine, version] of cluster.machines ?? []) {
       if (!machines.needsMigration(machine, version) || machines.digests.diverged.has(machine))
         continue;

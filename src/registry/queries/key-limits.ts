@@ -2,7 +2,7 @@
  * Rejects keys, names and range bounds in queries that exceed `maxKeyBytes`, unless such a key
  * exists because the limit was lowered. Also defines the size limit of a response page.
  */
-import { FIRST_LEVEL, limitFields, MIB } from '../../base/index.ts';
+import { limitFields, MIB, supports } from '../../base/index.ts';
 import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { registryError } from '../limit-checks.ts';
 import { isReserved, MAX_NAME_BYTES } from '../schema/reserved-keys.ts';
@@ -29,7 +29,7 @@ export function checkBounds(state: RegistryState, range: KeyRange): RegistryErro
  * deleted keys: one replica may keep their history for longer than another.
  */
 export function checkTxnBounds(state: RegistryState, range: KeyRange): RegistryError | undefined {
-  if (state.level === FIRST_LEVEL || isShort(state, range)) return undefined;
+  if (!supports(state.level, 'txnBoundsCheck') || isShort(state, range)) return undefined;
   return checkLongRange(state, range, (key) => state.store.find(key)?.live !== undefined);
 }
 

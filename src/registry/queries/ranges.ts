@@ -1,4 +1,4 @@
-import { SIZES_FIRST_LEVEL } from '../schema/codec/item-limit.ts';
+import { supports } from '../../base/index.ts';
 import { EMPTY_VALUE, KeyVersion } from '../store/key-version.ts';
 import { checkRevision } from './revision-times.ts';
 import { FirstInOrder, hasFilter, isByKey, matches } from './ordering.ts';
@@ -183,7 +183,12 @@ export function* spendOnRange(
 /** Whether the range is an unfiltered read in key order, or from level 4 on in reverse order. */
 export function isPlainRange({ level }: RegistryState, { select }: RangeQuery): boolean {
   if (select === undefined) return true;
-  return level >= SIZES_FIRST_LEVEL && isByKey(select) && !select.countOnly && !hasFilter(select);
+  return (
+    supports(level, 'reverseRangeScan') &&
+    isByKey(select) &&
+    !select.countOnly &&
+    !hasFilter(select)
+  );
 }
 
 /** Whether the index knows the count, because the query counts all present keys. */

@@ -3,9 +3,11 @@ import {
   defaultsOf,
   FIRST_LEVEL,
   KIB,
+  levelFor,
   mapSettings,
   MIB,
   POSITIVE_INTEGER,
+  type Feature,
   type NumberSetting,
 } from '../../base/index.ts';
 import { MAX_KEY_BYTES } from './reserved-keys.ts';
@@ -108,10 +110,10 @@ export interface MemoryLimit {
 
 interface LimitDeclaration {
   /**
-   * The level that introduced the limit. Below it the limit has its initial value and is not
-   * written, since older releases cannot read it.
+   * The feature that introduced the limit, if the first release lacked it. Without that feature the
+   * limit has its initial value and is not written, since older releases cannot read it.
    */
-  readonly level: number;
+  readonly feature?: Feature;
   /**
    * The value until the first `setLimits` in the log. Never change it: this release would then
    * replay an old log to a different state than the release that wrote it.
@@ -123,10 +125,11 @@ interface LimitDeclaration {
   readonly max?: number;
 }
 
-export type ClusterLimit = LimitDeclaration & NumberSetting;
+export type ClusterLimit = LimitDeclaration & NumberSetting & { readonly level: number };
 
 function limit(declared: LimitDeclaration): ClusterLimit {
-  return { default: declared.initial, range: POSITIVE_INTEGER, ...declared };
+  const level = declared.feature === undefined ? FIRST_LEVEL : levelFor(declared.feature);
+  return { level, default: declared.initial, range: POSITIVE_INTEGER, ...declared };
 }
 
 /**
@@ -144,31 +147,31 @@ const DAY_MS = 24 * 60 * MINUTE_MS;
  * order is a stored format: logs and snapshots name a limit by its index. Add at the end.
  */
 export const CLUSTER_LIMIT_TABLE: Readonly<Record<keyof RegistryLimits, ClusterLimit>> = {
-  maxKeyBytes: limit({ level: 1, initial: KIB, default: 4 * KIB, max: MAX_KEY_BYTES }),
-  maxValueBytes: limit({ level: 1, initial: MIB, default: 1.5 * MIB }),
-  maxLabelBytes: limit({ level: 1, initial: 4 * KIB }),
-  maxSessions: limit({ level: 1, initial: 100_000 }),
-  maxSessionEdges: limit({ level: 1, initial: 10_000 }),
-  maxTableRecords: limit({ level: 1, initial: 100_000 }),
-  maxMapEntries: limit({ level: 1, initial: 100_000 }),
-  minSessionTtlMs: limit({ level: 1, initial: SECOND_MS }),
-  maxSessionTtlMs: limit({ level: 1, initial: DAY_MS }),
-  maxTtlMs: limit({ level: 1, initial: 10 * 366 * DAY_MS }),
-  maxTxnOps: limit({ level: 1, initial: 256, default: 1024 }),
-  maxTxnDepth: limit({ level: 1, initial: 8, max: MAX_TXN_DEPTH }),
-  maxTxnDeletes: limit({ level: 1, initial: 100_000 }),
-  maxTxnScanned: limit({ level: 1, initial: 200_000 }),
-  maxTxnReadBytes: limit({ level: 1, initial: 2 * MIB, default: 16 * MIB }),
-  maxLockDelayMs: limit({ level: 1, initial: 5 * MINUTE_MS }),
-  maxTreeLockMs: limit({ level: 1, initial: 5 * MINUTE_MS }),
-  maxWindow: limit({ level: 1, initial: 8192 }),
-  maxWindowBytes: limit({ level: 1, initial: 16 * MIB }),
-  historyRevisions: limit({ level: 1, initial: 100_000 }),
-  historyMs: limit({ level: 1, initial: 10 * MINUTE_MS }),
-  historyBytes: limit({ level: 1, initial: 256 * MIB }),
-  maxMachineBytes: limit({ level: 3, initial: 512 * MIB }),
-  maxMachineResultBytes: limit({ level: 3, initial: MIB }),
-  maxMachineTimers: limit({ level: 3, initial: 1_000_000 }),
+  maxKeyBytes: limit({ initial: KIB, default: 4 * KIB, max: MAX_KEY_BYTES }),
+  maxValueBytes: limit({ initial: MIB, default: 1.5 * MIB }),
+  maxLabelBytes: limit({ initial: 4 * KIB }),
+  maxSessions: limit({ initial: 100_000 }),
+  maxSessionEdges: limit({ initial: 10_000 }),
+  maxTableRecords: limit({ initial: 100_000 }),
+  maxMapEntries: limit({ initial: 100_000 }),
+  minSessionTtlMs: limit({ initial: SECOND_MS }),
+  maxSessionTtlMs: limit({ initial: DAY_MS }),
+  maxTtlMs: limit({ initial: 10 * 366 * DAY_MS }),
+  maxTxnOps: limit({ initial: 256, default: 1024 }),
+  maxTxnDepth: limit({ initial: 8, max: MAX_TXN_DEPTH }),
+  maxTxnDeletes: limit({ initial: 100_000 }),
+  maxTxnScanned: limit({ initial: 200_000 }),
+  maxTxnReadBytes: limit({ initial: 2 * MIB, default: 16 * MIB }),
+  maxLockDelayMs: limit({ initial: 5 * MINUTE_MS }),
+  maxTreeLockMs: limit({ initial: 5 * MINUTE_MS }),
+  maxWindow: limit({ initial: 8192 }),
+  maxWindowBytes: limit({ initial: 16 * MIB }),
+  historyRevisions: limit({ initial: 100_000 }),
+  historyMs: limit({ initial: 10 * MINUTE_MS }),
+  historyBytes: limit({ initial: 256 * MIB }),
+  maxMachineBytes: limit({ feature: 'hostedMachines', initial: 512 * MIB }),
+  maxMachineResultBytes: limit({ feature: 'hostedMachines', initial: MIB }),
+  maxMachineTimers: limit({ feature: 'hostedMachines', initial: 1_000_000 }),
 };
 
 /** The names of the limits, in the order in which logs and snapshots store them. */
@@ -185,6 +188,6 @@ export const defaultLimits: RegistryLimits = defaultsOf<RegistryLimits>(CLUSTER_
 
 /** Whether a limit that older releases do not know has its initial value, and can be left out. */
 export function isUnused(name: keyof RegistryLimits, limits: RegistryLimits): boolean {
-  const { level, initial } = CLUSTER_LIMIT_TABLE[name];
-  return level > FIRST_LEVEL && limits[name] === initial;
+  const { feature, initial } = CLUSTER_LIMIT_TABLE[name];
+  return feature !== undefined && limits[name] === initial;
 }

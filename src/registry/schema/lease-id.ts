@@ -2,16 +2,9 @@
  * Lease ids: a second, 64-bit name for sessions. A client may choose it; otherwise it is derived
  * from the session's id. Lease ids are strings, because JavaScript numbers have 53 bits.
  */
-import type { ByteReader, ByteWriter } from '../../base/index.ts';
+import { supports, type ByteReader, type ByteWriter } from '../../base/index.ts';
 import type { LeaseId, SessionId } from './basics.ts';
 
-/** The first level whose log may name sessions by lease ids. */
-export const LEASES_LEVEL = 3;
-/**
- * The first level at which derived lease ids are far from the small numbers that clients choose,
- * and the ids of ended leases are replicated.
- */
-export const LEASE_SPACE_LEVEL = 4;
 /** The lease id that stands for no session. */
 export const NO_LEASE: LeaseId = '0'.repeat(16) as LeaseId;
 
@@ -41,12 +34,12 @@ export function sessionIn(lease: LeaseId): SessionId {
 /** The lease id of a session whose client chose none. */
 export function derivedLease(session: SessionId, level: number): LeaseId {
   const own = leaseWith(session);
-  return level < LEASE_SPACE_LEVEL ? own : ((DERIVED + own.slice(1)) as LeaseId);
+  return supports(level, 'leaseIdSpace') ? ((DERIVED + own.slice(1)) as LeaseId) : own;
 }
 
 /** The session whose derived lease id is `lease`; 0 if no session id gives it. */
 export function sessionDeriving(lease: LeaseId, level: number): SessionId {
-  if (level < LEASE_SPACE_LEVEL) return sessionIn(lease);
+  if (!supports(level, 'leaseIdSpace')) return sessionIn(lease);
   return sessionIn(lease.startsWith(DERIVED) ? (`0${lease.slice(1)}` as LeaseId) : NO_LEASE);
 }
 

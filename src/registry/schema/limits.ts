@@ -1,5 +1,5 @@
 /** Resolves, compares and checks the limits of a cluster. */
-import { FIRST_LEVEL, mapSettings, POSITIVE_INTEGER, unknownOptions } from '../../base/index.ts';
+import { mapSettings, POSITIVE_INTEGER, supports, unknownOptions } from '../../base/index.ts';
 import {
   CLUSTER_LIMIT_TABLE,
   defaultLimits,
@@ -11,9 +11,12 @@ import {
 
 /** The limits that a node started with `overrides` wants for a cluster of this level. */
 export function limitsAt(level: number, overrides: Partial<RegistryLimits>): RegistryLimits {
-  const wanted = { ...(level === FIRST_LEVEL ? INITIAL_LIMITS : defaultLimits), ...overrides };
-  return mapSettings(CLUSTER_LIMIT_TABLE, (limit, name) =>
-    limit.level > level ? limit.initial : wanted[name],
+  const wanted = {
+    ...(supports(level, 'largerDefaultLimits') ? defaultLimits : INITIAL_LIMITS),
+    ...overrides,
+  };
+  return mapSettings(CLUSTER_LIMIT_TABLE, ({ feature, initial }, name) =>
+    feature === undefined || supports(level, feature) ? wanted[name] : initial,
   );
 }
 

@@ -5,9 +5,6 @@
 import { bytesToByteString, byteStringToBytes, MalformedBytesError } from '../../base/index.ts';
 import type { ByteString } from './basics.ts';
 
-/** The level that introduced dated timers, schedules, dead letters and machine digests. */
-export const CALENDAR_LEVEL = 4;
-
 /** What happens to runs of a schedule whose date passed while the cluster could not run them. */
 export type MissedRuns = 'once' | 'all' | 'skip';
 

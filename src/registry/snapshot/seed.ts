@@ -10,7 +10,7 @@
  * cluster issued them again, a resource could accept an old lock holder as the new one, and a watch
  * could resume in a history that it never saw.
  */
-import { finish, FIRST_LEVEL } from '../../base/index.ts';
+import { finish, supports } from '../../base/index.ts';
 import { liveWithin } from '../commands/live-keys.ts';
 import { expireSessions } from '../commands/sessions.ts';
 import { recordLevel } from '../level-upgrade.ts';
@@ -124,7 +124,7 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
     raised.store.load(latest);
     if (++loaded % ITEMS_PER_STEP === 0) yield;
   }
-  if (raised.level > FIRST_LEVEL) recordLevel(raised);
+  if (supports(raised.level, 'storedLevel')) recordLevel(raised);
   return raised;
 }
 
@@ -137,7 +137,7 @@ function raisedState(
   { limits, configuredLimits, level, dates, store, machines, rights }: RegistryState,
   revision: Revision,
 ): RegistryState {
-  const before = level === FIRST_LEVEL ? revision : ((revision - 1) as Revision);
+  const before = supports(level, 'storedLevel') ? ((revision - 1) as Revision) : revision;
   const raised = new RegistryState(limits, before, store.time, level, machines);
   raised.configuredLimits = configuredLimits;
   raised.dates = dates;

@@ -5,21 +5,21 @@ import {
   MalformedBytesError,
   NEWEST_LEVEL,
   NewerFormatError,
+  supports,
 } from '../../base/index.ts';
 import { causeOf } from '../schema/codec/events.ts';
 import { readLimits } from '../schema/codec/limits.ts';
 import { readMemoryLimit } from '../schema/codec/memory-limit.ts';
-import { CLAIMS_LEVEL } from '../schema/codec/claims.ts';
 import { rightsChangedAt } from '../commands/login-expiry.ts';
-import { readLoginTerms, readRights, RIGHTS_LEVEL } from '../schema/codec/rights.ts';
+import { readLoginTerms, readRights } from '../schema/codec/rights.ts';
 import { readRecord } from '../schema/codec/record.ts';
 import { decodeResult } from '../schema/codec/result.ts';
 import { copyVersion } from '../store/key-version.ts';
 import { limitsFault } from '../schema/limits.ts';
-import { DATED_LEVEL, LeaderDates } from '../store/leader-dates.ts';
+import { LeaderDates } from '../store/leader-dates.ts';
 import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
-import { LEASES_LEVEL, readLease } from '../schema/lease-id.ts';
+import { readLease } from '../schema/lease-id.ts';
 import type { HostedMachine } from '../hosted-machines.ts';
 import { readCompaction } from './compaction-item.ts';
 import { MachinePartsReader, readMachines, readMarks } from './machine-parts.ts';
@@ -239,7 +239,7 @@ export class SnapshotReader {
     state.setLevel(level);
     state.store.locks.movedAt = reader.varint();
     state.configuredLimits = this.#readLimits(reader);
-    if (level < DATED_LEVEL) return;
+    if (!supports(level, 'storedDates')) return;
     const spans = Array.from({ length: reader.varint() }, () => {
       return { from: reader.varint(), origin: reader.varint() };
     });
@@ -261,14 +261,16 @@ export class SnapshotReader {
     const openedAt = reader.varint();
     const trapExits = reader.boolean();
     const floor = reader.varint();
-    const lease = state.level >= LEASES_LEVEL && reader.boolean() ? readLease(reader) : undefined;
+    const lease =
+      supports(state.level, 'leases') && reader.boolean() ? readLease(reader) : undefined;
     if (lease !== undefined && state.store.sessions.withLease(lease) !== undefined) {
       this.#damaged(`two sessions with lease id ${lease}`);
     }
-    const owner = state.level >= RIGHTS_LEVEL ? reader.varint() : 0;
+    const owner = supports(state.level, 'authorization') ? reader.varint() : 0;
     const opened = { id, ttlMs, label, metadata, openedAt, trapExits };
     this.#session = new Session({ ...opened, lease, owner });
-    if (state.level >= CLAIMS_LEVEL && owner === 0) this.#session.owner = reader.varint();
+    if (supports(state.level, 'sessionClaims') && owner === 0)
+      this.#session.owner = reader.varint();
     this.#session.window.acknowledge(floor);
     state.store.sessions.add(this.#session);
   }

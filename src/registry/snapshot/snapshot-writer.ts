@@ -1,22 +1,16 @@
-import { ByteWriter, crc32, FIRST_LEVEL } from '../../base/index.ts';
+import { ByteWriter, crc32, supports } from '../../base/index.ts';
 import { causeNumber } from '../schema/codec/events.ts';
-import { CLAIMS_LEVEL } from '../schema/codec/claims.ts';
 import { writeLimits } from '../schema/codec/limits.ts';
-import { MEMORY_LIMIT_LEVEL, writeMemoryLimit } from '../schema/codec/memory-limit.ts';
+import { writeMemoryLimit } from '../schema/codec/memory-limit.ts';
 import { writeRecord } from '../schema/codec/record.ts';
 import { encodeResult } from '../schema/codec/result.ts';
-import {
-  LOGIN_TERMS_LEVEL,
-  RIGHTS_LEVEL,
-  writeLoginTerms,
-  writeRights,
-} from '../schema/codec/rights.ts';
+import { writeLoginTerms, writeRights } from '../schema/codec/rights.ts';
 import type { DedupWindow } from '../store/dedup-window.ts';
 import type { EndedLease } from '../store/ended-leases.ts';
 import { changeAt, changeCount } from '../store/history.ts';
 import type { KeyEntry } from '../store/key-version.ts';
 import type { PackedKey } from '../store/packed-keys.ts';
-import { DATED_LEVEL, type DatedSpan } from '../store/leader-dates.ts';
+import { type DatedSpan } from '../store/leader-dates.ts';
 import { type Session, writeSessionFields } from '../store/session-table.ts';
 import {
   BLOCK_BYTES,
@@ -27,12 +21,9 @@ import {
   SnapshotVersion,
 } from './snapshot-format.ts';
 import type { MachineParts } from '../hosted-machines.ts';
-import { CALENDAR_LEVEL } from '../schema/timer-record.ts';
-import { TAKEOVER_LEVEL } from '../schema/codec/compact.ts';
 import { type CapturedCompaction, captureCompaction, writeCompaction } from './compaction-item.ts';
 import { type MachineMarks, marksOf, writeMarks } from './machine-parts.ts';
-import { MACHINES_LEVEL } from '../schema/codec/machine.ts';
-import { LEASES_LEVEL, writeLease } from '../schema/lease-id.ts';
+import { writeLease } from '../schema/lease-id.ts';
 import type { RegistryState } from '../state.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 import type { RightsRecords } from '../schema/rights-types.ts';
@@ -73,7 +64,7 @@ export class SnapshotView {
   readonly queueKeysMovedAt: number;
   readonly sessions: readonly CapturedSession[];
   readonly endedLeases: readonly EndedLease[];
-  /** The hosted machines' states; empty while the cluster's level is below `MACHINES_LEVEL`. */
+  /** The hosted machines' states; empty at the levels without `hostedMachines`. */
   readonly machines: MachineParts;
   readonly machineMarks: MachineMarks;
   readonly lastMachineIndex: number;
@@ -99,7 +90,7 @@ export class SnapshotView {
       return { session, window: session.window, owner: session.owner };
     });
     this.endedLeases = state.store.sessions.endedLeases.visibleFrom(this.compactRevision);
-    this.machines = state.level < MACHINES_LEVEL ? [] : state.machines.capture();
+    this.machines = supports(state.level, 'hostedMachines') ? state.machines.capture() : [];
     this.lastMachineIndex = state.machines.lastIndex;
     this.machineMarks = marksOf(state.machines);
     this.rights = state.rights.records;
@@ -150,7 +141,8 @@ export function* writeInPlace(view: SnapshotView): Generator<Uint8Array, void, u
 /** Writes all items but `end`. Yields whenever a block is full, and after `KEYS_PER_PAUSE` keys. */
 function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined> {
   writeMeta(items, view);
-  if (view.level >= TAKEOVER_LEVEL) writeCompaction(items.u8(ItemTag.compaction), view.compaction);
+  if (supports(view.level, 'compactionTakeover'))
+    writeCompaction(items.u8(ItemTag.compaction), view.compaction);
   for (const one of view.sessions) {
     const { window } = one;
     writeSession(items, one, view.level);
@@ -176,19 +168,18 @@ function* writeItems(view: SnapshotView, items: ByteWriter): Generator<undefined
 }
 
 function writeMeta(items: ByteWriter, view: SnapshotView): void {
-  const isFirstLevel = view.level === FIRST_LEVEL;
   items.u8(ItemTag.meta).varint(versionAt(view.level));
   items.varint(view.revision).varint(view.compactRevision).varint(view.time);
   writeLimits(items, view.limits);
-  if (isFirstLevel) return;
+  if (!supports(view.level, 'storedLevel')) return;
   items.varint(view.level).varint(view.queueKeysMovedAt);
   writeLimits(items, view.configuredLimits);
-  if (view.level >= DATED_LEVEL) writeDates(items, view.dates);
-  if (view.level >= MACHINES_LEVEL) items.varint(view.lastMachineIndex);
-  if (view.level >= RIGHTS_LEVEL) writeRights(items, view.rights);
-  if (view.level >= LOGIN_TERMS_LEVEL) writeLoginTerms(items, view.rights);
-  if (view.level >= MEMORY_LIMIT_LEVEL) writeMemoryLimit(items, view.memoryLimit);
-  if (view.level >= CALENDAR_LEVEL) writeMarks(items, view.machineMarks);
+  if (supports(view.level, 'storedDates')) writeDates(items, view.dates);
+  if (supports(view.level, 'hostedMachines')) items.varint(view.lastMachineIndex);
+  if (supports(view.level, 'authorization')) writeRights(items, view.rights);
+  if (supports(view.level, 'loginTerms')) writeLoginTerms(items, view.rights);
+  if (supports(view.level, 'replicatedMemoryLimit')) writeMemoryLimit(items, view.memoryLimit);
+  if (supports(view.level, 'machineDigests')) writeMarks(items, view.machineMarks);
 }
 
 function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {
@@ -197,11 +188,11 @@ function writeDates(items: ByteWriter, dates: readonly DatedSpan[]): void {
 }
 
 function versionAt(level: number): number {
-  if (level === FIRST_LEVEL) return SnapshotVersion.withoutLevel;
-  if (level < MACHINES_LEVEL) return SnapshotVersion.withLevel;
-  return level < MEMORY_LIMIT_LEVEL
-    ? SnapshotVersion.withMachines
-    : SnapshotVersion.withMemoryLimit;
+  if (!supports(level, 'storedLevel')) return SnapshotVersion.withoutLevel;
+  if (!supports(level, 'hostedMachines')) return SnapshotVersion.withLevel;
+  return supports(level, 'replicatedMemoryLimit')
+    ? SnapshotVersion.withMemoryLimit
+    : SnapshotVersion.withMachines;
 }
 
 function writeSession(
@@ -212,11 +203,11 @@ function writeSession(
   items.u8(ItemTag.session);
   writeSessionFields(items, session);
   items.varint(window.floor);
-  if (level < LEASES_LEVEL) return;
+  if (!supports(level, 'leases')) return;
   items.boolean(session.lease !== undefined);
   if (session.lease !== undefined) writeLease(items, session.lease);
   items.varint(session.opener);
-  if (level >= CLAIMS_LEVEL && session.opener === 0) items.varint(owner);
+  if (supports(level, 'sessionClaims') && session.opener === 0) items.varint(owner);
 }
 
 /** Writes the keys as of the compact revision. */

@@ -1,9 +1,6 @@
 /** The wall-clock dates that leaders have recorded in the log. They are part of the state. */
 import type { ClockStep } from '../schema/clock-steps.ts';
 
-/** The first level whose log records dates, and whose snapshots keep them. */
-export const DATED_LEVEL = 3;
-
 /**
  * A leader's clock offset that differs from the last one by at most this many ms is not recorded.
  */

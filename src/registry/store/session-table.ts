@@ -5,14 +5,8 @@ import { GUEST } from '../schema/built-in-rights.ts';
 import { isEdgeOrNotice } from '../schema/reserved-keys.ts';
 import type { StateMemory } from './state-memory.ts';
 import type { ByteString, LeaseId, Revision, SessionId } from '../schema/basics.ts';
-import {
-  derivedLease,
-  LEASE_SPACE_LEVEL,
-  NO_LEASE,
-  sessionDeriving,
-  sessionIn,
-} from '../schema/lease-id.ts';
-import { FIRST_LEVEL, invariant, type ByteWriter } from '../../base/index.ts';
+import { derivedLease, NO_LEASE, sessionDeriving, sessionIn } from '../schema/lease-id.ts';
+import { FIRST_LEVEL, invariant, supports, type ByteWriter } from '../../base/index.ts';
 
 /** What a session was opened with. It never changes. */
 export interface SessionFields {
@@ -217,7 +211,7 @@ export class SessionTable {
   #endLease({ id, lease, releasedAt }: Session): void {
     if (lease === undefined) return;
     this.#byLease.delete(lease);
-    if (this.level < LEASE_SPACE_LEVEL || releasedAt === 0) return;
+    if (!supports(this.level, 'leaseIdSpace') || releasedAt === 0) return;
     this.endedLeases.add({ session: id, lease, releasedAt });
   }
 

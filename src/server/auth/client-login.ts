@@ -1,8 +1,8 @@
 import { randomBytes } from 'node:crypto';
-import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, levelFor, supports, utf8ToByteString } from '../../base/index.ts';
 import type { CallResult } from '../../node/index.ts';
 import { encodeLoginResponse, type LoginResponse, type LoginStep } from '../../protocol/index.ts';
-import { GUEST, NODE, RIGHTS_LEVEL, type Login, type Rights } from '../../registry/index.ts';
+import { GUEST, NODE, type Login, type Rights } from '../../registry/index.ts';
 import {
   hostOf,
   isProof,
@@ -78,7 +78,7 @@ export class ClientLogin {
 
   /** Whether the client may have permissions that this freshly started node has not applied yet. */
   get isUncertain(): boolean {
-    if (this.#logins.registry.level < RIGHTS_LEVEL) {
+    if (!supports(this.#logins.registry.level, 'authorization')) {
       return this.#logins.awaitsUsers && (this.id !== GUEST || this.#hasCertificate);
     }
     return this.#hasCertificate && this.#logins.isNew && this.id === GUEST;
@@ -120,8 +120,9 @@ export class ClientLogin {
         if (error === undefined) this.take(step, done);
         else result(error);
       });
-    } else if (level < RIGHTS_LEVEL) {
-      const rule = `users need level ${RIGHTS_LEVEL}, and the cluster is at level ${level}`;
+    } else if (!supports(level, 'authorization')) {
+      const needed = levelFor('authorization');
+      const rule = `users need level ${needed}, and the cluster is at level ${level}`;
       result(new HoldfastError('wrong-version', `${rule}: upgrade all members`));
     } else if (step.type === 'begin' && this.#mayHaveEnded) {
       this.#logins.catchUp(() => result(this.#begin(step)));

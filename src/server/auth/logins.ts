@@ -1,13 +1,7 @@
 /** The authentication state that all clients of a node share. */
-import { byteStringToUtf8, oneLine, type HoldfastError } from '../../base/index.ts';
+import { byteStringToUtf8, oneLine, supports, type HoldfastError } from '../../base/index.ts';
 import type { Environment, RaftNode, ReadOptions } from '../../node/index.ts';
-import {
-  COMMON_NAME_PREFIX,
-  NODE,
-  RIGHTS_LEVEL,
-  type Login,
-  type RegistryView,
-} from '../../registry/index.ts';
+import { COMMON_NAME_PREFIX, NODE, type Login, type RegistryView } from '../../registry/index.ts';
 import { dateNow } from '../../system/index.ts';
 import type { PeerCertificates } from '../../transport/index.ts';
 import { hostOf, keysOf, type LoginKeys } from '../../wire/index.ts';
@@ -120,7 +114,7 @@ export class Logins {
    */
   get mayNameLogins(): boolean {
     const { registry, previousLevel = 0 } = this.#options;
-    return registry.level >= RIGHTS_LEVEL || previousLevel >= RIGHTS_LEVEL;
+    return supports(registry.level, 'authorization') || supports(previousLevel, 'authorization');
   }
 
   /**
@@ -129,9 +123,9 @@ export class Logins {
    */
   get awaitsUsers(): boolean {
     const { node, registry, previousLevel } = this.#options;
-    if (registry.level >= RIGHTS_LEVEL) return false;
+    if (supports(registry.level, 'authorization')) return false;
     if (previousLevel === undefined && this.recovery.isBlank) return true;
-    return Math.max(node.level ?? 0, previousLevel ?? 0) >= RIGHTS_LEVEL;
+    return supports(Math.max(node.level ?? 0, previousLevel ?? 0), 'authorization');
   }
 
   /** Calls `done` once this node has applied everything that was committed before the call. */

@@ -6,9 +6,9 @@
  * That requires a leader. If the log has no such change after the snapshot, no leader is needed, so
  * the node still serves local reads and operators during an outage.
  */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
-import { RIGHTS_LEVEL, rightsChangeIn, type RegistryView } from '../../registry/index.ts';
+import { rightsChangeIn, type RegistryView } from '../../registry/index.ts';
 
 export type RecoveringNode = Pick<
   RaftNode,
@@ -75,7 +75,7 @@ export class RightsRecovery {
   #hasApplied(lastChange: number): boolean {
     const { replayTarget = 0, appliedIndex, level = 0 } = this.#node;
     if (replayTarget === Infinity) return false;
-    return level < RIGHTS_LEVEL || appliedIndex >= Math.min(replayTarget, lastChange);
+    return !supports(level, 'authorization') || appliedIndex >= Math.min(replayTarget, lastChange);
   }
 
   /** Marks recovery as complete. Called after a successful linearizable read barrier. */

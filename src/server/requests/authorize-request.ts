@@ -1,8 +1,8 @@
 /** Authorizes the requests that are neither commands nor queries. */
-import type { HoldfastError } from '../../base/index.ts';
+import { supports, type HoldfastError } from '../../base/index.ts';
 import type { RaftNode } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
-import { authorize, NODE, RIGHTS_LEVEL, type RegistryView } from '../../registry/index.ts';
+import { authorize, NODE, type RegistryView } from '../../registry/index.ts';
 import { permissionsForRequest } from './request-permissions.ts';
 import { errorOfRejection } from './request-rules.ts';
 
@@ -52,7 +52,7 @@ export function authorizeLatest(
 ): Promise<void> | undefined {
   // A freshly started node's log may hold a higher cluster level than it has applied so far.
   const level = Math.max(registry.level, node.level ?? 0);
-  if (login === NODE || level < RIGHTS_LEVEL) return undefined;
+  if (login === NODE || !supports(level, 'authorization')) return undefined;
   const isOwn = request.type === 'maintain';
   const timeoutMs = isOwn ? CUT_OFF_MS : request.timeoutMs;
   return new Promise((resolve, reject) => {

@@ -1,5 +1,5 @@
 /** Decides which commands a node accepts from its clients. */
-import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
 import {
   defaultLimits,
   levelForCommand,
@@ -56,7 +56,7 @@ function unusableLimits(bytes: Uint8Array, maxCommandBytes: number): HoldfastErr
 }
 
 function changedLimits(bytes: Uint8Array): Partial<RegistryLimits> | undefined {
-  if (levelForCommand(bytes) === FIRST_LEVEL) return undefined;
+  if (!supports(levelForCommand(bytes), 'changeLimits')) return undefined;
   const command = readCommand(bytes)?.command;
   return command?.type === 'changeLimits' ? command.limits : undefined;
 }

@@ -2,7 +2,7 @@
  * Long-lived requests: watches, lock waits and backups. Each kind is served by a component that all
  * clients share.
  */
-import { FIRST_LEVEL, HoldfastError } from '../../base/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { encodeQuery } from '../../registry/index.ts';
 import { checkBackup, type BackupTarget } from './backups.ts';
@@ -89,7 +89,8 @@ export class LongRequests {
       const key = this.#context.registry.keyOfQueueEntry(start, request.from);
       return { start: key, end: `${key}\0`, filter };
     }
-    const isOfLocks = concernsLockQueues(request) && this.#context.registry.level > FIRST_LEVEL;
+    const isOfLocks =
+      concernsLockQueues(request) && supports(this.#context.registry.level, 'reservedQueueKeys');
     return isOfLocks ? withBrokenLocks({ start, end, filter }) : { start, end, filter };
   }
 

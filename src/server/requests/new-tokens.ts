@@ -1,5 +1,5 @@
-import { HoldfastError } from '../../base/index.ts';
-import { LOGIN_TERMS_LEVEL, type RegistryView } from '../../registry/index.ts';
+import { HoldfastError, supports } from '../../base/index.ts';
+import { type RegistryView } from '../../registry/index.ts';
 import { readCommand } from './read-command.ts';
 
 /**
@@ -11,7 +11,7 @@ export function checkNewToken(
   creator: number,
   bytes: Uint8Array,
 ): HoldfastError | undefined {
-  if (level >= LOGIN_TERMS_LEVEL || rights.isOpen) return undefined;
+  if (supports(level, 'loginTerms') || rights.isOpen) return undefined;
   const end = loginExpiry.sorted.find(({ id }) => id === creator);
   const command = end && readCommand(bytes)?.command;
   if (end === undefined || command?.type !== 'putLogin') return undefined;

@@ -67,7 +67,7 @@ export class Proposals {
   }
 
   /**
-   * Whether commands may carry a login id. Below `RIGHTS_LEVEL`, some members cannot decode one.
+   * Whether commands may carry a login id. Before `authorization`, some members cannot decode one.
    */
   get #mayNameLogin(): boolean {
     return this.#context.logins.mayNameLogins;

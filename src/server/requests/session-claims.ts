@@ -7,10 +7,9 @@
  * A client claims the sessions that it has opened on this connection, and those that it renews
  * while it may use all sessions anyway.
  */
-import { MalformedBytesError } from '../../base/index.ts';
+import { MalformedBytesError, supports } from '../../base/index.ts';
 import {
   BARE_HEADER,
-  CLAIMS_LEVEL,
   decodeLeaseQuery,
   encodeCommand,
   GUEST,
@@ -58,7 +57,8 @@ export class SessionClaims {
   proposed(result: Uint8Array): void {
     const session = openedIn(result);
     if (session === undefined || !this.#mayHaveUser) return;
-    const isNamed = this.#client.login !== GUEST && this.#context.registry.level >= CLAIMS_LEVEL;
+    const isNamed =
+      this.#client.login !== GUEST && supports(this.#context.registry.level, 'sessionClaims');
     if (!isNamed) this.#add([session], 'opened');
   }
 
@@ -82,7 +82,7 @@ export class SessionClaims {
     const { node, registry } = this.#context;
     const { login } = this.#client;
     const user = registry.rights.userOf(login) ?? GUEST;
-    if (user === GUEST || registry.level < CLAIMS_LEVEL) return;
+    if (user === GUEST || !supports(registry.level, 'sessionClaims')) return;
     const sessions = [...this.#prune()].slice(0, MAX_BATCH);
     if (sessions.length === 0) return;
     this.#isClaiming = true;

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import * as fc from 'fast-check';
+import { levelFor } from '../../../src/base/index.ts';
 import {
   decodeMembership,
   emptyMembership,
@@ -10,7 +11,6 @@ import {
   bootstrapSnapshot,
   makeEntry,
   sameMembership,
-  TIMEOUT_LEVEL,
 } from '../../../src/raft/index.ts';
 import type { Membership, MembershipTarget, NodeId } from '../../../src/raft/index.ts';
 import { MembershipHistory } from '../../../src/raft/membership-history.ts';
@@ -175,13 +175,17 @@ test('[RAFT-11] the encoding is the one that earlier releases wrote', () => {
 test('[RAFT-120] from its level on a membership names the election timeout, and keeps it', () => {
   const { voters, learners, promotable, members } = ABC;
   const same = { voters, learners, promotable, members };
-  const named = firstStep(ABC, { ...same, level: TIMEOUT_LEVEL, electionTimeoutMs: 400 });
+  const named = firstStep(ABC, {
+    ...same,
+    level: levelFor('sharedElectionTimeout'),
+    electionTimeoutMs: 400,
+  });
   assert.equal(decodeMembership(encodeMembership(named)).electionTimeoutMs, 400);
   const versioned = { ...named, machineVersion: 7 };
   assert.equal(sameMembership(decodeMembership(encodeMembership(versioned)), versioned), true);
   assert.equal(sameMembership(named, { ...named, electionTimeoutMs: 500 }), false);
   assert.equal(finalStep(firstStep(named, target(['a', 'b']))).electionTimeoutMs, 400);
-  const early = { ...ABC, level: TIMEOUT_LEVEL - 1, electionTimeoutMs: 400 };
+  const early = { ...ABC, level: levelFor('sharedElectionTimeout') - 1, electionTimeoutMs: 400 };
   assert.throws(() => encodeMembership(early), /no common timeout/);
 });
 

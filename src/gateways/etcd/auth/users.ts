@@ -1,11 +1,10 @@
 /** The user methods of etcd's Auth service. */
-import { byteStringToUtf8, utf8ToByteString } from '../../../base/index.ts';
+import { byteStringToUtf8, supports, utf8ToByteString } from '../../../base/index.ts';
 import {
   isOwnName,
   NameIndex,
   COMMON_NAME_PREFIX,
   ROOT,
-  USER_LOGINS_LEVEL,
   type LoginMethod,
   type RightsRecords,
   type User,
@@ -65,7 +64,7 @@ async function add(
     isTaken(stored, now) || isTaken(common, now)
       ? passwords
       : [...passwords, { type: 'certificate', name: certified }];
-  if (client.node.level() < USER_LOGINS_LEVEL) {
+  if (!supports(client.node.level(), 'userWithLogins')) {
     // At this cluster level, a member may run a release that supports neither `methods` in
     // `putUser` nor `COMMON_NAME_PREFIX`.
     return addInSteps(client, user, methodsWith(stored, rights), timeoutMs);

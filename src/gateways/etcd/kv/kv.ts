@@ -1,6 +1,6 @@
 /** etcd's KV service: reads and writes of keys. */
-import { bytesToByteString, finish, HoldfastError } from '../../../base/index.ts';
-import { indexTxnResult, TAKEOVER_LEVEL, type Revision } from '../../../registry/schema/index.ts';
+import { bytesToByteString, finish, HoldfastError, supports } from '../../../base/index.ts';
+import { indexTxnResult, type Revision } from '../../../registry/schema/index.ts';
 import { etcdError, type Draft, type Message } from '../api/index.ts';
 import type { CallScope, Client } from '../node/index.ts';
 import { serverStreaming, unary, type Service } from '../services/index.ts';
@@ -129,7 +129,7 @@ async function compact(
   const { calls } = client;
   const { stats } = await calls.query('stats', { type: 'stats' }, 'linearizable', timeoutMs);
   if (revision > stats.revision) throw etcdError('futureRevision');
-  if (revision > 0 && client.node.level() >= TAKEOVER_LEVEL) {
+  if (revision > 0 && supports(client.node.level(), 'compactionTakeover')) {
     const command = { type: 'compact', revision: revision as Revision, takesOver: true } as const;
     return {
       header: client.headers.at((await calls.propose('done', command, timeoutMs)).revision),

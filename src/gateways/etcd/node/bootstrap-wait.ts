@@ -1,5 +1,6 @@
+import { supports } from '../../../base/index.ts';
 import { alarms, machineClock } from '../../../system/index.ts';
-import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
+import { type EtcdNode } from './etcd-node.ts';
 
 const CHECK_MS = 20;
 /**
@@ -32,7 +33,7 @@ export class BootstrapWait {
   }
 
   get #isWaiting(): boolean {
-    const isEarly = this.#node.level() < NEEDED_LEVEL && !this.#isClosed;
+    const isEarly = !supports(this.#node.level(), 'etcdApi') && !this.#isClosed;
     return isEarly && machineClock.now() < this.#lateAtMs;
   }
 

@@ -13,9 +13,6 @@ import type {
   SessionId,
 } from '../../../registry/schema/index.ts';
 
-/** The lowest cluster level that supports this API, which requires the operation `leasePut`. */
-export const NEEDED_LEVEL = 3;
-
 export interface EtcdNode {
   /** The cluster's level. */
   level(): number;

@@ -5,7 +5,6 @@ export { Callers } from './callers.ts';
 export type { Client, SharedByClients } from './client.ts';
 export type { EtcdEnvironment } from './environment.ts';
 export {
-  NEEDED_LEVEL,
   type ClientConnection,
   type EtcdLogins,
   type EtcdNode,

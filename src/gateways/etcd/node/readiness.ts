@@ -1,11 +1,12 @@
+import { supports } from '../../../base/index.ts';
 import { machineClock } from '../../../system/index.ts';
 import type { Availability } from '../grpc/index.ts';
-import { NEEDED_LEVEL, type EtcdNode } from './etcd-node.ts';
+import { type EtcdNode } from './etcd-node.ts';
 
 /**
- * How long a node without a leader, or below `NEEDED_LEVEL`, keeps new clients waiting. It counts
- * from the node's start or the end of its catching up, and is shorter than the 5 s timeout of
- * `etcdctl`.
+ * How long a node without a leader, or without the feature `etcdApi`, keeps new clients waiting.
+ * It counts from the node's start or the end of its catching up, and is shorter than the 5 s
+ * timeout of `etcdctl`.
  */
 const MAX_WAIT_MS = 4_000;
 
@@ -42,7 +43,7 @@ export class Readiness {
       this.#lateAtMs = now + MAX_WAIT_MS;
       return 'pending';
     }
-    const isReady = condition === 'current' && node.level() >= NEEDED_LEVEL;
+    const isReady = condition === 'current' && supports(node.level(), 'etcdApi');
     return isReady || now >= this.#lateAtMs ? 'open' : 'pending';
   }
 }

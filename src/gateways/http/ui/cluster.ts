@@ -1,5 +1,6 @@
 import type { Socket } from 'node:net';
 import { TLSSocket } from 'node:tls';
+import { FIRST_LEVEL } from '../../../base/index.ts';
 import type { HttpNode, MemberReport } from '../http-node.ts';
 import type { Principal } from '../auth/principal.ts';
 import { partsOf } from './readable-ranges.ts';
@@ -100,7 +101,7 @@ export class ClusterWatch {
       revision: status.revision,
       store: status.store,
       release: status.level?.release ?? '',
-      level: status.level?.level ?? 1,
+      level: status.level?.level ?? FIRST_LEVEL,
       ...(unhealthy === '' ? {} : { unhealthy }),
       ...(status.certificate === undefined ? {} : { certificate: status.certificate }),
       ...(status.state === undefined

@@ -2,15 +2,19 @@
  * Batches: commands that a client sends together, as one request, one log entry and one response.
  * Each command has its own header, so it is checked, retried and given a result like a single one.
  */
-import { KIB, MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
+import {
+  KIB,
+  levelFor,
+  MalformedBytesError,
+  type ByteReader,
+  type ByteWriter,
+} from '../../../base/index.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 import { FIRST_VERSION, openReader, readCount, writeVersion } from './format.ts';
 
 type BatchCommand = Extract<RegistryCommand, { type: 'joined' }>;
 
-/** The first level whose log may hold batches. */
-export const BATCHING_LEVEL = 3;
 /** Commands above this length are not batched, and nodes reject a batch that has one. */
 export const MAX_PART_BYTES: number = 4 * KIB;
 /** Nodes reject longer batches. Clients put at most 60 KiB of commands into one. */
@@ -25,7 +29,7 @@ const RESULTS = 31;
 
 export const batchForm: CommandForm<BatchCommand> = {
   number: 43,
-  level: BATCHING_LEVEL,
+  level: levelFor('batches'),
   bufferHint: ({ commands }) => lengthOf(commands),
   write: (writer, { commands }) => writeParts(writer, commands),
   read: (reader) => ({ type: 'joined', commands: readParts(reader) }),

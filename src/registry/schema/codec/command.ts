@@ -2,13 +2,15 @@ import {
   allocateShortLived,
   ByteWriter,
   FIRST_LEVEL,
+  levelFor,
   MalformedBytesError,
   NEWEST_LEVEL,
+  supports,
   type ByteReader,
 } from '../../../base/index.ts';
 import type { CommandHeader, FencingToken, RegistryCommand, SessionRequest } from '../types.ts';
 import type { ByteString, SessionId } from '../basics.ts';
-import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
+import { readLease, writeLease } from '../lease-id.ts';
 import type { RegistryLimits } from '../cluster-limits.ts';
 import { claimSessionsForm } from './claims.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
@@ -31,13 +33,13 @@ import {
   writeSomeLimits,
 } from './limits.ts';
 import { readTerms, writeTerms } from './lock.ts';
-import { batchForm, BATCHING_LEVEL, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
+import { batchForm, MAX_BATCH_BYTES, MAX_PART_BYTES, readParts } from './batch.ts';
 import { machineForms } from './machine.ts';
 import { mapForms } from './map.ts';
 import { machineMaintenanceForms } from './machine-maintenance.ts';
 import { memoryLimitForm } from './memory-limit.ts';
 import { offsetAfterLogin, LOGIN_TAG, loginBefore, withLogin } from './login.ts';
-import { RIGHTS_LEVEL, rightsForms } from './rights.ts';
+import { rightsForms } from './rights.ts';
 import { tableForms } from './table.ts';
 import { treeForms } from './tree.ts';
 import { bytesOfTxn, levelOfTxn, readTxn, writeTxn } from './txn.ts';
@@ -154,7 +156,7 @@ const forms: CommandForms<RegistryCommand> = {
   },
   openLease: {
     number: 40,
-    level: LEASES_LEVEL,
+    level: levelFor('leases'),
     bufferHint: ({ label, metadata }) => label.length + metadata.length,
     write(writer, command) {
       writeLease(writer, command.lease);
@@ -209,7 +211,7 @@ const forms: CommandForms<RegistryCommand> = {
   },
   changeLimits: {
     number: 30,
-    level: 2,
+    level: levelFor('changeLimits'),
     levelOf: ({ limits }) => levelOfSomeLimits(limits),
     isLogged: true,
     bufferHint: () => LIMITS_BYTES,
@@ -349,7 +351,7 @@ export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeade
 export function levelForCommand(bytes: Uint8Array): number {
   const start = offsetAfterLogin(bytes);
   const level = levelOfVersion(bytes[start] ?? 0);
-  return start === 0 ? level : Math.max(level, RIGHTS_LEVEL);
+  return start === 0 ? level : Math.max(level, levelFor('authorization'));
 }
 
 function levelOfVersion(version: number): number {
@@ -408,7 +410,7 @@ export function isReservedForLeader({ type }: RegistryCommand): boolean {
 /** The commands in a batch; undefined for other commands, and for unreadable bytes. */
 export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
   const start = offsetAfterLogin(bytes);
-  if (levelOfVersion(bytes[start] ?? 0) < BATCHING_LEVEL) return undefined;
+  if (!supports(levelOfVersion(bytes[start] ?? 0), 'batches')) return undefined;
   return afterHeader(bytes, start, (reader) =>
     reader.u8() === forms.joined.number ? readParts(reader) : undefined,
   );

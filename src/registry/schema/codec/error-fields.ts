@@ -1,5 +1,5 @@
 /** Strips the structured `fields` from errors, for replicas and clients that cannot read them. */
-import { ByteWriter, ERROR_FIELDS_LEVEL } from '../../../base/index.ts';
+import { ByteWriter, supports } from '../../../base/index.ts';
 import type { RegistryError } from '../types.ts';
 import { resultsIn, writeResults } from './batch.ts';
 import { decodeResult, encodeResult, isRejection } from './result.ts';
@@ -11,7 +11,7 @@ export function atLevel<T extends { readonly type: string }>(
   result: T | RegistryError,
   level: number,
 ): T | RegistryError {
-  return level < ERROR_FIELDS_LEVEL && isError(result) ? withoutFields(result) : result;
+  return !supports(level, 'errorFields') && isError(result) ? withoutFields(result) : result;
 }
 
 function isError(result: { readonly type: string }): result is RegistryError {

@@ -1,5 +1,4 @@
 export { decodeQueryResponse, encodeQueryResponse } from './query-response.ts';
-export { CLAIMS_LEVEL } from './claims.ts';
 export {
   BARE_HEADER,
   decodeCommand,
@@ -35,8 +34,7 @@ export { denialIn } from './error.ts';
 export { encodedWithoutFields, resultsWithoutFields } from './error-fields.ts';
 export { decodeQuery, encodeQuery, isQuickQuery, isTreeQuery } from './query.ts';
 export { indexTxnResult, type IndexedBranch, type IndexedOpResult } from './indexed-txn.ts';
-export { BATCHING_LEVEL, resultsIn, splitResults } from './batch.ts';
-export { RIGHTS_LEVEL } from './rights.ts';
+export { resultsIn, splitResults } from './batch.ts';
 export { withLogin, withoutLogin } from './login.ts';
 export { decodeNotice } from './notice.ts';
 export { EDGE_TYPES } from './table.ts';
@@ -48,5 +46,3 @@ export {
   revisionIn,
   type SentCommand,
 } from './result.ts';
-export { TAKEOVER_LEVEL } from './compact.ts';
-export { USER_LOGINS_LEVEL } from './rights.ts';

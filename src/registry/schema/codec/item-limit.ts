@@ -4,9 +4,6 @@
 import { MalformedBytesError } from '../../../base/index.ts';
 import type { CommandHeader } from '../types.ts';
 
-/** The first level at which `apply` checks the size of a command before anything else. */
-export const SIZES_FIRST_LEVEL = 4;
-
 /** The most items in all lists of a command or query, unless a cluster limit bounds them. */
 export const MAX_COMMAND_ITEMS = 16_384;
 

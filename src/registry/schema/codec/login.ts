@@ -2,13 +2,12 @@
  * The login prefix of a command. The node that serves the client adds it, so that `apply` knows the
  * caller. A client cannot set it itself, and forwarding preserves it.
  */
-import { allocateShortLived, MalformedBytesError } from '../../../base/index.ts';
+import { allocateShortLived, levelFor, MalformedBytesError } from '../../../base/index.ts';
 import { versionOfLevel } from './format.ts';
-import { RIGHTS_LEVEL } from './rights.ts';
 
 /** The type number of the wrapper command, which consists of a login and the actual command. */
 export const LOGIN_TAG = 31;
-const VERSION = versionOfLevel(RIGHTS_LEVEL);
+const VERSION = versionOfLevel(levelFor('authorization'));
 /** The wrapper command's header, which has no acting session, and its type number. */
 const HEADER = Uint8Array.of(VERSION, 0, 0, 0, 0, LOGIN_TAG);
 /** Prefixes an encoded command with a login. A guest's command is returned unchanged. */

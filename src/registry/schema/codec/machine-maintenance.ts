@@ -1,14 +1,13 @@
-import type { ByteReader, ByteWriter } from '../../../base/index.ts';
+import { levelFor, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { Revision } from '../basics.ts';
 import type { EntryDigests, MachineMaintenanceCommand, SchedulePlan } from '../machine-types.ts';
-import { CALENDAR_LEVEL } from '../timer-record.ts';
 import type { CommandForms } from './command-form.ts';
 import { readCount } from './format.ts';
 
 export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = {
   planSchedules: {
     number: 56,
-    level: CALENDAR_LEVEL,
+    level: levelFor('schedules'),
     leaderOnly: true,
     write(writer, { plans }) {
       writer.varint(plans.length);
@@ -23,7 +22,7 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
   },
   checkMachines: {
     number: 57,
-    level: CALENDAR_LEVEL,
+    level: levelFor('machineDigests'),
     leaderOnly: true,
     write(writer, { machines }) {
       writer.varint(machines.length);
@@ -36,7 +35,7 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
   },
   migrateMachine: {
     number: 59,
-    level: CALENDAR_LEVEL,
+    level: levelFor('migrations'),
     leaderOnly: true,
     write(writer, { machine, version }) {
       writer.byteString(machine).varint(version);
@@ -48,7 +47,7 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
   },
   acceptMachine: {
     number: 58,
-    level: CALENDAR_LEVEL,
+    level: levelFor('machineDigests'),
     isLogged: true,
     bufferHint: ({ machine }) => machine.length,
     write(writer, { machine }) {
@@ -58,7 +57,7 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
   },
   resetMachineDate: {
     number: 55,
-    level: CALENDAR_LEVEL,
+    level: levelFor('schedules'),
     isLogged: true,
     write(writer, { clientDate }) {
       writer.varint(clientDate);

@@ -1,4 +1,4 @@
-import type { ByteReader, ByteWriter } from '../../../base/index.ts';
+import { levelFor, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type {
   DropMachineCommand,
   MachineCommand,
@@ -11,8 +11,6 @@ import type { ByteString, Revision } from '../basics.ts';
 import type { CommandForms } from './command-form.ts';
 import { readCount } from './format.ts';
 
-/** The first level whose log may hold machine commands, and whose snapshots hold machine states. */
-export const MACHINES_LEVEL = 3;
 /** These numbers go on the wire and into snapshots: add new ones, never change one. */
 export const MachineResultTag = { machine: 13 } as const;
 /** The type number of a machine's query, and of the response to it. */
@@ -22,7 +20,7 @@ export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | Dr
   {
     machine: {
       number: 41,
-      level: MACHINES_LEVEL,
+      level: levelFor('hostedMachines'),
       mayJoin: true,
       bufferHint: lengthOf,
       write: writeMachineCommand,
@@ -30,7 +28,7 @@ export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | Dr
     },
     setMachines: {
       number: 42,
-      level: MACHINES_LEVEL,
+      level: levelFor('hostedMachines'),
       leaderOnly: true,
       write(writer, { versions, mayGrow }) {
         writer.varint(versions.size);
@@ -47,7 +45,7 @@ export const machineForms: CommandForms<MachineCommand | SetMachinesCommand | Dr
     },
     dropMachine: {
       number: 44,
-      level: MACHINES_LEVEL,
+      level: levelFor('hostedMachines'),
       isLogged: true,
       bufferHint: ({ machine }) => machine.length,
       write(writer, { machine }) {

@@ -1,14 +1,11 @@
-import type { ByteReader, ByteWriter } from '../../../base/index.ts';
+import { levelFor, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { MemoryLimit } from '../cluster-limits.ts';
 import type { RegistryCommand } from '../types.ts';
 import type { CommandForm } from './command-form.ts';
 
-/** The first level whose log sets how much memory the state may take. */
-export const MEMORY_LIMIT_LEVEL = 4;
-
 export const memoryLimitForm: CommandForm<Extract<RegistryCommand, { type: 'setMemoryLimit' }>> = {
   number: 45,
-  level: MEMORY_LIMIT_LEVEL,
+  level: levelFor('replicatedMemoryLimit'),
   leaderOnly: true,
   write: (writer, { limit }) => writeMemoryLimit(writer, limit),
   read: (reader) => ({ type: 'setMemoryLimit', limit: readMemoryLimit(reader) }),

@@ -1,4 +1,10 @@
-import { MalformedBytesError, type ByteReader, type ByteWriter } from '../../../base/index.ts';
+import {
+  levelFor,
+  MalformedBytesError,
+  supports,
+  type ByteReader,
+  type ByteWriter,
+} from '../../../base/index.ts';
 import type { Revision } from '../basics.ts';
 import type {
   Grant,
@@ -18,12 +24,6 @@ import type {
 import type { CommandForm, CommandForms } from './command-form.ts';
 import { readCount, readNumbers, readOptional, writeNumbers, writeOptional } from './format.ts';
 
-/** The first level whose log may hold permissions and logins. */
-export const RIGHTS_LEVEL = 3;
-/** The first level at which logins have an end date and a parent. */
-export const LOGIN_TERMS_LEVEL = 4;
-/** The first level at which one command can add a user with its logins. */
-export const USER_LOGINS_LEVEL = 4;
 /** The type number of a permission change's result. It goes on the wire and into snapshots. */
 export const RightsResultTag = { rights: 14 } as const;
 /** The type number of the `rights` query, and of the response to it. */
@@ -41,7 +41,7 @@ type FormOf<Type extends RightsCommand['type']> = CommandForm<
   Extract<RightsCommand, { readonly type: Type }>
 >;
 
-const common = { level: RIGHTS_LEVEL, isLogged: true } as const;
+const common = { level: levelFor('authorization'), isLogged: true } as const;
 
 export const rightsForms: CommandForms<RightsCommand> = {
   putRole: {
@@ -54,7 +54,8 @@ export const rightsForms: CommandForms<RightsCommand> = {
   putUser: {
     ...common,
     number: 34,
-    levelOf: ({ methods }) => (methods === undefined ? RIGHTS_LEVEL : USER_LOGINS_LEVEL),
+    levelOf: ({ methods }) =>
+      methods === undefined ? levelFor('authorization') : levelFor('userWithLogins'),
     write(writer, { at, user, methods }) {
       writeUser(writer.varint(at), user);
       if (methods !== undefined) writer.varint(methods.length);
@@ -62,7 +63,7 @@ export const rightsForms: CommandForms<RightsCommand> = {
     },
     read(reader, level) {
       const command = { type: 'putUser', at: readAt(reader), user: readUser(reader) } as const;
-      if (level < USER_LOGINS_LEVEL || reader.remaining === 0) return command;
+      if (!supports(level, 'userWithLogins') || reader.remaining === 0) return command;
       const methods = Array.from({ length: readCount(reader, 2) }, () => readLoginMethod(reader));
       return { ...command, methods };
     },

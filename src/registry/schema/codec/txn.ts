@@ -1,6 +1,8 @@
 import {
   FIRST_LEVEL,
+  levelFor,
   MalformedBytesError,
+  supports,
   unreachable,
   type ByteReader,
   type ByteWriter,
@@ -17,9 +19,9 @@ import type {
   TxnOpResult,
 } from '../types.ts';
 import { MAX_TXN_DEPTH } from '../cluster-limits.ts';
-import { LEASES_LEVEL, readLease, writeLease } from '../lease-id.ts';
+import { readLease, writeLease } from '../lease-id.ts';
 import { readCount } from './format.ts';
-import { MACHINES_LEVEL, readMachineCommand, writeMachineCommand } from './machine.ts';
+import { readMachineCommand, writeMachineCommand } from './machine.ts';
 import { readRange, writeRange } from './range.ts';
 import { readView, writeView } from './record.ts';
 
@@ -78,7 +80,8 @@ export const TXN_RESULT: number = ResultTag.txn;
 /** The level that a cluster needs for the transaction. */
 export function levelOfTxn({ compares, success, failure }: TxnCommand): number {
   let level = Math.max(levelOfOps(success), levelOfOps(failure));
-  for (const { target } of compares) if (target === 'lease') level = Math.max(level, LEASES_LEVEL);
+  for (const { target } of compares)
+    if (target === 'lease') level = Math.max(level, levelFor('leases'));
   return level;
 }
 
@@ -93,8 +96,8 @@ function levelOfOps(ops: readonly TxnOp[]): number {
 }
 
 function levelOfOp(op: TxnOp): number {
-  if (op.type === 'machine') return MACHINES_LEVEL;
-  if (op.type === 'leasePut') return LEASES_LEVEL;
+  if (op.type === 'machine') return levelFor('hostedMachines');
+  if (op.type === 'leasePut') return levelFor('leases');
   return op.type === 'txn' ? levelOfTxn(op) : FIRST_LEVEL;
 }
 
@@ -222,7 +225,7 @@ export function readTxn(reader: ByteReader, level: number, depth = 1): TxnComman
 function readCompare(reader: ByteReader, level: number): TxnCompare {
   const target = TARGETS[reader.u8()];
   const operator = OPERATORS[reader.u8()];
-  const isKnown = target !== 'lease' || level >= LEASES_LEVEL;
+  const isKnown = target !== 'lease' || supports(level, 'leases');
   if (target === undefined || operator === undefined || !isKnown) {
     throw new MalformedBytesError('no such compare');
   }
@@ -245,8 +248,8 @@ function readOps(reader: ByteReader, level: number, depth: number): TxnOp[] {
 
 function readOp(reader: ByteReader, level: number, depth: number): TxnOp {
   const tag = reader.u8();
-  if (tag === OpTag.machine && level >= MACHINES_LEVEL) return readMachineCommand(reader);
-  if (tag === OpTag.leasePut && level >= LEASES_LEVEL) return readLeasePut(reader);
+  if (tag === OpTag.machine && supports(level, 'hostedMachines')) return readMachineCommand(reader);
+  if (tag === OpTag.leasePut && supports(level, 'leases')) return readLeasePut(reader);
   switch (tag) {
     case OpTag.put: {
       const key = reader.byteString();
