@@ -1,4 +1,5 @@
 /** Determines whether `session-expired` can refer to a session other than the command's own. */
+import { unreachable } from '../../base/index.ts';
 import type { RegistryCommand, TxnOp } from '../../registry/schema/index.ts';
 
 /**
@@ -6,6 +7,66 @@ import type { RegistryCommand, TxnOp } from '../../registry/schema/index.ts';
  * ended. Such an error does not prove that the command's own session has ended.
  */
 export function dependsOnOtherSession(command: RegistryCommand | TxnOp): boolean {
-  if (command.type !== 'txn') return command.type === 'leasePut' || command.type === 'closeSession';
-  return command.success.some(dependsOnOtherSession) || command.failure.some(dependsOnOtherSession);
+  switch (command.type) {
+    case 'leasePut':
+    case 'closeSession':
+      return true;
+    case 'txn':
+      return [...command.success, ...command.failure].some(dependsOnOtherSession);
+    case 'increment':
+    case 'get':
+    case 'range':
+    case 'deleteRange':
+    case 'put':
+    case 'delete':
+    case 'persist':
+    case 'lock':
+    case 'unlock':
+    case 'breakLock':
+    case 'joined':
+    case 'openSession':
+    case 'openLease':
+    case 'expireSessions':
+    case 'claimSessions':
+    case 'tick':
+    case 'compact':
+    case 'setLimits':
+    case 'setMemoryLimit':
+    case 'changeLimits':
+    case 'openMap':
+    case 'detachMap':
+    case 'dropMap':
+    case 'mapPut':
+    case 'mapRemove':
+    case 'openTable':
+    case 'dropTable':
+    case 'tableStore':
+    case 'tableErase':
+    case 'tableConnect':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+    case 'acknowledgeNotices':
+    case 'lockTree':
+    case 'updateTree':
+    case 'releaseTree':
+    case 'machine':
+    case 'setMachines':
+    case 'dropMachine':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+    case 'acceptMachine':
+    case 'resetMachineDate':
+    case 'putRole':
+    case 'dropRole':
+    case 'putUser':
+    case 'dropUser':
+    case 'putLogin':
+    case 'dropLogin':
+    case 'setGuest':
+    case 'putQuota':
+      return false;
+    default:
+      return unreachable(command);
+  }
 }

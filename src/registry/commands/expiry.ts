@@ -1,5 +1,5 @@
 /** Deletes expired keys before a command is executed. */
-import { FIRST_LEVEL } from '../../base/index.ts';
+import { supports, unreachable } from '../../base/index.ts';
 import { parseQueueKey } from '../schema/lock-queue-keys.ts';
 import { isTimer } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
@@ -24,40 +24,6 @@ const MAX_PER_REVISION = 1024;
 const MAX_BEFORE_COMMAND = 16;
 
 /**
- * The command types for which no particular expired key must be deleted first. The end of a session
- * deletes the session's keys, expired or not. A machine command's keys are known only while it
- * runs; see `expireNamed`.
- */
-const WITHOUT_NAMED_KEYS: ReadonlySet<RegistryCommand['type']> = new Set([
-  'tick',
-  'openSession',
-  'openLease',
-  'closeSession',
-  'expireSessions',
-  'claimSessions',
-  'setLimits',
-  'setMemoryLimit',
-  'changeLimits',
-  'setMachines',
-  'dropMachine',
-  'planSchedules',
-  'checkMachines',
-  'migrateMachine',
-  'acceptMachine',
-  'resetMachineDate',
-  'compact',
-  'machine',
-  'putRole',
-  'dropRole',
-  'putUser',
-  'dropUser',
-  'putLogin',
-  'dropLogin',
-  'setGuest',
-  'putQuota',
-]);
-
-/**
  * Deletes the oldest expired keys, then the expired keys that the command names. Other expired keys
  * may remain, since the command does not depend on them; the end of a session may then delete some
  * with the cause `sessionEnded`. Expired timers go to `fire`, which executes their commands in
@@ -69,7 +35,7 @@ export function* expireDue(
   fire: (state: RegistryState, timer: KeyEntry) => void,
 ): Steps<void> {
   const { store } = state;
-  const names = state.level === FIRST_LEVEL ? undefined : namesIn(command);
+  const names = supports(state.level, 'boundedExpiry') ? namesIn(command) : undefined;
   const share = command?.type === 'tick' ? MAX_PER_REVISION : MAX_BEFORE_COMMAND;
   const max = names === undefined ? Infinity : share;
   store.actor = NO_SESSION;
@@ -133,13 +99,73 @@ export function expireNamed(state: RegistryState, name: ByteString): void {
  * The keys and locks that a command names. Undefined if the command may also depend on other keys,
  * which may have expired.
  */
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
 function namesIn(command: RegistryCommand | undefined): readonly ByteString[] | undefined {
-  if (command === undefined || WITHOUT_NAMED_KEYS.has(command.type)) return [];
-  const { type } = command;
-  if (type === 'put' || type === 'delete' || type === 'persist') return [command.key];
-  if (type === 'lock' || type === 'unlock' || type === 'breakLock') return [command.name];
-  const names: ByteString[] = [];
-  return type === 'txn' && addNames(command, names) ? names : undefined;
+  if (command === undefined) return [];
+  switch (command.type) {
+    case 'put':
+    case 'delete':
+    case 'persist':
+      return [command.key];
+    case 'lock':
+    case 'unlock':
+    case 'breakLock':
+      return [command.name];
+    case 'txn': {
+      const names: ByteString[] = [];
+      return addNames(command, names) ? names : undefined;
+    }
+    // The end of a session deletes the session's keys, expired or not. A machine command's keys are
+    // known only while it runs; see `expireNamed`.
+    case 'openSession':
+    case 'openLease':
+    case 'closeSession':
+    case 'expireSessions':
+    case 'claimSessions':
+    case 'tick':
+    case 'compact':
+    case 'setLimits':
+    case 'setMemoryLimit':
+    case 'changeLimits':
+    case 'machine':
+    case 'setMachines':
+    case 'dropMachine':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+    case 'acceptMachine':
+    case 'resetMachineDate':
+    case 'putRole':
+    case 'dropRole':
+    case 'putUser':
+    case 'dropUser':
+    case 'putLogin':
+    case 'dropLogin':
+    case 'setGuest':
+    case 'putQuota':
+      return [];
+    // These wait for all expired keys. Naming their keys would change results, and need a level.
+    case 'joined':
+    case 'openMap':
+    case 'detachMap':
+    case 'dropMap':
+    case 'mapPut':
+    case 'mapRemove':
+    case 'openTable':
+    case 'dropTable':
+    case 'tableStore':
+    case 'tableErase':
+    case 'tableConnect':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+    case 'acknowledgeNotices':
+    case 'lockTree':
+    case 'updateTree':
+    case 'releaseTree':
+      return undefined;
+    default:
+      return unreachable(command);
+  }
 }
 
 /** Adds a transaction's keys to `names`. Returns false if it compares, reads or deletes a range. */
@@ -151,10 +177,23 @@ function addNames({ compares, success, failure }: TxnCommand, names: ByteString[
     if (queueEntry !== undefined) names.push(queueEntry.name);
   }
   return [...success, ...failure].every((op) => {
-    if (op.type === 'txn') return addNames(op, names);
-    if (op.type === 'machine') return true;
-    if (!('key' in op)) return false;
-    names.push(op.key);
-    return true;
+    switch (op.type) {
+      case 'put':
+      case 'leasePut':
+      case 'increment':
+      case 'delete':
+      case 'get':
+        names.push(op.key);
+        return true;
+      case 'machine':
+        return true;
+      case 'txn':
+        return addNames(op, names);
+      case 'range':
+      case 'deleteRange':
+        return false;
+      default:
+        return unreachable(op);
+    }
   });
 }

@@ -13,6 +13,7 @@ import type {
   TxnOp,
   TxnOpResult,
 } from '../../registry/index.ts';
+import { subjectOf, type Subject } from '../requests/command-subject.ts';
 
 /** The maximum number of names in one line. Further names are only counted. */
 const MAX_NAMES = 100;
@@ -46,7 +47,7 @@ export function changedNames(
   if (isOfKey && result?.type === 'key' && result.view.record === undefined) return undefined;
   if (type === 'mapRemove' && result?.type === 'map' && !result.existed) return undefined;
   if (result?.type === 'session') return `,"session":${result.session}`;
-  return namedFields(command);
+  return namedFields(subjectOf(command));
 }
 
 /**
@@ -66,16 +67,16 @@ export function readNames(read: RegistryQuery | ({ readonly type: 'watch' } & Ke
   return 'start' in read ? list('ranges', [rangeJson(read)]) : namedFields(read);
 }
 
-function namedFields(command: RegistryCommand | RegistryQuery): string {
+function namedFields(named: Subject | RegistryQuery): string {
   let json = '';
-  if ('map' in command) json += `,"maps":[${nameJson(command.map)}]`;
-  if ('table' in command) json += `,"tables":[${nameJson(command.table)}]`;
-  if ('machine' in command) json += `,"machines":[${nameJson(command.machine)}]`;
-  if ('key' in command) json += `,"keys":[${nameJson(command.key)}]`;
+  if ('map' in named) json += `,"maps":[${nameJson(named.map)}]`;
+  if ('table' in named) json += `,"tables":[${nameJson(named.table)}]`;
+  if ('machine' in named) json += `,"machines":[${nameJson(named.machine)}]`;
+  if ('key' in named) json += `,"keys":[${nameJson(named.key)}]`;
   // `name` is a lock's name. It is logged as a key, since a lock is named after the key it
   // protects.
-  if ('name' in command) json += `,"keys":[${nameJson(command.name)}]`;
-  if ('session' in command) json += `,"session":${command.session}`;
+  if ('name' in named) json += `,"keys":[${nameJson(named.name)}]`;
+  if ('session' in named) json += `,"session":${named.session}`;
   return json;
 }
 

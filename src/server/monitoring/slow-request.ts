@@ -2,6 +2,7 @@
 import type { CallTiming } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import type { ByteString, RegistryCommand, RegistryQuery } from '../../registry/index.ts';
+import { subjectOf } from '../requests/command-subject.ts';
 import type { OpenCall } from '../requests/open-request.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import { shownBytes } from '../requests/log-text.ts';
@@ -12,30 +13,31 @@ import { shownBytes } from '../requests/log-text.ts';
 export function describeRequest(request: Request): string {
   if (request.type === 'leaderQuery') return 'renewal of sessions';
   if (request.type !== 'propose' && request.type !== 'query') return request.type;
-  const asked =
-    request.type === 'propose' ? readCommand(request.command)?.command : readQuery(request.query);
-  if (asked?.type !== 'joined') return asked ? describe(asked) : `unreadable ${request.type}`;
-  const { commands } = asked;
+  if (request.type === 'query') return describeQuery(readQuery(request.query));
+  const command = readCommand(request.command)?.command;
+  if (command?.type !== 'joined') return command ? describeCommand(command) : 'unreadable propose';
+  const { commands } = command;
   const first = commands[0] && readCommand(commands[0])?.command;
-  return `${commands.length} commands${first ? ` from ${describe(first)} on` : ''}`;
+  return `${commands.length} commands${first ? ` from ${describeCommand(first)} on` : ''}`;
 }
 
-function describe(asked: RegistryCommand | RegistryQuery): string {
-  if (asked.type === 'owners') return 'names of the users of sessions';
-  const subject = subjectOf(asked);
-  return subject === undefined ? asked.type : `${asked.type} ${shownBytes(subject)}`;
+function describeQuery(query: RegistryQuery | undefined): string {
+  if (query === undefined) return 'unreadable query';
+  return query.type === 'owners' ? 'names of the users of sessions' : describe(query.type, query);
 }
 
-/**
- * The key, lock, table, map or machine that a command or query names, or the first key of its
- * range. A transaction uses its first compare or operation.
- */
-function subjectOf(asked: RegistryCommand | RegistryQuery): ByteString | undefined {
-  if (asked.type !== 'txn') return namedBy(asked);
-  const first = asked.compares[0] ?? asked.success[0] ?? asked.failure[0];
-  return first === undefined ? undefined : namedBy(first);
+/** A transaction is described by its first compare or operation. */
+function describeCommand(command: RegistryCommand): string {
+  if (command.type !== 'txn') return describe(command.type, subjectOf(command));
+  return describe('txn', command.compares[0] ?? command.success[0] ?? command.failure[0] ?? {});
 }
 
+function describe(type: string, subject: object): string {
+  const name = namedBy(subject);
+  return name === undefined ? type : `${type} ${shownBytes(name)}`;
+}
+
+/** The key, lock, table, map or machine that an object names, or the first key of its range. */
 function namedBy(asked: object): ByteString | undefined {
   for (const field of ['key', 'name', 'table', 'map', 'machine', 'start']) {
     const value: unknown = (asked as Readonly<Record<string, unknown>>)[field];

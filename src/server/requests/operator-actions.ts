@@ -1,5 +1,5 @@
 /** Describes operator actions for the log. */
-import { oneLine } from '../../base/index.ts';
+import { oneLine, unreachable } from '../../base/index.ts';
 import type { Diagnostic, MaintainAction, MemberChange, Request } from '../../protocol/index.ts';
 import {
   decodeSessionMetadata,
@@ -69,23 +69,78 @@ function memberChange(change: MemberChange): string {
   return `add member ${change.id} at ${change.address}${role}`;
 }
 
+// oxlint-disable-next-line max-lines-per-function -- one case for each command
 function commandAction(
   bytes: Uint8Array,
   client: ConnectedClient,
   before: Before,
 ): string | undefined {
   const command = readCommand(bytes)?.command;
-  if (command?.type === 'breakLock') return breaking(command);
-  if (command?.type === 'closeSession') return closing(command.session, client, before);
-  if (command?.type === 'changeLimits') {
-    const limits = Object.entries(command.limits).map(([name, value]) => `${name}=${value}`);
-    return `set limits ${limits.join(' ')}`;
+  if (command === undefined) return undefined;
+  switch (command.type) {
+    case 'breakLock':
+      return breaking(command);
+    case 'closeSession':
+      return closing(command.session, client, before);
+    case 'changeLimits': {
+      const limits = Object.entries(command.limits).map(([name, value]) => `${name}=${value}`);
+      return `set limits ${limits.join(' ')}`;
+    }
+    case 'dropMachine':
+      return `drop machine ${shownBytes(command.machine)}`;
+    case 'acceptMachine':
+      return `accept machine ${shownBytes(command.machine)}`;
+    case 'resetMachineDate':
+      return 'reset the date of machines';
+    case 'putRole':
+    case 'dropRole':
+    case 'putUser':
+    case 'dropUser':
+    case 'putLogin':
+    case 'dropLogin':
+    case 'setGuest':
+    case 'putQuota':
+      return rightsAction(command, before.rights);
+    case 'put':
+    case 'delete':
+    case 'persist':
+    case 'lock':
+    case 'unlock':
+    case 'txn':
+    case 'joined':
+    case 'openSession':
+    case 'openLease':
+    case 'expireSessions':
+    case 'claimSessions':
+    case 'tick':
+    case 'compact':
+    case 'setLimits':
+    case 'setMemoryLimit':
+    case 'openMap':
+    case 'detachMap':
+    case 'dropMap':
+    case 'mapPut':
+    case 'mapRemove':
+    case 'openTable':
+    case 'dropTable':
+    case 'tableStore':
+    case 'tableErase':
+    case 'tableConnect':
+    case 'tableDisconnect':
+    case 'tableDisconnectAll':
+    case 'acknowledgeNotices':
+    case 'lockTree':
+    case 'updateTree':
+    case 'releaseTree':
+    case 'machine':
+    case 'setMachines':
+    case 'planSchedules':
+    case 'checkMachines':
+    case 'migrateMachine':
+      return undefined;
+    default:
+      return unreachable(command);
   }
-  if (command?.type === 'dropMachine') return `drop machine ${shownBytes(command.machine)}`;
-  if (command?.type === 'acceptMachine') return `accept machine ${shownBytes(command.machine)}`;
-  if (command?.type === 'resetMachineDate') return 'reset the date of machines';
-  const changesRights = command !== undefined && 'at' in command;
-  return changesRights ? rightsAction(command, before.rights) : undefined;
 }
 
 function breaking({ name, token, reason }: CommandOf<'breakLock'>): string {
