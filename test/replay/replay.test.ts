@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { LEVELS } from '../../src/base/index.ts';
 import { THIS_BUILD } from './builds.ts';
 import { firstDifference } from './differences.ts';
-import { readLog } from './log-file.ts';
+import { readLog, type Section } from './log-file.ts';
 import { replay } from './replica.ts';
 
 const REMEDY =
@@ -12,12 +12,27 @@ const REMEDY =
   'keep the old rule at this level and apply the new one from a new level on: see "Adding a ' +
   'level" in docs/releasing.md. Only the log of an unreleased level may be recorded again.';
 
+/** Restores are slow, so `npm test` restores at only some of the checkpoints. */
+const RESTORE_EVERY = process.env['HOLDFAST_LONG'] === '1' ? 1 : 4;
+
+/** Keeps the checkpoints at which a replica is restored, counting back from the last but one. */
+function withFewerCheckpoints(section: Section): Section {
+  const checkpoints = section.entries.filter(({ snapshot }) => snapshot !== undefined).toReversed();
+  const kept = new Set(checkpoints.filter((_, i) => i === 0 || (i - 1) % RESTORE_EVERY === 0));
+  const entries = section.entries.map((entry) => {
+    const { snapshot: _snapshot, ...rest } = entry;
+    return kept.has(entry) || entry.changes !== undefined ? entry : rest;
+  });
+  return { ...section, entries };
+}
+
 for (const { level, release } of LEVELS) {
   test(`[LEVEL-41] the log of level ${level} replays as ${release} recorded it`, async () => {
     const log = readLog(level);
     assert.deepEqual([log.level, log.releases[0]], [level, release]);
-    for (const section of log.sections) {
+    for (const whole of log.sections) {
       for (const mode of ['continuous', 'restoring'] as const) {
+        const section = mode === 'continuous' ? whole : withFewerCheckpoints(whole);
         const difference = firstDifference(section, await replay(THIS_BUILD, level, section, mode));
         if (difference === undefined) continue;
         assert.fail(`level ${level}, ${mode} replay of ${difference}\n${REMEDY}`);

@@ -86,8 +86,28 @@ function largeBacklog(log: Recorder): void {
   log.tick(10);
   log.checkpoint();
   log.send(openTable('t'));
-  // Compacting this many deletes merges the spans of their summary.
   log.send({ type: 'compact', revision: log.tick().revision }, { node: '' });
+}
+
+/** The summary of compacted deletes is merged when it reaches 2,048 spans. */
+function compactedDeletes(log: Recorder): void {
+  log.limits({ maxTxnOps: 2047, historyRevisions: 1 });
+  for (const count of [2047, 1]) {
+    log.send(txn(times(count, (i) => put(`d/${count + i}`, ''))));
+    log.each([txn([{ type: 'deleteRange', ...under('d') }]), put('a')]);
+    log.checkpoint();
+  }
+}
+
+/** Moves small records, byte by byte, across the end of a snapshot's first block. */
+function snapshotBlocks(log: Recorder): void {
+  log.limits({ historyRevisions: 1 });
+  log.send(txn([put('b', text(64_800)), ...times(80, (i) => put(`c${i}`, ''))]));
+  log.send(put('d'));
+  for (let length = 0; length < 20; length++) {
+    log.each([put('a', text(length)), put('d'), put('d')]);
+    log.checkpoint();
+  }
 }
 
 function history(log: Recorder): void {
@@ -163,6 +183,8 @@ export const KEYS: readonly Scenario[] = [
   { name: 'expiry', since: 1, write: expiry },
   { name: 'a large backlog of expired keys', since: 1, write: largeBacklog },
   { name: 'history', since: 1, write: history },
+  { name: 'compacted deletes', since: 4, write: compactedDeletes },
+  { name: 'blocks of a snapshot', since: 1, write: snapshotBlocks },
   { name: 'malformed commands', since: 1, write: malformed },
   { name: 'batches', since: 3, write: batches },
   { name: "leaders' dates", since: 3, write: dates },

@@ -168,7 +168,7 @@ function machines(log: Recorder): void {
     ['context.emit', 'topic', 1],
     ['context.after', 9000, []],
     ['keys.put', 'm/k', 'v'],
-    ['map.set', 'shapes', object(1000, 'c')],
+    ['map.set', 'shapes', object(500, 'c')],
     ['map.set', 'wide', object(1025, 'd')],
   ];
   for (const step of steps) log.memoryEdge(call(step));
