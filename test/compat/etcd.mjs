@@ -1,5 +1,8 @@
-/** Calls etcd's API in JSON, as Patroni and scripts do. */
-import { equal } from './checks.mjs';
+/** Calls etcd's API in JSON, as Patroni and scripts do. Also provides a snapshot of etcd. */
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { gunzipSync } from 'node:zlib';
+import { equal, scratch } from './checks.mjs';
 
 export const base64 = (text) => Buffer.from(text).toString('base64');
 
@@ -21,4 +24,16 @@ export const etcdAt =
 export async function etcdAs(address, name, password) {
   const { token } = await etcdAt(address)('/auth/authenticate', { name, password });
   return etcdAt(address, token);
+}
+
+/** The lease of the key `app/leased` in the snapshot. */
+export const ETCD_LEASE = '1516766078036527114';
+/** The snapshot has a third user, `bob`. */
+export const ETCD_PASSWORDS = { root: 'the password of root', ada: 'the password of ada' };
+
+/** Unpacks a snapshot of etcd 3.4.23 with authentication enabled, and returns its path. */
+export function writeEtcdSnapshot() {
+  const file = join(scratch(), 'etcd.db');
+  writeFileSync(file, gunzipSync(readFileSync(new URL('data/etcd.db.gz', import.meta.url))));
+  return file;
 }

@@ -22,11 +22,15 @@ const fixtures = readdirSync(join(here, 'data'), { withFileTypes: true })
   .toSorted();
 /** What takes longest begins first, or one process would work alone at the end. */
 const parts = [
+  ...fixtures.map((release) => [`data/${release}`, 'data/check.mjs', release]),
   ['cli', 'cli/main.mjs'],
   ['cli/one-node', 'cli/one-node.mjs'],
   ['cli/access', 'cli/access.mjs'],
   ['api/conformance', 'api/conformance.mjs'],
-  ...fixtures.map((release) => [`data/${release}`, 'data/check.mjs', release]),
+  ['cli/machines', 'cli/machines.mjs'],
+  ['cli/replicas', 'cli/replicas.mjs'],
+  ['api/replicas', 'api/replicas.mjs'],
+  ['api/schedules', 'api/schedules.mjs'],
   ['api/jepsen-lite', 'api/jepsen-lite.mjs'],
   ['api/cluster', 'api/cluster.mjs'],
   ['types', typescript, '-p', 'types'],
@@ -37,6 +41,7 @@ const parts = [
   ['api/machines', 'api/machines.mjs'],
   ['api/hosted-machines', 'api/hosted-machines.mjs'],
   ['api/access', 'api/access.mjs'],
+  ['api/etcd-and-errors', 'api/etcd-and-errors.mjs'],
   ['api/routes', 'api/routes.mjs'],
   ['api/operations', 'api/operations.mjs'],
   ['api/history', 'api/history.mjs'],
@@ -102,9 +107,14 @@ async function run([name, ...command]) {
 }
 
 const results = [];
+/** Stored clusters of all releases have the same addresses, so only the first lane opens them. */
+function nextFor(lane) {
+  const at = waiting.findIndex(([name]) => lane === 0 || !name.startsWith('data/'));
+  return at < 0 ? undefined : waiting.splice(at, 1)[0];
+}
 await Promise.all(
-  Array.from({ length: PROCESSES }, async () => {
-    for (let part = waiting.shift(); part !== undefined; part = waiting.shift()) {
+  Array.from({ length: PROCESSES }, async (_, lane) => {
+    for (let part = nextFor(lane); part !== undefined; part = nextFor(lane)) {
       results.push(await run(part));
     }
   }),

@@ -127,6 +127,30 @@ await check('simulate with machines', async () => {
   equal(failure, undefined);
 });
 
+await check('simulate with earlier, harmless and testedNothing', async () => {
+  const timed = (version) =>
+    hf.defineStateMachine({
+      name: 'timed',
+      version,
+      state: () => ({}),
+      apply: () => void performance.now(),
+    });
+  const test = {
+    machines: { timed: timed(2) },
+    earlier: { machines: { timed: timed(1) } },
+    async workload({ machine, invoke, pause, stopped }) {
+      for (; !stopped(); await pause(50))
+        await invoke('add', {}, () => machine(timed(1)).propose(1));
+    },
+  };
+  const run = (more) =>
+    simulate({ ...test, seeds: 1, time: '1s', shrink: 0, save: scratch(), ...more });
+  ok((await run({})).failure.violation.message.includes('performance.now()'));
+  equal((await run({ harmless: ['performance.now()'] })).passed, true);
+  const { passed, testedNothing } = await run({ workload: ({ pause }) => pause(1000) });
+  deepEqual([passed, testedNothing.includes('writes')], [false, true]);
+});
+
 await client.close();
 await node.stop();
 finish();

@@ -103,7 +103,7 @@ async function plans() {
   writeFileSync(join(directory, 'server.mjs'), SERVER);
   writeFileSync(join(directory, 'plan.mjs'), PLAN);
   const options = '--seed 1 --time 1s --every 400ms --clients 2 --faults pause --ready 60s';
-  const files = '--history plan.jsonl --report plan.html -w json';
+  const files = '--history plan.jsonl --report plan.html --save plan-saved -w json';
   ok(json('run', await jepsenLite(0, `run plan.mjs ${options} ${files}`)));
   ok(has('plan.jsonl') && has('plan.html'));
 }

@@ -97,7 +97,7 @@ export async function readAccess({ registry: { access } }) {
   return JSON.parse(JSON.stringify(all));
 }
 
-async function as(node, login, use) {
+export async function as(node, login, use) {
   const client = await connect({ endpoints: [node.address], ...login });
   try {
     await use(client.registry);

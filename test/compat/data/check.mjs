@@ -1,8 +1,8 @@
 /** `data/check.mjs RELEASE`: opens what that release stored, and compares all of it. */
 import { execFileSync } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+// Comes before `holdfast`, since it sets the clock.
+import { expected, fixture } from './recording.mjs';
 import { Holdfast, inspectBackup, restoreBackup } from 'holdfast';
 import { SqliteLogStore } from 'holdfast/adapters/sqlite';
 import { checkers, readHistory, simulate } from 'holdfast/jepsen-lite';
@@ -16,16 +16,17 @@ import {
   startLearner,
   startRestored,
 } from './clusters.mjs';
+import { checkDated, checkDatedBackup, checkDigests } from './dated-clusters.mjs';
+import { checkFromEtcd } from './from-etcd.mjs';
 import { readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { checkReplicas } from './replicas.mjs';
 import { checkShared, checkSharedBackup } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
+import { checkSkipped } from './skipped.mjs';
 
 const LONGEST_SHOWN = 600;
 
-const [release] = process.argv.slice(2);
-const fixture = (file) => fileURLToPath(new URL(`${release}/${file}`, import.meta.url));
-const expected = JSON.parse(readFileSync(fixture('expected.json'), 'utf8'));
 const directory = scratch();
 execFileSync('tar', ['-xzf', fixture('data.tar.gz'), '-C', directory]);
 
@@ -166,18 +167,39 @@ async function checkRun() {
   equal(failure.violation.message, expected.simulation.message);
 }
 
+/** Checks each cluster of one part of `expected.json`. Earlier releases lack some parts. */
+async function checkEach(part, checkOne, title = (name) => name) {
+  for (const [name, before] of Object.entries(expected[part] ?? {})) {
+    await check(title(name), () => checkOne(name, directory, before));
+  }
+}
+
+const backupOf = (name) => `the backup of ${name}`;
+
+async function registries() {
+  await checkEach('clusters', checkCluster);
+  if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
+  await check('the backup', checkBackup);
+}
+
+async function machines() {
+  await checkEach('machines', checkMachines);
+  await checkEach('shared', checkShared);
+  await checkEach('shared', checkSharedBackup, backupOf);
+}
+
+async function datesAndReplicas() {
+  if (expected.dated === undefined) return;
+  await check('digests', () => checkDigests(directory));
+  await checkEach('dated', checkDated);
+  await checkEach('dated', checkDatedBackup, backupOf);
+  await checkEach('fromEtcd', checkFromEtcd);
+  await checkEach('skipped', checkSkipped);
+  await check('replicas', () => checkReplicas(directory, expected.replicas));
+}
+
 await takeTurn(ADDRESSES);
-for (const name of Object.keys(expected.clusters)) await check(name, () => checkCluster(name));
-// Releases before 0.2.0 stored neither.
-for (const name of Object.keys(expected.machines ?? {})) {
-  await check(name, () => checkMachines(name));
-}
-// Releases before 0.3.0 had none of these.
-for (const [name, before] of Object.entries(expected.shared ?? {})) {
-  await check(name, () => checkShared(name, directory, before));
-  await check(`the backup of ${name}`, () => checkSharedBackup(name, directory, before));
-}
-if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
-await check('the backup', checkBackup);
+// They have different addresses, and mostly wait for elections and timers.
+await Promise.all([registries(), machines(), datesAndReplicas()]);
 await check('the history and the replay file', checkRun);
 finish();

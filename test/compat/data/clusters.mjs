@@ -33,11 +33,25 @@ export const SHARED = {
   'shared-log': { a: ['file', at(24607)] },
   shared: { a: ['file', at(24614)], b: ['sqlite', at(24615)], c: ['level', at(24616)] },
 };
-export const ADDRESSES = [
-  ...Object.values({ ...CLUSTERS, ...MACHINES, ...SHARED }).flatMap(Object.values),
-  LEARNER,
-  RESTORED,
-].map(([, address]) => address);
+/** Schedules, dead letters, digests and tokens with dates: see `dated-clusters.mjs`. */
+export const DATED = {
+  'dated-log': { a: ['file', at(24608)] },
+  dated: { a: ['file', at(24617)], b: ['sqlite', at(24618)], c: ['level', at(24619)] },
+};
+/** Restored from a snapshot of etcd: see `from-etcd.mjs`. */
+export const FROM_ETCD = {
+  'etcd-unstarted': { a: ['file', at(24626)] },
+  etcd: { a: ['sqlite', at(24627)] },
+};
+/** With an entry that stops the node: see `skipped.mjs`. */
+export const SKIPPED = {
+  stuck: { a: ['file', at(24628)] },
+  skipped: { a: ['file', at(24629)] },
+};
+export const ALL = { ...CLUSTERS, ...MACHINES, ...SHARED, ...DATED, ...FROM_ETCD, ...SKIPPED };
+export const ADDRESSES = [...Object.values(ALL).flatMap(Object.values), LEARNER, RESTORED].map(
+  ([, address]) => address,
+);
 
 /** Some raised, one lowered; every node of every cluster has them. */
 export const limits = {
@@ -87,6 +101,15 @@ export async function stopTogether(nodes) {
   const { commitIndex } = nodes[0].status();
   await until('all nodes', () => nodes.every((one) => one.status().appliedIndex >= commitIndex));
   await Promise.all(nodes.map((one) => one.stop()));
+}
+
+/** Calls `use` with the first node and with all, and stops them afterwards. */
+export async function withNodes(nodes, use) {
+  try {
+    return await use(nodes[0], nodes);
+  } finally {
+    await Promise.all(nodes.map((one) => one.stop()));
+  }
 }
 
 export const startLearner = (directory) => start('three', 'd', directory, LEARNER, {});

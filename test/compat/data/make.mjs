@@ -9,31 +9,38 @@ import { takeTurn } from '../addresses.mjs';
 import { check, finish, hasFailed, scratch } from '../checks.mjs';
 import {
   ADDRESSES,
+  ALL,
   CLUSTERS,
+  DATED,
+  FROM_ETCD,
   isKilled,
   LEARNER,
   MACHINES,
   RESTORED,
   SHARED,
+  SKIPPED,
   startCluster,
   startLearner,
   startRestored,
   stopTogether,
   storeOf,
 } from './clusters.mjs';
+import { makeDated } from './dated-clusters.mjs';
 import { fill } from './fill.mjs';
+import { makeFromEtcd } from './from-etcd.mjs';
 import { fillMachines, readMachines, startMachines } from './machines.mjs';
 import { read, readRestored } from './read.mjs';
+import { makeReplicas } from './replicas.mjs';
 import { makeShared } from './shared-clusters.mjs';
 import { simulation } from './simulation.mjs';
+import { makeSkipped } from './skipped.mjs';
 
 const WRITES_BEFORE_THE_KILL = 60;
 
 const [out] = process.argv.slice(2);
 const directory = scratch();
-for (const name of Object.keys({ ...CLUSTERS, ...MACHINES, ...SHARED }))
-  mkdirSync(join(directory, name));
-const expected = { clusters: {}, machines: {}, shared: {} };
+for (const name of [...Object.keys(ALL), 'replicas']) mkdirSync(join(directory, name));
+const expected = { clusters: {}, machines: {}, shared: {}, dated: {}, fromEtcd: {}, skipped: {} };
 const membersOf = (node) => node.members().map(({ id, address, role }) => ({ id, address, role }));
 
 async function makeCluster(name) {
@@ -119,11 +126,20 @@ for (const name of Object.keys(CLUSTERS)) {
 }
 await check('a restored cluster', makeRestored);
 for (const name of Object.keys(MACHINES)) await check(name, () => makeMachines(name));
-for (const name of Object.keys(SHARED)) {
-  await check(name, async () => (expected.shared[name] = await makeShared(name, directory)));
+for (const [part, clusters, make] of [
+  ['shared', SHARED, makeShared],
+  ['dated', DATED, makeDated],
+  ['fromEtcd', FROM_ETCD, makeFromEtcd],
+  ['skipped', SKIPPED, makeSkipped],
+]) {
+  for (const name of Object.keys(clusters)) {
+    await check(name, async () => (expected[part][name] = await make(name, directory)));
+  }
 }
+await check('replicas', async () => (expected.replicas = await makeReplicas(directory)));
 await check('a history and a replay file', makeRun);
 if (!hasFailed()) {
+  expected.writtenAt = Date.now();
   mkdirSync(out);
   const owner = ['--owner=0', '--group=0', '--numeric-owner'];
   execFileSync('tar', [...owner, '-czf', join(out, 'data.tar.gz'), '-C', directory, '.']);

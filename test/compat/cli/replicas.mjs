@@ -1,0 +1,60 @@
+/** Replicas on the command line, their simulation, and a restore from a snapshot of etcd. */
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeCertificates } from '../certificates.mjs';
+import { check, deepEqual, equal, finish, match, until } from '../checks.mjs';
+import { ETCD_PASSWORDS, etcdAs, writeEtcdSnapshot } from '../etcd.mjs';
+import * as commands from './commands.mjs';
+import { json, recordShapes } from './shapes.mjs';
+
+const { directory, endAll, holdfast, jepsenLite, peers, restoredAt, start } = commands;
+
+async function serve(line) {
+  const node = start('holdfast', `serve ${line}`);
+  await until('the node', () => / serves /.test(node.stdout + node.stderr));
+  return async () => {
+    node.child.kill('SIGTERM');
+    equal((await node.ended).code, 0);
+  };
+}
+
+async function fromEtcd() {
+  writeFileSync(join(directory, 'passwords.json'), JSON.stringify(ETCD_PASSWORDS));
+  const place = `--id e --peers e=${restoredAt} --data ${join(directory, 'from-etcd')}`;
+  const line = `snapshot restore ${writeEtcdSnapshot()} ${place} --passwords passwords.json`;
+  equal(json('snapshot restore of etcd', await holdfast(`${line} -w json`)).keys, 3);
+  const stop = await serve(`${place} --listen ${restoredAt} --etcd-version 3.5.13`);
+  const root = await etcdAs(restoredAt, 'root', ETCD_PASSWORDS.root);
+  equal((await root('/maintenance/status')).version, '3.5.13');
+  await root('/auth/disable');
+  await holdfast(`snapshot save moved.hfb --endpoints ${restoredAt}`);
+  await stop();
+}
+
+/** Bootstraps from the backup that `fromEtcd` has saved. */
+async function replicas() {
+  makeCertificates(directory, { replicas: 'DNS:replicas' });
+  const files = '--tls-ca ca.pem --tls-cert replicas.pem --tls-key replicas.key';
+  const where = `--discover ${peers.a},${peers.b} ${files} --tls-server-name replicas`;
+  const create = new Date(Date.now() + 600_000).toISOString();
+  const how = `--create ${create} --restore moved.hfb --voters 1 --hand-over 100ms --store memory`;
+  const flags = (zone) => `${where} ${how} --zone ${zone} --listen ${peers[zone]}`;
+  equal(await holdfast(`config --check ${flags('a')} --etcd-version 3.5.13`), '');
+  const stops = await Promise.all(['a', 'b'].map((zone) => serve(flags(zone))));
+  equal(await holdfast(`get app/config ${where} --timeout 30s`), 'new\n');
+  const members = json('member list of replicas', await holdfast(`member list ${where} -w json`));
+  deepEqual(members.map(({ zone }) => zone).toSorted(), ['a', 'b']);
+  match(await holdfast(`status --all ${where} -w table`), /standby/);
+  await Promise.all(stops.map((stop) => stop()));
+}
+
+await check('snapshot restore --passwords, serve --etcd-version', fromEtcd);
+await Promise.all([
+  check('serve, config and other commands with --discover', replicas),
+  check('jepsen-lite replicas', async () => {
+    match(await jepsenLite(0, 'replicas --seeds 1 --keep-going --log'), /0 violations/);
+  }),
+]);
+await endAll();
+recordShapes();
+finish();
