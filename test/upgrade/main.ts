@@ -1,23 +1,27 @@
 /**
- * `npm run test:upgrade`: upgrades clusters of every earlier release to this build node by node,
- * under load, and then adds a state machine to a cluster of this build. Exits 1 when anything went
- * wrong. `--from VERSION`, `--store KIND`, `--machines`, `--access`, `--embedded`, `--stuck`: only
- * these; `--to DIRECTORY`: to the build in there; `--quick`: one store for each older release.
+ * `npm run test:upgrade`: upgrades clusters of every earlier release to this build under load, and
+ * adds a state machine to a cluster of this build. Exits 1 when anything went wrong. README.md
+ * beside this file describes the runs and the options.
  */
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
-import { mkdtempSync } from 'node:fs';
+import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { gte } from 'semver';
 import { buildOf, isInHistory, type Build, type Origin } from './builds.ts';
-import { FIRST_WITH_MACHINES, upgradeEmbedded } from './embedded/run.ts';
+import {
+  FIRST_WITH_MACHINES,
+  upgradeEmbedded,
+  type EmbeddedUpgradeOptions,
+} from './embedded/run.ts';
 import type { Finding } from './findings.ts';
 import { upgradeMachines } from './machines/run.ts';
 import type { Store } from './nodes.ts';
 import { RELEASES, type Release } from './releases.ts';
+import { DISKS, FIRST_WITH_REPLICAS, upgradeReplicas } from './replicas/run.ts';
 import { CAUSES } from './stuck/causes.ts';
 import { startStuck, STUCK_RELEASE } from './stuck/run.ts';
 import { upgrade } from './upgrade.ts';
@@ -37,6 +41,7 @@ const { values } = parseArgs({
     machines: { type: 'boolean' },
     access: { type: 'boolean' },
     embedded: { type: 'boolean' },
+    replicas: { type: 'boolean' },
     stuck: { type: 'boolean' },
     quick: { type: 'boolean' },
   },
@@ -53,86 +58,121 @@ function send(title: string, { what, isGood, why }: Finding): void {
   say(`${title}: ${what}${isGood ? '' : `\n          FAILED: ${why}`}`);
 }
 
-async function upgradeFrom(release: Release, store: Store, wanted: Origin): Promise<void> {
-  const origin = isInHistory(release) ? wanted : 'packed';
-  const title = `${release.version} on ${store}`;
-  say(`${title}: the release is taken from ${origin === 'history' ? 'history' : 'its pack'}`);
-  try {
-    await upgrade({
-      store,
-      from: buildOf(release, origin),
-      to,
-      directory: mkdtempSync(join(tmpdir(), 'holdfast-upgrade-')),
-      report: (finding) => send(title, finding),
-    });
-  } catch (error) {
-    send(title, { what: 'it comes to its end', isGood: false, why: String(error) });
-  }
+/** A run that reports its own steps. `directory` is for its files, and the run removes it. */
+interface Run {
+  readonly title: string;
+  readonly act: (directory: string, report: (finding: Finding) => void) => Promise<void>;
 }
 
+const isQuick = values.quick === true;
 const releases = RELEASES.filter(({ version }) => (values.from ?? version) === version);
-const cases = releases.flatMap((release) =>
-  casesOf(release)
-    .filter(({ store }) => (values.store ?? store) === store)
-    .map((one) => ({ release, ...one })),
-);
+
+/** The releases from this version on. With `--quick` only the last of them. */
+function since(first: string): readonly Release[] {
+  return releases.filter(({ version }) => gte(version, first)).slice(isQuick ? -1 : 0);
+}
 
 /** With `--quick`, the releases before the last one alternate between the stores. */
 function casesOf(release: Release): typeof CASES {
-  if (values.quick !== true || release === RELEASES.at(-1)) return CASES;
+  if (!isQuick || release === RELEASES.at(-1)) return CASES;
   return [CASES[RELEASES.indexOf(release) % CASES.length]!];
 }
 
-/** A run that reports its own steps. An error outside of them is a failure, too. */
-async function runTitled(
-  title: string,
-  run: (directory: string, report: (finding: Finding) => void) => Promise<void>,
-): Promise<void> {
-  const directory = mkdtempSync(join(tmpdir(), 'holdfast-upgrade-'));
-  await run(directory, (finding) => send(title, finding)).catch((error: unknown) => {
-    send(title, { what: 'it comes to its end', isGood: false, why: String(error) });
+function rollingRuns(release: Release): readonly Run[] {
+  const cases = casesOf(release).filter(({ store }) => (values.store ?? store) === store);
+  return cases.map(({ store, origin }) => {
+    const isCompiled = isInHistory(release) && (!isQuick || release === RELEASES.at(-1));
+    const from = buildOf(release, isCompiled ? origin : 'packed');
+    return {
+      title: `${release.version} on ${store}`,
+      act: (directory, report) => upgrade({ store, from, to, directory, report }),
+    };
   });
 }
 
 /** In a process of its own, since it is built with the tests of the command line. */
-async function closeAccessAfter({ version }: Release): Promise<void> {
+function accessRun({ version }: Release): Run {
   const main = fileURLToPath(new URL('../access-upgrade/main.js', import.meta.url));
-  const child = fork(main, [version]);
-  const title = `access after ${version}`;
-  child.on('message', (finding: Finding) => send(title, finding));
-  const [code] = (await once(child, 'exit')) as [number | null];
-  if (code !== 0) send(title, { what: 'it comes to its end', isGood: false, why: `code ${code}` });
+  const act: Run['act'] = async (directory, report) => {
+    rmSync(directory, { recursive: true });
+    const child = fork(main, [version]);
+    child.on('message', report);
+    const [code] = (await once(child, 'exit')) as [number | null];
+    if (code !== 0) throw new Error(`code ${code}`);
+  };
+  return { title: `access after ${version}`, act };
 }
 
-const parts = (['access', 'embedded', 'machines', 'stuck'] as const).filter((part) => values[part]);
+function accessRuns(): readonly Run[] {
+  const isEnd = (release: Release): boolean => [releases[0], releases.at(-1)].includes(release);
+  return releases.filter((release) => !isQuick || isEnd(release)).map(accessRun);
+}
+
+function buildsOf(release: Release): Omit<EmbeddedUpgradeOptions, 'directory'> {
+  return { from: buildOf(release, 'packed'), version: release.version, to };
+}
+
+function embeddedRun(release: Release): Run {
+  const builds = buildsOf(release);
+  return {
+    title: `embedded nodes of ${release.version}`,
+    act: (directory, report) => upgradeEmbedded({ ...builds, directory }, report),
+  };
+}
+
+function replicaRuns(release: Release): readonly Run[] {
+  const builds = buildsOf(release);
+  return DISKS.map((disks) => ({
+    title: `replicas of ${release.version} on ${disks}`,
+    act: (directory, report) => upgradeReplicas({ ...builds, disks, directory }, report),
+  }));
+}
+
+function stuckRuns(release: Release): readonly Run[] {
+  if (release.version !== STUCK_RELEASE) return [];
+  const builds = buildsOf(release);
+  return CAUSES.map((cause) => ({
+    title: cause.name,
+    act: (directory, report) => startStuck(cause, { ...builds, directory }, report),
+  }));
+}
+
+const PARTS = ['access', 'embedded', 'machines', 'replicas', 'stuck'] as const;
+const named = PARTS.filter((part) => values[part]);
+
 /** A part runs if it is named, or if none is and no other option excludes it. */
-function runs(part: (typeof parts)[number], excludedBy: string | undefined): boolean {
-  return parts.length > 0 ? parts.includes(part) : excludedBy === undefined;
+function part(
+  name: (typeof PARTS)[number],
+  excludedBy: string | undefined,
+  runs: () => readonly Run[],
+): readonly Run[] {
+  return (named.length > 0 ? named.includes(name) : excludedBy === undefined) ? runs() : [];
 }
 
-if (parts.length === 0) {
-  for (const { release, store, origin } of cases) await upgradeFrom(release, store, origin);
-}
-if (runs('access', values.store ?? values.to)) {
-  for (const release of releases) await closeAccessAfter(release);
-}
-if (runs('embedded', values.store)) {
-  for (const release of releases.filter(({ version }) => gte(version, FIRST_WITH_MACHINES))) {
-    await runTitled(`embedded nodes of ${release.version}`, async (directory, report) =>
-      upgradeEmbedded({ from: buildOf(release, 'packed'), to, directory }, report),
-    );
+/** An error outside of a run's steps is a failure, too. */
+async function runInTurn(runs: readonly Run[]): Promise<void> {
+  for (const { title, act } of runs) {
+    const directory = mkdtempSync(join(tmpdir(), 'holdfast-upgrade-'));
+    await act(directory, (finding) => send(title, finding)).catch((error: unknown) => {
+      send(title, { what: 'it comes to its end', isGood: false, why: String(error) });
+    });
   }
 }
-const stuck = releases.find(({ version }) => version === STUCK_RELEASE);
-if (stuck !== undefined && runs('stuck', values.store)) {
-  for (const cause of CAUSES) {
-    await runTitled(cause.name, async (directory, report) =>
-      startStuck(cause, { from: buildOf(stuck, 'packed'), to, directory }, report),
-    );
-  }
-}
-if (runs('machines', values.from ?? values.store ?? values.to)) {
-  await runTitled('a state machine', upgradeMachines);
-}
+
+// All releases are built here, before the first run, since building blocks this process.
+const rolling = named.length === 0 ? releases.flatMap(rollingRuns) : [];
+const waiting = [
+  ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
+  ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
+  ...part('access', values.store ?? values.to, accessRuns),
+  ...part('machines', values.from ?? values.store ?? values.to, () => [
+    { title: 'a state machine', act: upgradeMachines },
+  ]),
+];
+const stuck = part('stuck', values.store, () => releases.flatMap(stuckRuns));
+
+// Two lanes, since these runs mostly wait. Stuck nodes fill their heaps, and so run alone.
+await Promise.all([runInTurn(rolling), runInTurn(waiting)]);
+await runInTurn(stuck);
 console.log(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;

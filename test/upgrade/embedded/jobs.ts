@@ -47,3 +47,9 @@ export function jobsOf({
     query: ({ counts }, worker: string) => counts.get(worker) ?? { added: 0, fired: 0 },
   });
 }
+
+export function handleJobs(node: holdfast.HoldfastNode, jobs: ReturnType<typeof jobsOf>): void {
+  void node.machine(jobs).effects(async (job) => {
+    await node.registry.put(`${HANDLED}${job}`, '');
+  });
+}

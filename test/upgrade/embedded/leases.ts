@@ -1,7 +1,7 @@
 /** Leases of etcd's API, each with a key. A logged-in user manages them in JSON at any node. */
 import assert from 'node:assert/strict';
-import { USER } from './worker.ts';
 
+export const USER = { user: 'ada', password: 'the password of ada' };
 const TTL_S = '600';
 
 type Fields = Readonly<Record<string, unknown>>;

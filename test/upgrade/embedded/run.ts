@@ -1,5 +1,6 @@
-/** Upgrades embedded nodes that have a state machine, users, a quota and leases, under load. */
+/** Upgrades embedded nodes that have state machines, users, a quota and leases, under load. */
 import assert from 'node:assert/strict';
+import { gte } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import { connect, type HoldfastClient } from '../../../src/client/index.ts';
@@ -8,32 +9,40 @@ import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
 import type { Ending } from '../nodes.ts';
 import { ProgramNodes } from '../program-nodes.ts';
-import { HANDLED } from './jobs.ts';
-import { Leases } from './leases.ts';
-import { FULL, JobWorker, USER } from './worker.ts';
+import { ChoreRounds, type Until } from './chore-rounds.ts';
+import { choresOf } from './chores.ts';
+import { HANDLED, type Release } from './jobs.ts';
+import { Leases, USER } from './leases.ts';
+import type { Program } from './node-main.ts';
+import { JobWorker } from './worker.ts';
 
 /** Earlier releases have no machines beside the registry, no users and no leases. */
 export const FIRST_WITH_MACHINES = '0.3.0';
+/** Earlier releases have no schedules, dead letters and digests. */
+const FIRST_WITH_CHORES = '0.4.0';
 
 const MAIN = new URL('./node-main.js', import.meta.url);
 const IDS = ['a', 'b', 'c'];
 const ADMIN = { user: 'ops', password: 'the password of ops' };
-/** Each worker adds this many jobs after each step. */
-const JOBS_PER_STEP = 10;
+/** A quota allows one key under this prefix, and that key exists. */
+const FULL = 'work/full/';
 
 export interface EmbeddedUpgradeOptions {
   readonly from: Build;
+  /** The version of `from`. */
+  readonly version: string;
   readonly to: Build;
   readonly directory: string;
 }
 
 export async function upgradeEmbedded(
-  { from, to, directory }: EmbeddedUpgradeOptions,
+  { from, version, to, directory }: EmbeddedUpgradeOptions,
   report: (finding: Finding) => void,
 ): Promise<void> {
   const guard = Guard.start(directory);
   const options = { guard, directory, main: MAIN, initialMembers: IDS, later: [] };
-  const cluster = new Cluster(await ProgramNodes.prepare<string>(options));
+  const hasChores = gte(version, FIRST_WITH_CHORES);
+  const cluster = new Cluster(await ProgramNodes.prepare<Program>(options), hasChores);
   try {
     await runSteps(stepsOf(cluster, from, to), report);
   } finally {
@@ -51,6 +60,10 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
     `${id}, ${build.name}, leads, and all nodes hold the same`,
     () => cluster.lead(id),
   ];
+  const edited = (id: string, build: Build): readonly NamedStep[] => {
+    const what = `${id}, ${build.name} with edited code, notices that the leader's digests differ`;
+    return cluster.hasChores ? [[what, () => cluster.noticesEdit(id, build)]] : [];
+  };
   return [
     [
       `three nodes of ${older.name} found a cluster, and close access`,
@@ -61,7 +74,9 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
     lead('a', newer),
     restart('b', 'SIGKILL', newer),
     lead('c', older),
+    ...edited('b', newer),
     lead('a', newer),
+    ...edited('c', older),
     restart('a', 'SIGKILL', older),
     lead('a', older),
     restart('a', 'SIGTERM', newer),
@@ -73,20 +88,32 @@ function stepsOf(cluster: Cluster, older: Build, newer: Build): readonly NamedSt
   ];
 }
 
+async function makeRejectedCalls({ registry }: HoldfastClient, name: string): Promise<void> {
+  await assert.rejects(registry.put('other', ''), { code: 'denied' });
+  await assert.rejects(registry.put(`${FULL}${name}`, ''), { code: 'state-full' });
+}
+
 class Cluster {
-  readonly #nodes: ProgramNodes<string>;
+  readonly hasChores: boolean;
+  readonly #nodes: ProgramNodes<Program>;
   readonly #endpoints: readonly string[];
   readonly #leases = new Leases();
   readonly #workers: JobWorker[] = [];
   #admin: HoldfastClient | undefined = undefined;
+  #chores: ChoreRounds | undefined = undefined;
 
-  constructor(nodes: ProgramNodes<string>) {
+  constructor(nodes: ProgramNodes<Program>, hasChores: boolean) {
+    this.hasChores = hasChores;
     this.#nodes = nodes;
     this.#endpoints = IDS.map((id) => nodes.addressOf(id));
   }
 
+  #programOf(build: Build): Program {
+    return { entry: entryOf(build), chores: this.hasChores ? 'original' : 'none' };
+  }
+
   async bootstrap(build: Build): Promise<void> {
-    for (const id of IDS) this.#nodes.start(id, entryOf(build));
+    for (const id of IDS) this.#nodes.start(id, this.#programOf(build));
     for (const id of IDS) await this.#nodes.ready(id);
     const options = { endpoints: this.#endpoints, requestTimeout: '20s' };
     await using guest = await connect(options);
@@ -94,7 +121,9 @@ class Cluster {
     await access.addRole('worker');
     await access.grant('worker', { to: ['read', 'write'], prefix: 'work/' });
     await access.grant('worker', { to: 'read', prefix: HANDLED });
-    await access.grant('worker', { kind: 'machines', to: ['read', 'write'], key: 'jobs' });
+    for (const key of ['jobs', 'chores']) {
+      await access.grant('worker', { kind: 'machines', to: ['read', 'write'], key });
+    }
     await access.addUser(USER.user, { password: USER.password, roles: ['worker'] });
     await access.addUser(ADMIN.user, { password: ADMIN.password, roles: ['root'] });
     await access.setQuota(FULL, { keys: 1 });
@@ -104,14 +133,21 @@ class Cluster {
   }
 
   async begin(builds: readonly Build[]): Promise<void> {
+    const machines = [];
     for (const [at, build] of builds.entries()) {
-      this.#workers.push(await JobWorker.begin(`worker-${at}`, entryOf(build), this.#endpoints));
+      const [name, endpoints] = [`worker-${at}`, this.#endpoints];
+      const release = (await import(entryOf(build))) as Release;
+      const client = await release.connect({ endpoints, ...USER, requestTimeout: '20s' });
+      const between = (): Promise<void> => makeRejectedCalls(client, name);
+      this.#workers.push(await JobWorker.begin(name, release, client, between));
+      if (this.hasChores) machines.push(client.machine(choresOf(release)));
     }
+    if (this.hasChores) this.#chores = new ChoreRounds(machines, this.#until);
     await this.#goOnAt('a');
   }
 
   async restart(id: string, ending: Ending, build: Build): Promise<void> {
-    await this.#nodes.restart(id, entryOf(build), ending);
+    await this.#nodes.restart(id, this.#programOf(build), ending);
     await this.#goOnAt(id);
   }
 
@@ -122,6 +158,26 @@ class Cluster {
     await this.#goOnAt(id);
     await this.#verify();
   }
+
+  /** Afterwards the follower has the original code again. */
+  async noticesEdit(id: string, build: Build): Promise<void> {
+    await this.#nodes.restart(id, { entry: entryOf(build), chores: 'edited' });
+    assert.deepEqual(await this.#diverged(), []);
+    await this.#chores!.probe();
+    await this.#until(`${id} to differ`, async () => (await this.#diverged()).length > 0);
+    assert.deepEqual(await this.#diverged(), [id]);
+    await this.#chores!.accept();
+    await this.#until(`${id} to serve again`, async () => (await this.#diverged()).length === 0);
+    await this.restart(id, 'SIGTERM', build);
+  }
+
+  /** The nodes whose results differ from the digests in the log. */
+  async #diverged(): Promise<readonly string[]> {
+    const statuses = await Promise.all(IDS.map((id) => this.#nodes.statusOf(id)));
+    return IDS.filter((_, at) => statuses[at]?.machines?.some((one) => one.divergedAt));
+  }
+
+  readonly #until: Until = (what, holds) => this.#nodes.until(what, holds);
 
   async raiseLevel(): Promise<void> {
     await this.#admin!.raiseLevel();
@@ -136,23 +192,23 @@ class Cluster {
       await worker.stop();
       await this.#nodes.until('timers, effects and events', () => worker.isSettled());
     }
+    await this.#chores?.check();
     await this.#leases.revokeAt(this.#endpoints[0]!);
     await this.#verify();
   }
 
-  /** Uses the leases through this node, and waits until both workers have added more jobs. */
+  /** Uses the leases through this node, retries dead letters, and waits for more jobs. */
   async #goOnAt(id: string): Promise<void> {
     await this.#leases.useAt(this.#nodes.addressOf(id));
-    const goals = this.#workers.map(({ added }) => added + JOBS_PER_STEP);
-    await this.#nodes.until('jobs', () =>
-      this.#workers.every((one, at) => one.added >= goals[at]!),
-    );
+    await this.#chores?.next();
+    await JobWorker.goOn(this.#workers, this.#until);
   }
 
   async #verify(): Promise<void> {
     const { members } = await this.#admin!.verify();
     const others = members.filter(({ state }) => state !== 'equal');
     assert.deepEqual(others, []);
+    assert.deepEqual(await this.#diverged(), []);
   }
 
   async close(): Promise<void> {

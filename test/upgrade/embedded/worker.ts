@@ -1,42 +1,57 @@
-/** A client of one release that is logged in, adds jobs, and makes calls that must be rejected. */
+/** A client of one release that adds jobs, and follows their events. */
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import type { HoldfastClient, TypedMachine } from '../../../src/index.ts';
+import type { Until } from './chore-rounds.ts';
 import { HANDLED, jobsOf, type Counts, type JobCommand, type Release } from './jobs.ts';
 
-export const USER = { user: 'ada', password: 'the password of ada' };
-/** A quota allows one key under this prefix, and that key exists. */
-export const FULL = 'work/full/';
 const PAUSE_MS = 20;
+/** Each worker adds this many jobs after each step. */
+const JOBS_PER_STEP = 10;
+
+type Jobs = TypedMachine<JobCommand, number, string, Counts, number>;
+
+interface Start {
+  /** The revision of the first event. */
+  readonly from: number;
+  readonly between: () => Promise<void>;
+}
 
 export class JobWorker {
   readonly #name: string;
   readonly #client: HoldfastClient;
-  readonly #jobs: TypedMachine<JobCommand, number, string, Counts, number>;
+  readonly #jobs: Jobs;
   readonly #running: Promise<unknown>;
   #added = 0;
   #events = 0;
   #failure: unknown = undefined;
   #isStopped = false;
 
-  private constructor(name: string, release: Release, client: HoldfastClient, from: number) {
+  private constructor(name: string, client: HoldfastClient, jobs: Jobs, start: Start) {
     this.#name = name;
     this.#client = client;
-    this.#jobs = client.machine(jobsOf(release));
+    this.#jobs = jobs;
     const fail = (error: unknown): void => void (this.#failure ??= error);
-    this.#running = this.#work().catch(fail);
-    this.#watch(from).catch(fail);
+    this.#running = this.#work(start.between).catch(fail);
+    this.#watch(start.from).catch(fail);
   }
 
+  /** Calls `between` after each job. `close` also closes the client. */
   static async begin(
     name: string,
-    entry: string,
-    endpoints: readonly string[],
+    release: Release,
+    client: HoldfastClient,
+    between: () => Promise<void>,
   ): Promise<JobWorker> {
-    const release = (await import(entry)) as Release;
-    const client = await release.connect({ endpoints, ...USER, requestTimeout: '20s' });
-    const { revision } = await client.machine(jobsOf(release)).read(name);
-    return new JobWorker(name, release, client, revision + 1);
+    const jobs = client.machine(jobsOf(release));
+    const { revision } = await jobs.read(name);
+    return new JobWorker(name, client, jobs, { from: revision + 1, between });
+  }
+
+  /** Waits until all workers have added more jobs. */
+  static async goOn(workers: readonly JobWorker[], until: Until): Promise<void> {
+    const goals = workers.map(({ added }) => added + JOBS_PER_STEP);
+    await until('jobs', () => workers.every((one, at) => one.added >= goals[at]!));
   }
 
   /** How many jobs were added. @throws the first failure of a call */
@@ -45,16 +60,14 @@ export class JobWorker {
     return this.#added;
   }
 
-  async #work(): Promise<void> {
-    const { registry } = this.#client;
+  async #work(between: () => Promise<void>): Promise<void> {
     const worker = this.#name;
     while (!this.#isStopped) {
       const { result } = await this.#jobs.propose({ type: 'add', worker });
       assert.equal(result, ++this.#added, `the job of ${worker}`);
       const rolledBack = this.#jobs.propose({ type: 'throw', worker });
       await assert.rejects(rolledBack, { code: 'invalid-command' });
-      await assert.rejects(registry.put('other', ''), { code: 'denied' });
-      await assert.rejects(registry.put(`${FULL}${worker}`, ''), { code: 'state-full' });
+      await between();
       await sleep(PAUSE_MS);
     }
   }
