@@ -24,6 +24,8 @@ const FIRST_WITH_CHORES = '0.4.0';
 const MAIN = new URL('./node-main.js', import.meta.url);
 const IDS = ['a', 'b', 'c'];
 const ADMIN = { user: 'ops', password: 'the password of ops' };
+/** Each worker adds this many jobs after each step. */
+const JOBS_PER_STEP = 10;
 /** A quota allows one key under this prefix, and that key exists. */
 const FULL = 'work/full/';
 
@@ -201,7 +203,7 @@ class Cluster {
   async #goOnAt(id: string): Promise<void> {
     await this.#leases.useAt(this.#nodes.addressOf(id));
     await this.#chores?.next();
-    await JobWorker.goOn(this.#workers, this.#until);
+    await JobWorker.goOn(this.#workers, this.#until, JOBS_PER_STEP);
   }
 
   async #verify(): Promise<void> {

@@ -6,8 +6,6 @@ import type { Until } from './chore-rounds.ts';
 import { HANDLED, jobsOf, type Counts, type JobCommand, type Release } from './jobs.ts';
 
 const PAUSE_MS = 20;
-/** Each worker adds this many jobs after each step. */
-const JOBS_PER_STEP = 10;
 
 type Jobs = TypedMachine<JobCommand, number, string, Counts, number>;
 
@@ -48,9 +46,9 @@ export class JobWorker {
     return new JobWorker(name, client, jobs, { from: revision + 1, between });
   }
 
-  /** Waits until all workers have added more jobs. */
-  static async goOn(workers: readonly JobWorker[], until: Until): Promise<void> {
-    const goals = workers.map(({ added }) => added + JOBS_PER_STEP);
+  /** Waits until each worker has added `count` more jobs. */
+  static async goOn(workers: readonly JobWorker[], until: Until, count: number): Promise<void> {
+    const goals = workers.map(({ added }) => added + count);
     await until('jobs', () => workers.every((one, at) => one.added >= goals[at]!));
   }
 

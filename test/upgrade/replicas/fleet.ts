@@ -12,7 +12,7 @@ import type { ReplicaSettings } from './settings.ts';
 
 const MAIN = new URL('./replica-main.js', import.meta.url);
 const PATIENCE_MS = 60_000;
-const POLL_MS = 50;
+const POLL_MS = 100;
 const LINES_SHOWN = 20;
 
 export interface Replica {
@@ -113,7 +113,7 @@ export class Fleet {
 
   #fork(build: Build, settings: ReplicaSettings): Replica {
     const { guard } = this.#options;
-    const child = fork(MAIN, [JSON.stringify(settings)], { silent: true });
+    const child = fork(MAIN, [JSON.stringify(settings)], { silent: true, detached: true });
     const initial = { id: undefined, output: '', hasEnded: false };
     const replica: Replica = { build, settings, process: child, ...initial };
     guard.begun(child.pid!);

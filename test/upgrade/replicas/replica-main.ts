@@ -12,7 +12,7 @@ import { handleJobs, type Release } from '../embedded/jobs.ts';
 import { machinesOf, optionsOf, type Machines, type ReplicaSettings } from './settings.ts';
 
 const THREAD = new URL('./thread-main.js', import.meta.url);
-const PAUSE_MS = 50;
+const PAUSE_MS = 200;
 
 function start(
   release: Release,

@@ -14,6 +14,9 @@ import { LEVEL_DELAY_MS } from './settings.ts';
 
 /** Three voters and a standby. Two of them run their node in a Worker. */
 const ON_THREAD = [false, true, false, true];
+/** Each client adds this many jobs after each step, and pauses after each job. */
+const JOBS_PER_STEP = 3;
+const PAUSE_MS = 80;
 
 const storeOf = ({ settings: { path, isOnThread } }: Replica): Placement => ({ path, isOnThread });
 
@@ -45,7 +48,7 @@ export class Service {
       const client = await release.connect({ discover, requestTimeout: '60s', sessionTtl: '60s' });
       this.#clients.push(client);
       machines.push(client.machine(choresOf(release)));
-      const between = (): Promise<void> => this.#countUnderLock(client);
+      const between = (): Promise<void> => this.#countUnderLock(client).then(() => sleep(PAUSE_MS));
       this.#workers.push(await JobWorker.begin(`worker-${at}`, release, client, between));
     }
     this.#chores = new ChoreRounds(machines, this.#fleet.until);
@@ -158,7 +161,7 @@ export class Service {
 
   async #goOn(): Promise<void> {
     await this.#chores!.next();
-    await JobWorker.goOn(this.#workers, this.#fleet.until);
+    await JobWorker.goOn(this.#workers, this.#fleet.until, JOBS_PER_STEP);
   }
 
   async #verify(): Promise<void> {
