@@ -1,10 +1,11 @@
 /** What a node reports to clients, which is more than its own `status()`. */
 import { statusOf } from 'holdfast';
+import { until } from './checks.mjs';
 
 /** The node's access has to be open. */
-export async function reportOf({ address }, clusterName) {
-  const [{ status }] = await statusOf({ endpoints: [address], clusterName });
-  return status;
+export function reportOf({ address }, clusterName) {
+  const options = { endpoints: [address], clusterName };
+  return until('a status', async () => (await statusOf(options))[0].status);
 }
 
 /** The report about the node's first state machine. */

@@ -138,7 +138,7 @@ function stuckRuns(release: Release): readonly Run[] {
 }
 
 const PARTS = ['access', 'embedded', 'machines', 'replicas', 'stuck'] as const;
-const named = PARTS.filter((part) => values[part]);
+const named = PARTS.filter((name) => values[name]);
 
 /** A part runs if it is named, or if none is and no other option excludes it. */
 function part(

@@ -83,9 +83,10 @@ await check('owner of putIfAbsent and compareAndSwap', async () => {
   equal((await registry.get('owned')).session, owner.id);
 });
 
+const validate = (value) =>
+  typeof value === 'number' ? { value } : { issues: [{ message: 'not a number' }] };
+
 await check('Standard Schema in codecs and maps', async () => {
-  const validate = (value) =>
-    typeof value === 'number' ? { value } : { issues: [{ message: 'not a number' }] };
   const schema = { '~standard': { version: 1, vendor: 'compat', validate } };
   for (const codec of [hf.codecs.schema(schema), hf.codecs.zod(schema)]) {
     equal(codec.decode(codec.encode(7)), 7);

@@ -127,14 +127,15 @@ await check('simulate with machines', async () => {
   equal(failure, undefined);
 });
 
+const timed = (version) =>
+  hf.defineStateMachine({
+    name: 'timed',
+    version,
+    state: () => ({}),
+    apply: () => void performance.now(),
+  });
+
 await check('simulate with earlier, harmless and testedNothing', async () => {
-  const timed = (version) =>
-    hf.defineStateMachine({
-      name: 'timed',
-      version,
-      state: () => ({}),
-      apply: () => void performance.now(),
-    });
   const test = {
     machines: { timed: timed(2) },
     earlier: { machines: { timed: timed(1) } },

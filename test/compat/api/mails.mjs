@@ -4,5 +4,5 @@ import { defineStateMachine } from 'holdfast';
 export const mails = defineStateMachine({
   name: 'mails',
   state: () => ({}),
-  apply: (_state, to, { effect }) => void effect(to),
+  apply: (_state, to, { effect }) => effect(to),
 });

@@ -72,7 +72,7 @@ async function deadLetters() {
   equal((await machine('discard', '', id))[0].discarded, 1);
   await holdfastFails(1, 'machine retry jobs', id);
   equal((await machine('retry', ' --all'))[0].retried, 1);
-  await until('its failure', async () => /^1 /.test(await holdfast('machine discard jobs --all')));
+  await until('its failure', async () => (await machine('discard', ' --all'))[0].discarded === 1);
 }
 
 async function skips() {

@@ -1,4 +1,4 @@
-/** Users, roles, logins, quotas and etcd's leases, with all that logs and snapshots hold of them. */
+/** Users, roles, logins, quotas and etcd's leases, with all that logs and snapshots hold. */
 import { connect, op } from 'holdfast';
 import { deepEqual, equal, refused } from '../checks.mjs';
 import { base64, etcdAs } from '../etcd.mjs';

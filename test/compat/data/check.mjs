@@ -176,30 +176,20 @@ async function checkEach(part, checkOne, title = (name) => name) {
 
 const backupOf = (name) => `the backup of ${name}`;
 
-async function registries() {
-  await checkEach('clusters', checkCluster);
-  if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
-  await check('the backup', checkBackup);
-}
-
-async function machines() {
-  await checkEach('machines', checkMachines);
-  await checkEach('shared', checkShared);
-  await checkEach('shared', checkSharedBackup, backupOf);
-}
-
-async function datesAndReplicas() {
-  if (expected.dated === undefined) return;
-  await check('digests', () => checkDigests(directory));
-  await checkEach('dated', checkDated);
-  await checkEach('dated', checkDatedBackup, backupOf);
-  await checkEach('fromEtcd', checkFromEtcd);
-  await checkEach('skipped', checkSkipped);
+await takeTurn(ADDRESSES);
+await checkEach('clusters', checkCluster);
+await checkEach('machines', checkMachines);
+await checkEach('shared', checkShared);
+await checkEach('shared', checkSharedBackup, backupOf);
+if (expected.dated !== undefined) await check('digests', () => checkDigests(directory));
+await checkEach('dated', checkDated);
+await checkEach('dated', checkDatedBackup, backupOf);
+await checkEach('fromEtcd', checkFromEtcd);
+await checkEach('skipped', checkSkipped);
+if (expected.restored !== undefined) await check('a restored cluster', checkRestored);
+await check('the backup', checkBackup);
+if (expected.replicas !== undefined) {
   await check('replicas', () => checkReplicas(directory, expected.replicas));
 }
-
-await takeTurn(ADDRESSES);
-// They have different addresses, and mostly wait for elections and timers.
-await Promise.all([registries(), machines(), datesAndReplicas()]);
 await check('the history and the replay file', checkRun);
 finish();

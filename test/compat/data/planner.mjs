@@ -63,9 +63,10 @@ export async function fillFirstPlanner(node) {
   await until('the timer', async () => (await machine.query('notes')).notes.length === 2);
 }
 
+const failing = (id) => ({ type: 'fail', id });
+
 /** Leaves a dead letter of each kind, after one was retried and one was discarded. */
 async function fillDeadLetters(machine) {
-  const failing = (id) => ({ type: 'fail', id });
   for (const id of ['retried', 'discarded']) {
     await machine.propose({ type: 'after', when: 1, command: failing(id) });
   }
