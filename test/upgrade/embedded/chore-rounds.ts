@@ -58,11 +58,6 @@ export class ChoreRounds {
     await this.#machine.propose({ type: 'probe', round: this.#round });
   }
 
-  /** Makes nodes whose results have differed serve the machine again. */
-  async accept(): Promise<void> {
-    await this.#machine.accept();
-  }
-
   /** The schedule still runs, and has run once for each second since it was set. */
   async check(): Promise<void> {
     await this.#retry();

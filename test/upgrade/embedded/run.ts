@@ -4,6 +4,7 @@ import { gte } from 'semver';
 import { Guard } from '../../../jepsen-lite/real/guard.ts';
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import { connect, type HoldfastClient } from '../../../src/client/index.ts';
+import * as present from '../../../src/index.ts';
 import { entryOf, type Build } from '../builds.ts';
 import type { Finding } from '../findings.ts';
 import { runSteps, type NamedStep } from '../named-steps.ts';
@@ -168,7 +169,7 @@ class Cluster {
     await this.#chores!.probe();
     await this.#until(`${id} to differ`, async () => (await this.#diverged()).length > 0);
     assert.deepEqual(await this.#diverged(), [id]);
-    await this.#chores!.accept();
+    await this.#admin!.machine(choresOf(present)).accept();
     await this.#until(`${id} to serve again`, async () => (await this.#diverged()).length === 0);
     await this.restart(id, 'SIGTERM', build);
   }
