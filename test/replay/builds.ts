@@ -3,6 +3,7 @@ import { existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { pathToFileURL } from 'node:url';
 import { RELEASE } from '../../src/base/index.ts';
+import { codecs } from '../../src/client/values/codecs.ts';
 import { defineStateMachine, SortedMap, StateMap } from '../../src/machine/index.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import { WallClock } from '../../src/server/lifecycle/wall-clock.ts';
@@ -15,6 +16,7 @@ export interface Build {
   readonly defineStateMachine: typeof defineStateMachine;
   readonly StateMap: typeof StateMap;
   readonly SortedMap: typeof SortedMap;
+  readonly codecs: typeof codecs;
 }
 
 export const THIS_BUILD: Build = {
@@ -24,12 +26,14 @@ export const THIS_BUILD: Build = {
   defineStateMachine,
   StateMap,
   SortedMap,
+  codecs,
 };
 
 /** The modules that export the parts of a `Build`. Each release has only some of them. */
 const MODULES = [
   'registry/index.js',
   'machine/index.js',
+  'client/values/codecs.js',
   'server/life/wall-clock.js',
   'server/lifecycle/wall-clock.js',
 ];

@@ -12,10 +12,12 @@ import {
   type RegistryCommand,
   type Revision,
   type Role,
+  type SessionId,
   type TxnCompare,
   type TxnOp,
   type User,
 } from '../../src/registry/index.ts';
+import { queueKey } from '../../src/registry/schema/index.ts';
 import { toBytes } from './log-file.ts';
 import { MACHINE, type Step } from './scripted-machine.ts';
 
@@ -89,6 +91,12 @@ export function oneKey(key: string): KeyRange {
 /** The keys that begin with `name/`. */
 export function under(name: string): KeyRange {
   return { start: `${name}/`, end: `${name}0` };
+}
+
+/** The compare with which a client checks that its session still holds a lock. */
+export function fence(name: string, session: SessionId, token: number): TxnCompare {
+  const keys = oneKey(queueKey(name, session));
+  return { ...keys, target: 'createRevision', operator: 'equal', operand: token };
 }
 
 export function get(key: string): TxnOp {

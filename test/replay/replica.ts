@@ -6,7 +6,7 @@ import type { HostedMachine } from '../../src/registry/index.ts';
 import type { Build } from './builds.ts';
 import { toBytes, toText, type Entry, type Subject } from './log-file.ts';
 import type { Outcome, Section } from './log-file.ts';
-import { MACHINE, MIGRATING, scriptedMachine } from './scripted-machine.ts';
+import { CODED, MACHINE, MIGRATING, scriptedMachine } from './scripted-machine.ts';
 
 /** What a replica is started with. `level` is the highest level of its log. */
 export interface Program {
@@ -33,7 +33,8 @@ export class Replica {
       return;
     }
     const machines = new Map<string, HostedMachine>();
-    for (const name of level >= 3 ? [MACHINE, MIGRATING] : []) {
+    const names = [...(level >= 3 ? [MACHINE, MIGRATING] : []), ...(level >= 4 ? [CODED] : [])];
+    for (const name of names) {
       machines.set(name, scriptedMachine(build, level, name).guest() as HostedMachine);
     }
     const registry = new build.RegistryStateMachine({ machines });

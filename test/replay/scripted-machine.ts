@@ -12,6 +12,21 @@ export type Step = readonly [name: string, ...parameters: unknown[]];
 /** The names of the hosted machines. From level 4 on, `MIGRATING` has migrations. */
 export const MACHINE = 'main';
 export const MIGRATING = 'other';
+/** A third hosted machine from level 4 on, whose commands have the JSON codec. */
+export const CODED = 'coded';
+
+/** Values that a command cannot carry, since JSON would lose or alter them. */
+const UNUSUAL: Readonly<Record<string, () => unknown>> = {
+  undefined: () => undefined,
+  notANumber: () => ({ a: Number.NaN }),
+  negativeZero: () => [-0],
+  function: () => [() => 1],
+  date: () => new Date(0),
+  map: () => ({ a: new Map() }),
+  absentProperty: () => ({ a: undefined, b: 1 }),
+  noPrototype: () => Object.assign(Object.create(null) as object, { a: 1 }),
+};
+export const UNUSUAL_NAMES: readonly string[] = Object.keys(UNUSUAL);
 
 type Context = CommandContext<unknown, readonly Step[], unknown>;
 type Definition = StateMachineDefinition<readonly Step[], unknown, undefined, undefined, unknown>;
@@ -23,6 +38,8 @@ interface State {
 }
 
 type Action = (state: State, context: Context, ...parameters: never[]) => unknown;
+
+const RECORD_FIELDS = ['version', 'createRevision', 'modRevision', 'session', 'expiresAt', 'ttlMs'];
 
 const STEPS: Readonly<Record<string, Action>> = {
   assign: (state, _context, value: unknown) => void (state.value = value),
@@ -43,6 +60,21 @@ const STEPS: Readonly<Record<string, Action>> = {
   random: (_state, { random }) => [random(), random.uuid()],
   text: (_state, { keys }, key: string) => keys.get(key)?.text(),
   json: (_state, { keys }, key: string) => typeof keys.get(key)?.json(),
+  record(_state, { keys }, key: string) {
+    const record = keys.get(key);
+    return (
+      record && [record.text(), RECORD_FIELDS.map((name) => Reflect.get(record, name) ?? null)]
+    );
+  },
+  /** Runs a step that returns an iterator, and collects its items. */
+  list: (state, context, ...step: Step) =>
+    Array.from(run(state, context, step) as Iterable<unknown>),
+  /** Runs a step with a value of `UNUSUAL` as its last argument. */
+  unusual: (state, context, name: string, ...step: Step) =>
+    run(state, context, [...step, UNUSUAL[name]!()]),
+  throwTypeError(_state, _context, message: string) {
+    throw new TypeError(message);
+  },
 };
 
 function run(state: State, context: Context, [name, ...parameters]: Step): unknown {
@@ -72,6 +104,7 @@ export function scriptedMachine(build: Build, level: number, name: string): Defi
     ...(level >= 3 && { name, writes: ['m/'] }),
     ...(level >= 4 && { internal: (steps: readonly Step[]) => steps[0]?.[0] === 'internal' }),
     ...(level >= 4 && name === MIGRATING && { migrate }),
+    ...(name === CODED && { codec: build.codecs.json }),
   };
   return build.defineStateMachine(options as never);
 }

@@ -1,8 +1,13 @@
 /** The scenarios from which a level's log is recorded. Replaying a log does not use them. */
 import type { Scenario } from '../recorder.ts';
 import { COLLECTIONS } from './collections.ts';
+import { DENIALS } from './denials.ts';
+import { GENERATED } from './generated.ts';
+import { INTERACTIONS } from './interactions.ts';
 import { KEYS } from './keys.ts';
 import { LIMITS } from './limits.ts';
+import { MACHINE_CALLS } from './machine-calls.ts';
+import { MACHINE_STATE } from './machine-state.ts';
 import { MACHINES } from './machines.ts';
 import { MEMORY } from './memory.ts';
 import { PERMISSIONS } from './permissions.ts';
@@ -22,4 +27,9 @@ export const SCENARIOS: readonly Scenario[] = [
   ...TIMERS,
   ...MEMORY,
   ...UPGRADES,
+  ...INTERACTIONS,
+  ...DENIALS,
+  ...MACHINE_CALLS,
+  ...MACHINE_STATE,
+  ...GENERATED,
 ];

@@ -13,7 +13,7 @@ const PASSWORD = { ...TOKEN, ...COST, type: 'password' } as const;
 const CERTIFICATE: LoginMethod = { type: 'certificate', name: 'client' };
 
 /** Adds a user with a token, and returns the ids of both. */
-function addUser(log: Recorder, name: string, roles: readonly number[]): [number, number] {
+export function addUser(log: Recorder, name: string, roles: readonly number[]): [number, number] {
   const user = log.expect('rights', putUser(name, { roles }), AS_NODE).id;
   return [user, log.expect('rights', putLogin(user), AS_NODE).id];
 }
