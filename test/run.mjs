@@ -9,7 +9,7 @@
  * Both flags set HOLDFAST_LONG, which gives tests their full length. Property tests draw the same
  * values in each run; `PROPERTY_SEED=17` draws others.
  *
- * A process that exceeds its time limit is killed. `HOLDFAST_TEST_TIMEOUT_S=60` sets another limit,
+ * A process that exceeds its time limit is killed. `TEST_TIMEOUT_S=60` sets another limit,
  * and 0 removes it.
  */
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
@@ -70,6 +70,7 @@ const LONG = [
   'test/embed/save-for-restart.test.ts',
   'test/embed/skip-entries.test.ts',
   'test/embed/state-limit.test.ts',
+  'test/embed/stuck-thread.test.ts',
   'test/embed/thread.test.ts',
   'test/etcd/availability.test.ts',
   'test/etcd/credentials/ends.test.ts',
@@ -217,9 +218,9 @@ function isWanted(path) {
 
 function limitMsFor(paths) {
   const isSlow = process.env.HOLDFAST_LONG === '1' || paths.some((path) => LONG.includes(path));
-  const seconds = Number(process.env.HOLDFAST_TEST_TIMEOUT_S || (isSlow ? LONG_LIMIT_S : LIMIT_S));
+  const seconds = Number(process.env.TEST_TIMEOUT_S || (isSlow ? LONG_LIMIT_S : LIMIT_S));
   if (seconds >= 0) return Math.min(seconds * 1000 || NO_LIMIT_MS, NO_LIMIT_MS);
-  console.error('HOLDFAST_TEST_TIMEOUT_S is a number of seconds, or 0 for no limit');
+  console.error('TEST_TIMEOUT_S is a number of seconds, or 0 for no limit');
   return process.exit(2);
 }
 

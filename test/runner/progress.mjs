@@ -30,7 +30,7 @@ function begin(text) {
 export function recordProgress(path, onlyFile) {
   descriptor = openSync(path, 'a');
   // Child processes inherit this, so the runner finds them even after their parent has exited.
-  process.env.HOLDFAST_TEST_PROCESS = path;
+  process.env.TEST_PROCESS_ID = path;
   const prefix = onlyFile === undefined ? '' : `${onlyFile} > `;
   beforeEach((t) => {
     // The signal aborts after the test's last hook, and also if the test skips itself.

@@ -46,7 +46,7 @@ export class TimeLimit {
   #watch(child, group) {
     this.#running.set(child, group);
     const timer = setTimeout(() => {
-      const limit = `${this.#limitMs / 1000} s (HOLDFAST_TEST_TIMEOUT_S)`;
+      const limit = `${this.#limitMs / 1000} s (TEST_TIMEOUT_S)`;
       this.#report(`A test process exceeded its time limit of ${limit}`, child, group);
       kill(child, group);
     }, this.#limitMs);
@@ -71,7 +71,7 @@ const hasExited = (child) => child.exitCode !== null || child.signalCode !== nul
 
 function childrenOf(child, { progress }) {
   const pid = hasExited(child) ? undefined : child.pid;
-  return descendantsOf(pid, `HOLDFAST_TEST_PROCESS=${progress}`);
+  return descendantsOf(pid, `TEST_PROCESS_ID=${progress}`);
 }
 
 function kill(child, group) {

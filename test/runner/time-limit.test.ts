@@ -45,7 +45,7 @@ async function run(
     write(`dist/test/${name}.test.js`, PRELUDE + code);
   }
   const { NODE_TEST_CONTEXT: _, ...inherited } = process.env;
-  const env = { ...inherited, HOLDFAST_TEST_TIMEOUT_S: limit };
+  const env = { ...inherited, TEST_TIMEOUT_S: limit };
   const begunAt = performance.now();
   const runner = spawn(process.execPath, [resolve('test/run.mjs')], { cwd: root, env });
   let output = '';
@@ -89,7 +89,7 @@ describe('the time limit of a test process', { concurrency: true }, () => {
         limit,
       );
       assert.equal(code, 1);
-      assert.ok(output.includes(`its time limit of ${limit} s (HOLDFAST_TEST_TIMEOUT_S):`), output);
+      assert.ok(output.includes(`its time limit of ${limit} s (TEST_TIMEOUT_S):`), output);
       assert.deepEqual(reports.flat().toSorted(), [
         'loading test/process/b.test.ts',
         'running test/process/a.test.ts > blocks',
@@ -163,6 +163,6 @@ describe('a run that ends before the time limit', { concurrency: true }, () => {
     assert.deepEqual([passed.code, passed.reports], [0, []]);
     const rejected = await run({ 'raft/a': PASSES }, '5m');
     assert.equal(rejected.code, 2);
-    assert.match(rejected.output, /HOLDFAST_TEST_TIMEOUT_S is a number of seconds/);
+    assert.match(rejected.output, /TEST_TIMEOUT_S is a number of seconds/);
   });
 });
