@@ -7,7 +7,7 @@ import { sourceFiles } from './sources.ts';
 const TABLE = 'src/base/cluster-levels.ts';
 /** The levels of these files are those of hash trees or of the log, or tags of a format. */
 const OTHER_LEVELS =
-  /hash-tree|tree-compare|snapshot-format|node-logger|client-hello|identity-codec/;
+  /(queries|api|verify)\/hash-tree|tree-compare|snapshot-format|logger|-hello|identity-codec/;
 
 /** A name that ends in `level`, or is `levelOf…` or `levelFor…`. */
 const NAME = String.raw`(?:(?:[lL]evel|LEVEL)\b|\blevel(?:Of|For)\w*)`;

@@ -11,7 +11,7 @@ const AMBIENT = new RegExp(
   [
     String.raw`\b(Date\.now|Math\.random|performance\.now|process\.(hrtime|uptime))\b`,
     String.raw`\bnew Date\(\)`,
-    String.raw`\b(getRandomValues|randomUUID)\b`,
+    String.raw`\b(getRandomValues|randomUUID|AbortSignal\.timeout|globalThis\.set\w+)\b`,
     // The lookahead leaves out the declaration of an environment's member with such a name.
     String.raw`(?<![.\w])random(Bytes|Int|Fill\w*)\b(?!\??(\(\w+:|:))`,
     String.raw`(?<![.\w])set(Timeout|Interval|Immediate)\b`,
@@ -19,6 +19,19 @@ const AMBIENT = new RegExp(
     String.raw`(?<![.\w])(dateNow|machineClock|readClocks|system(Timers|\w*Environment))\b`,
   ].join('|'),
   'g',
+);
+
+/**
+ * An import that would give one of these another name, or make it a member of a module's object.
+ */
+const HIDING_IMPORT = new RegExp(
+  [
+    String.raw`^import (?!type |\{)[^;]* from 'node:(crypto|timers|perf_hooks|process)`,
+    String.raw`^import \{[^}]*\b(random\w+|set(Timeout|Interval|Immediate)|performance|hrtime) as `,
+    String.raw`^import \{[^}]*\b(alarms|dateNow|machineClock|scheduler|webcrypto) as `,
+    String.raw`^import \{[^}]*\b(hrtime|scheduler|uptime)\b`,
+  ].join('|'),
+  'm',
 );
 
 /** Each use by a file that the simulators import, under the reason why it cannot decide a run. */
@@ -68,9 +81,20 @@ function usesIn(code: readonly string[]): string {
   return (text.match(AMBIENT) ?? []).join(' ');
 }
 
+const files = filesUsedBy(SIMULATORS, sourceFiles()).filter(
+  ({ path }) => !path.startsWith('src/system/'),
+);
+
+test('[JEPSEN-10] simulated code imports clocks and randomness by their own names only', () => {
+  const hiding = files.filter(({ text }) => HIDING_IMPORT.test(text));
+  assert.deepEqual(
+    hiding.map(({ path }) => path),
+    [],
+  );
+});
+
 test('[JEPSEN-10] simulated code takes time and randomness from its environment', () => {
-  const found = filesUsedBy(SIMULATORS, sourceFiles())
-    .filter(({ path }) => !path.startsWith('src/system/'))
+  const found = files
     .map(({ path, code }) => [path, usesIn(code)])
     .filter(([, uses]) => uses !== '');
   assert.deepEqual(Object.fromEntries(found), Object.assign({}, ...Object.values(HARMLESS)));
