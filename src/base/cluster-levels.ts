@@ -92,6 +92,9 @@ const FEATURES = {
   leaseIdSpace: 4,
   /** etcd's clients can take compaction over, and their quiet watches outlast the cluster's. */
   compactionTakeover: 4,
+
+  /** `persist` counts against the memory limit: its copy of the value, and its cached result. */
+  persistGrowth: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

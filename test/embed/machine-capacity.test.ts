@@ -67,8 +67,9 @@ test('[REG-121] a burst of deletes empties a full state, whatever its results ta
       keys.push(`k${keys.length}`);
     }
   }, isFull);
-  // These results are as large as the state, so the client has to retry some of the writes.
-  await Promise.all(keys.map((key) => node.registry.persist(key)));
+  // These results use up the memory for results. Those of the deletes are as large as the state, so
+  // the client has to retry some of the deletes.
+  await assert.rejects(Promise.all(keys.map((key) => node.registry.persist(key))), isFull);
   const deleted = await Promise.all(keys.map((key) => node.registry.delete(key)));
   assert.equal(deleted.filter((record) => record !== undefined).length, keys.length);
 });

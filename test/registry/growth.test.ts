@@ -137,6 +137,20 @@ test('[LEVEL-40] a transaction grows by the sum of its larger branch', () => {
   assert.equal(growthOf(EMPTY, txn(two, one)), 1840);
 });
 
+test('[LEVEL-40] [REG-121] from level 5 on, removing a TTL grows by the stored value', () => {
+  const growths = [
+    [4, 9],
+    [5, undefined],
+    [5, 9],
+  ].map(([level, expiresAt]) => {
+    const state = new RegistryState(INITIAL_LIMITS, undefined, undefined, level);
+    state.store.put({ key, stored: 'v'.repeat(50), session: 0 as SessionId, expiresAt, node: '' });
+    state.commit();
+    return growthOf(state, { type: 'persist', key });
+  });
+  assert.deepEqual(growths, [0, 0, 920]);
+});
+
 test('[LEVEL-40] a put that keeps the value grows by the stored value', () => {
   const state = new RegistryState(INITIAL_LIMITS);
   const keeping = txn([{ type: 'leasePut', ...leasePut, value: undefined }]);

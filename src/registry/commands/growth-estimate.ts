@@ -2,7 +2,8 @@
  * Estimates how much a command may grow the state, before it is executed. `apply` rejects commands
  * by these estimates, so changing a figure or a formula in this file needs a new level.
  */
-import { unreachable } from '../../base/index.ts';
+import { supports, unreachable } from '../../base/index.ts';
+import type { ByteString } from '../schema/basics.ts';
 import type { RegistryCommand, RegistryError, TxnCommand, TxnOp } from '../schema/types.ts';
 import { SESSIONS_SHARE } from '../memory-budget.ts';
 import type { RegistryState } from '../state.ts';
@@ -74,8 +75,9 @@ export function growthOf(state: RegistryState, command: RegistryCommand): number
       return SESSION_BYTES + command.label.length + command.metadata.length;
     case 'txn':
       return growthOfTxn(state, command);
-    case 'delete':
     case 'persist':
+      return supports(state.level, 'persistGrowth') ? growthOfPersist(state, command.key) : 0;
+    case 'delete':
     case 'unlock':
     case 'breakLock':
     case 'closeSession':
@@ -159,4 +161,10 @@ function growthOfOp(state: RegistryState, op: TxnOp): number {
     default:
       return unreachable(op);
   }
+}
+
+/** Removing a TTL writes a new version of the key, with a copy of its value. */
+function growthOfPersist({ store }: RegistryState, key: ByteString): number {
+  const record = store.find(key)?.live;
+  return record?.expiresAt === undefined ? 0 : growthOfRecord(key.length + record.valueLength);
 }

@@ -1,3 +1,4 @@
+import { supports } from '../../base/index.ts';
 import {
   type ExecutionContext,
   type CommandOf,
@@ -8,6 +9,7 @@ import { conflictOf, joinQueue } from './locks.ts';
 import { EXCLUSIVE, NO_METADATA } from '../store/lock-queue-entry.ts';
 import { checkKey, checkKnownKey, checkTtl, checkValue, registryError } from '../limit-checks.ts';
 import { checkPutQuota } from './quotas.ts';
+import { heapOfResults } from '../store/dedup-window.ts';
 import type { KeyVersion } from '../store/key-version.ts';
 import type { PutRequest, RegistryError, RegistryResult } from '../schema/types.ts';
 import { NO_SESSION } from '../schema/basics.ts';
@@ -82,7 +84,10 @@ export function persist(context: ExecutionContext, command: CommandOf<'persist'>
   const { state, node } = context;
   const { key } = command;
   const record = state.store.find(key)?.live;
-  const rejection = checkKnownKey(key, state, record !== undefined) ?? checkNotLocked(context, key);
+  const rejection =
+    checkKnownKey(key, state, record !== undefined) ??
+    checkNotLocked(context, key) ??
+    checkCachedRecord(context, record);
   if (rejection !== undefined) return rejection;
   if (record?.expiresAt !== undefined) {
     const { session } = record;
@@ -92,4 +97,14 @@ export function persist(context: ExecutionContext, command: CommandOf<'persist'>
   }
   const revision = state.commit();
   return { type: 'key', revision, view: viewOf(context, key) };
+}
+
+/** Returns an error if the memory for cached results has no capacity for one with this record. */
+function checkCachedRecord(
+  { state, keepsResult }: ExecutionContext,
+  record: KeyVersion | undefined,
+): RegistryError | undefined {
+  if (record === undefined || !keepsResult) return undefined;
+  if (!supports(state.level, 'persistGrowth')) return undefined;
+  return state.budget.checkResult(heapOfResults(record.valueLength, 1));
 }

@@ -115,6 +115,12 @@ const BURSTS: Record<string, (rig: Rig, i: number) => RegistryResult> = {
     return i % 2 === 0 ? ofMachine('throwers')(rig, i) : failedEffect(rig, SIZE, true);
   },
   'kept results of a machine': (rig) => kept(rig, hoard({ way: 'result', name: '', size: SIZE })),
+  'removed TTLs': (rig, i) => {
+    const [key, value] = [`k${i % 50}`, new Uint8Array(SIZE)];
+    return i < 50
+      ? rig.do({ ...put(key, value), ttlMs: 1e9 })
+      : kept(rig, { type: 'persist', key });
+  },
   'keys of transactions': (rig, i) =>
     rig.do(
       nest(

@@ -195,6 +195,17 @@ function timers(log: Recorder): void {
   }
 }
 
+function persist(log: Recorder): void {
+  const session = log.session();
+  log.each([put('small', 'v', { ttlMs: 9000 }), put('large', text(3000))]);
+  log.memoryEdge({ type: 'persist', key: 'small' });
+  log.edge(1, PLENTY, (trial, heapBytes) => {
+    trial.memory(heapBytes);
+    const next = { session, sequence: trial.index, acknowledged: trial.index - 1 };
+    return trial.accepts({ type: 'persist', key: 'large' }, next);
+  });
+}
+
 export const MEMORY: readonly Scenario[] = [
   ...Object.entries(ITEMS).map(([name, item]) => ({
     name: `growth of ${name}`,
@@ -208,4 +219,5 @@ export const MEMORY: readonly Scenario[] = [
   { name: 'memory for history', since: 4, write: history },
   { name: 'memory of machines', since: 4, write: machines },
   { name: 'memory for timers', since: 4, write: timers },
+  { name: 'memory for persist', since: 5, write: persist },
 ];
