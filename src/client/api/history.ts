@@ -41,7 +41,7 @@ export interface ChangesOptions extends ReadOptions {
   readonly before?: number;
   /** Only revisions above this one. */
   readonly after?: number;
-  /** Maximum number of revisions in the page. */
+  /** Maximum number of revisions in the page; 0 returns none. */
   readonly limit?: number;
 }
 

@@ -22,6 +22,23 @@ const SORTS: ReadonlySet<string> = new Set([
   'value',
 ]);
 
+/**
+ * Converts the option `limit` for a query, in which 0 means no limit. So `limit: 0` reads one item,
+ * which shows whether there are more. Pass the items that were read to `limited`.
+ */
+export function queryLimit(limit: number | undefined): number {
+  return limit === undefined || limit === null ? 0 : Math.max(1, wholeNumber(limit, 'limit'));
+}
+
+/** Returns the items of a page within the option `limit`, and whether any are left out. */
+export function limited<T>(
+  limit: number | undefined,
+  items: readonly T[],
+  more: boolean,
+): { readonly items: readonly T[]; readonly more: boolean } {
+  return limit === 0 ? { items: [], more: more || items.length > 0 } : { items, more };
+}
+
 export function listQuery(options: ListOptions): RangeQuery {
   const { sortBy = 'key', descending = false } = options;
   if (!SORTS.has(sortBy)) {
@@ -35,7 +52,7 @@ export function listQuery(options: ListOptions): RangeQuery {
   const plain: RangeQuery = {
     type: 'range',
     ...pageRange(options),
-    limit: wholeNumber(options.limit ?? 0, 'limit'),
+    limit: queryLimit(options.limit),
     keysOnly: options.keysOnly === true,
     revision: wholeNumber(options.revision ?? 0, 'revision') as Revision,
   };

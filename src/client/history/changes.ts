@@ -23,6 +23,7 @@ import type {
   RevisionChanges,
 } from '../api/history.ts';
 import type { ReadOptions } from '../api/keys.ts';
+import { queryLimit } from '../calls/reads.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { wholeNumber } from '../values/arguments.ts';
@@ -32,7 +33,7 @@ import { reader } from './past-reads.ts';
 export async function changes(calls: RegistryCalls, options: ChangesOptions): Promise<ChangesPage> {
   const deadline = calls.deadline(options, 'changes');
   const read = reader(calls, options, deadline);
-  const limit = wholeNumber(options.limit ?? 0, 'limit');
+  const limit = queryLimit(options.limit);
   const after = wholeNumber(options.after ?? 0, 'after') as Revision;
   const range = prefixRange(options.prefix);
   const revisions: RevisionChanges[] = [];
@@ -48,6 +49,9 @@ export async function changes(calls: RegistryCalls, options: ChangesOptions): Pr
     ({ next: before, revision, knownAfter } = result);
     // Keep reading after an empty page: a node may scan many revisions without finding a match.
   } while (before !== 0 && revisions.length < Math.max(limit, 1));
+  // For `limit: 0` one revision was read, with which the next page begins.
+  if (options.limit === 0 && revisions.length > 0)
+    before = (revisions.pop()!.revision + 1) as Revision;
   return { revisions, revision, next: before === 0 ? undefined : before, knownAfter };
 }
 

@@ -15,7 +15,7 @@ import type {
   RegistryRecord,
 } from '../api/keys.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
-import { countAll, countQuery, listQuery, readPage } from '../calls/reads.ts';
+import { countAll, countQuery, limited, listQuery, readPage } from '../calls/reads.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, viewToReadRecord } from '../values/records.ts';
@@ -52,9 +52,7 @@ function foundRecord(result: QueryResult): RegistryRecord | undefined {
 }
 
 export async function listKeys(calls: RegistryCalls, options: ListOptions): Promise<ListPage> {
-  const isEmpty = options.limit === 0;
-  // In the protocol, limit 0 means no limit. So for `limit: 0`, read one record to compute `more`.
-  const query = listQuery(isEmpty ? { ...options, limit: 1 } : options);
+  const query = listQuery(options);
   const deadline = calls.deadline(options, 'list');
   const ask = (part: RangeQuery): Promise<QueryResult> =>
     calls.query(part, consistencyOf(options), deadline);
@@ -62,9 +60,8 @@ export async function listKeys(calls: RegistryCalls, options: ListOptions): Prom
   const records = views
     .map((view) => viewToReadRecord(view, time))
     .filter((record) => record !== undefined);
-  return isEmpty
-    ? { records: [], revision, more: records.length > 0 }
-    : { records, revision, more };
+  const page = limited(options.limit, records, more);
+  return { records: page.items, revision, more: page.more };
 }
 
 export async function countKeys(calls: RegistryCalls, options: CountOptions): Promise<number> {

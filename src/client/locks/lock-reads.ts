@@ -10,18 +10,18 @@ import type {
 import type { Key } from '../api/common.ts';
 import type { GetOptions, ReadOptions } from '../api/keys.ts';
 import type { LockPlace, LocksOptions, LocksPage } from '../api/locks.ts';
+import { limited, queryLimit } from '../calls/reads.ts';
 import { resultOf, type QueryResult } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { consistencyOf, wholeNumber } from '../values/arguments.ts';
+import { consistencyOf } from '../values/arguments.ts';
 import { encodeKey, pageRange } from '../values/records.ts';
 import { lockDetails, lockPlace } from './lock-values.ts';
 
 /** See `Registry.locks`. */
 export async function listLocks(calls: RegistryCalls, options: LocksOptions): Promise<LocksPage> {
-  const limit = wholeNumber(options.limit ?? 0, 'limit');
-  const range = { ...pageRange(options), limit };
+  const range = { ...pageRange(options), limit: queryLimit(options.limit) };
   const deadline = calls.deadline(options, 'locks');
   const asked = revisionIn(options);
   const { locks, revision, more, time } =
@@ -31,7 +31,8 @@ export async function listLocks(calls: RegistryCalls, options: LocksOptions): Pr
           'locks',
         )
       : await locksAt(calls, { ...range, revision: asked }, options, deadline);
-  return { locks: locks.map((info) => lockDetails(info, time)), revision, more };
+  const page = limited(options.limit, locks, more);
+  return { locks: page.items.map((info) => lockDetails(info, time)), revision, more: page.more };
 }
 
 /** See `Registry.lockQueue`. */

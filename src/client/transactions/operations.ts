@@ -15,7 +15,7 @@ import {
   encodeValue,
   putViewToReadRecord,
 } from '../values/records.ts';
-import { countQuery, listQuery } from '../calls/reads.ts';
+import { countQuery, limited, listQuery } from '../calls/reads.ts';
 import { ttlOf } from '../values/settings.ts';
 import type { Key, Value } from '../api/common.ts';
 import type { CountOptions, RegistryRecord } from '../api/keys.ts';
@@ -146,14 +146,17 @@ export const op = {
    */
   list: (
     options: OperationListOptions = {},
-  ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> =>
-    operation(listQuery(options), (result) => {
-      const { views, more } = resultAs(result, 'range');
-      const records = views
+  ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> => {
+    const { limit } = options;
+    return operation(listQuery(options), (result) => {
+      const range = resultAs(result, 'range');
+      const { items, more } = limited(limit, range.views, range.more);
+      const records = items
         .map((view) => viewToReadRecord(view))
         .filter((record) => record !== undefined);
       return { records, more };
-    }),
+    });
+  },
   count: (options: CountOptions = {}): Operation<number> =>
     operation(countQuery(options), (result) => resultAs(result, 'count').count),
   /** Nests a transaction. Its conditions also check the state before the outermost transaction. */

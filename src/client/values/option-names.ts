@@ -232,16 +232,53 @@ const ALL_OPTIONS: OptionNames = new Set([
 ]);
 
 /**
- * Checks that all option names are valid for this kind of call.
+ * The types of the options that no parser checks. Without this, `try: 'true'` would count as false.
+ */
+const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
+  ...[
+    'auditsReads',
+    'create',
+    'descending',
+    'ephemeral',
+    'force',
+    'initial',
+    'keepAlive',
+    'keysOnly',
+    'link',
+    'lock',
+    'persist',
+    'previous',
+    'prune',
+    'quick',
+    'trapExits',
+    'try',
+    'values',
+  ].map((name) => [name, 'boolean'] as const),
+  ['label', 'string'],
+  ['onInvalid', 'function'],
+  ['onProgress', 'function'],
+]);
+
+/**
+ * Checks that all option names are valid for this kind of call, and their types.
  * @param kind undefined in code that several calls share: the options of all calls are then
  * accepted
- * @throws HoldfastError `invalid-argument` for an unknown option
+ * @throws HoldfastError `invalid-argument` for an unknown option, or one of the wrong type
  */
 export function knownOptions(kind: KindOfCall | undefined, options: object | undefined): void {
   if (options === undefined) return;
   const what = kind === undefined || SHARED.has(kind) ? 'options' : kind;
   checkKnownOptions(what, options, kind === undefined ? ALL_OPTIONS : KNOWN[kind]);
   if ('signal' in options) checkSignal(options.signal);
+  for (const name in options) checkType(name, Reflect.get(options, name));
+}
+
+function checkType(name: string, value: unknown): void {
+  const type = TYPES.get(name);
+  if (type === undefined || typeof value === type || value === undefined || value === null) return;
+  const wanted = type === 'boolean' ? 'true or false' : `a ${type}`;
+  const given = typeof value === 'object' ? 'an object' : `a ${typeof value}`;
+  throw new HoldfastError('invalid-argument', `${name} is ${wanted}, not ${given}`);
 }
 
 /** Checks the `signal` option. A common mistake is to pass the controller instead of its signal. */
