@@ -85,7 +85,11 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
    * backups, `overrun` if the backup was read too slowly, `aborted`, and any error of a read.
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
-  /** Ends the registry's own session and closes all connections. Can be called repeatedly. */
+  /**
+   * Releases the client's locks, ends the registry's own session, and closes all connections. Can
+   * be called repeatedly. The signals of the locks abort first, and functions of `withLock` have 2
+   * s to end. The lock of a function that still runs then is left to expire.
+   */
   close(): Promise<void>;
 }
 
@@ -125,8 +129,14 @@ export async function connect(options: ConnectOptions | DiscoverOptions): Promis
   return client;
 }
 
+/** The client of a node in the same process. */
+export interface NodeBoundClient extends HoldfastClient {
+  /** See `EmbeddedParts.nodeFailed`. */
+  nodeFailed(why: string): void;
+}
+
 /** Returns a client that connects lazily, on its first call. */
-export function connectWith(settings: ConnectSettings): HoldfastClient {
+export function connectWith(settings: ConnectSettings): NodeBoundClient {
   return new ClusterClient(settings);
 }
 
@@ -252,10 +262,10 @@ function connectTimeoutMs({ endpoints, registry }: ConnectSettings): number {
   return Math.max(MIN_CONNECT_TIMEOUT_MS, Math.min(share, MAX_CONNECT_TIMEOUT_MS));
 }
 
-class ClusterClient implements HoldfastClient {
+class ClusterClient implements NodeBoundClient {
   readonly registry: RegistryClient;
   readonly #replicas: ReplicaRepair;
-  readonly #link: Link;
+  readonly #link: RetryingLink;
   readonly #settings: ConnectSettings;
   readonly #open: OpenEndpoint;
   readonly #endpoints: Endpoints;
@@ -294,6 +304,10 @@ class ClusterClient implements HoldfastClient {
 
   machine<Calls>(definition: NamedMachine<Calls>): Calls {
     return this.registry.machine(definition);
+  }
+
+  nodeFailed(why: string): void {
+    this.#link.giveUp(`its node stopped: ${why}`);
   }
 
   async reached(): Promise<void> {

@@ -54,7 +54,6 @@ import type { MemberCalls } from './link/member-calls.ts';
 import { RegistryElection } from './locks/election.ts';
 import { LockCalls } from './locks/lock-calls.ts';
 import { listLocks, lockQueue } from './locks/lock-reads.ts';
-import { Locks } from './locks/locks.ts';
 import { dropMachine } from './machines/drop-machine.ts';
 import { machineCalls } from './machines/raw-machine.ts';
 import { resetDate } from './machines/reset-date.ts';
@@ -85,7 +84,6 @@ export class RegistryClient implements Registry {
   readonly access: ClusterAccess;
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
-  readonly #locks: Locks;
   readonly #lockCalls: LockCalls;
   readonly #members: MemberCalls;
   readonly #tables: Tables;
@@ -105,8 +103,7 @@ export class RegistryClient implements Registry {
     this.access = new ClientAccess(calls);
     this.hashTree = new ClientHashTree(calls, members);
     this.#commit = commitThrough(calls);
-    this.#locks = new Locks(calls);
-    this.#lockCalls = new LockCalls(calls, this.#locks);
+    this.#lockCalls = new LockCalls(calls);
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
   }
@@ -121,7 +118,7 @@ export class RegistryClient implements Registry {
   }
 
   put(key: Key, value: Value, options: PutOptions = {}): Promise<RegistryRecord> {
-    return putKey(this.#calls, key, value, options);
+    return putKey(this.#calls, key, value, options, this.#lockCalls);
   }
 
   delete(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
@@ -207,7 +204,7 @@ export class RegistryClient implements Registry {
 
   election(name: Key): Election {
     encodeKey(name, 'name');
-    return new RegistryElection(this, this.#calls, this.#locks, name);
+    return new RegistryElection(this, this.#lockCalls, name);
   }
 
   async dropMachine(name: string, options?: CallOptions): Promise<void> {
@@ -298,10 +295,12 @@ export class RegistryClient implements Registry {
   }
 
   async #close(): Promise<void> {
-    this.#locks.close();
+    const functions = this.#lockCalls.abort();
+    // Await only if needed: meanwhile the registry accepts calls, which those functions may make.
+    if (functions !== undefined) await functions;
     this.#maps.close();
     this.#tables.close();
-    await this.#calls.sessions.close();
+    await Promise.all([this.#lockCalls.close(), this.#calls.sessions.close()]);
     this.#members.close();
     this.#calls.link.close();
   }

@@ -101,9 +101,9 @@ export interface EmbeddedNode extends AsyncDisposable {
    * Transfers leadership, completes pending requests, and closes everything. Idempotent.
    *
    * Running effect handlers may finish first, for 2 s at most. Then the node closes its own
-   * registry, which releases its locks, and transfers leadership. It saves a snapshot if that
-   * shortens the next start and fits into the setting `stopTimeoutMs`. It keeps serving its clients
-   * meanwhile.
+   * registry, which releases its locks as `HoldfastClient.close` does, and transfers leadership. It
+   * saves a snapshot if that shortens the next start and fits into the setting `stopTimeoutMs`. It
+   * keeps serving its clients meanwhile.
    */
   stop(): Promise<void>;
 }

@@ -3,15 +3,17 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import type { ClientSession } from '../../src/client/sessions/client-session.ts';
-import { HeldLockHandle, type Locks } from '../../src/client/locks/locks.ts';
+import { Hold, type HoldHost } from '../../src/client/locks/hold.ts';
 import { OwnSession } from '../../src/client/sessions/own-session.ts';
 import { NO_SESSION } from '../../src/client/calls/acting-session.ts';
+import { PendingWork } from '../../src/client/time/pending-work.ts';
 import { VirtualTime } from './support/virtual-time.ts';
 
 test('[LOCK-67] a release that failed can be tried again', async () => {
   const outcomes = [new HoldfastError('timeout', 'nobody answered'), undefined];
   let left = 0;
   const locks = {
+    work: new PendingWork(),
     unlock: () => {
       const error = outcomes.shift();
       return error === undefined ? Promise.resolve() : Promise.reject(error);
@@ -20,19 +22,16 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
   const claim = {
     queued: () => undefined,
     holds: () => undefined,
+    isShared: () => false,
+    onForcedRelease: () => undefined,
     leave: () => undefined,
     gone: () => void left++,
     releasing: () => undefined,
     leaveAfter: () => undefined,
   };
-  type Place = ConstructorParameters<typeof HeldLockHandle>[3];
+  type Place = ConstructorParameters<typeof Hold>[3];
   const place = { name: 'n', session: 1, token: 2, mode: 'exclusive', revision: 2, held: true };
-  const lock = new HeldLockHandle(
-    locks as unknown as Locks,
-    NO_SESSION,
-    claim,
-    place as unknown as Place,
-  );
+  const lock = new Hold(locks as unknown as HoldHost, NO_SESSION, claim, place as unknown as Place);
   await assert.rejects(lock.unlock(), { code: 'timeout' });
   assert.equal(left, 0);
   await lock.unlock();

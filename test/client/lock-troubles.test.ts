@@ -2,8 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
-import { HeldLockHandle, Locks } from '../../src/client/locks/locks.ts';
-import { LockClaims } from '../../src/client/locks/lock-claims.ts';
+import { Locks } from '../../src/client/locks/locks.ts';
 import { NO_SESSION } from '../../src/client/calls/acting-session.ts';
 import type { HoldfastError } from '../../src/client/index.ts';
 import { decodeResult, encodeCommand, type SessionId } from '../../src/registry/index.ts';
@@ -45,8 +44,7 @@ test('[LOCK-103] a lock that can no longer be watched counts as lost', async () 
     throw new TypeError('broken');
   };
   const locks = new Locks(callsOver(link, time));
-  const claim = await new LockClaims().enter('n', place.session);
-  const lock = new HeldLockHandle(locks, NO_SESSION, claim, { ...place, revision: 1 });
+  const lock = { ...place, revision: 1 };
   const losses: HoldfastError[] = [];
   const watching = locks.watchForLoss(lock, NO_SESSION, (error) => losses.push(error));
   await time.advance(10);
@@ -119,7 +117,7 @@ test('[LOCK-120] a place given up is removed, although an earlier one was shared
     const first = await time.until(registry.lock('n'));
     const second = await time.until(registry.lock('n'));
     assert.equal(first.token, second.token);
-    await time.until(first.unlock());
+    await time.until(other.unlock('n', first));
     if (isReported) await time.advance(200);
     const held = await time.until(other.lock('n'));
     const late = await failure(time.until(registry.lock('n', { wait: 100 })));
@@ -138,9 +136,9 @@ test('[LOCK-120] so is one whose last caller was certainly not served', async ()
   await time.advance(500);
   cluster.fateOf = (request) =>
     request.type === 'propose' ? { type: 'refused', code: 'no-leader' } : { type: 'served' };
-  const rejected = failure(registry.lock('n', { wait: 2_000 }));
+  const rejected = failure(registry.lock('n', { timeout: 2_000 }));
   assert.equal((await time.until(waiting)).code, 'lock-timeout');
-  assert.equal((await time.until(rejected)).code, 'lock-timeout');
+  assert.equal((await time.until(rejected)).code, 'no-quorum');
   cluster.fateOf = () => ({ type: 'served' });
   await time.until(held.unlock());
   await time.advance(2_000);

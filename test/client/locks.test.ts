@@ -26,6 +26,8 @@ test('[M4] [LOCK-50] `try` acquires a free lock, and fails on a held one at once
   assert.equal(error.code, 'locked');
   await time.until(lock.unlock());
   await time.until(lock.unlock());
+  assert.equal((await failure(time.until(other.lock('n', { try: true })))).code, 'locked');
+  await time.until(again.unlock());
   const next = await time.until(other.lock('n', { try: true }));
   assert.ok(next.token > lock.token);
 });
@@ -191,8 +193,8 @@ test('[LOCK-55] a caller can give up while it waits for an earlier release', asy
   const earlier = await time.until(other.lock('n'));
   cluster.latencyMs = () => 200;
   const release = earlier.unlock();
-  const hasty = failure(other.lock('n', { wait: 50 }));
-  assert.equal((await time.until(hasty)).code, 'lock-timeout');
+  const hasty = failure(other.lock('n', { timeout: 50 }));
+  assert.equal((await time.until(hasty)).code, 'timeout');
   await time.until(release);
   cluster.latencyMs = () => 1;
   const holder = await time.until(registry.lock('n'));
@@ -210,7 +212,7 @@ test('[LOCK-57] a handle whose lock another caller released does not block the p
   const first = await time.until(other.lock('n'));
   const second = await time.until(other.lock('n'));
   assert.equal(second.token, first.token, 'one session, one place');
-  await time.until(first.unlock());
+  await time.until(other.unlock('n', { session: first.session, token: first.token }));
   assert.equal((await failure(time.until(second.unlock()))).code, 'not-held');
   const holder = await time.until(registry.lock('n'));
   const late = failure(other.lock('n', { wait: '1s' }));

@@ -85,7 +85,7 @@ for (const [wait, window, maxWindow] of [
     const { id } = await time.until(registry.openSession({ ttl: '1m' }));
     cluster.raise();
     cluster.apply(encodeCommand(BARE_HEADER, { type: 'changeLimits', limits: { maxWindow } }));
-    const sessions = { isOpenHere: () => false } as unknown as ClientSessions;
+    const sessions = { find: () => undefined } as unknown as ClientSessions;
     const calls = new RegistryCalls(link, time, registrySettings({}), () => sessions);
     const session = { ...NO_SESSION, session: id as SessionId, sequencer: new Sequencer(window) };
     const write = (key: string, options?: CallOptions): Promise<unknown> =>

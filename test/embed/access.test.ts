@@ -75,6 +75,21 @@ test('[API-530] a role gives its users the rights that it has, until it loses th
   assert.equal(await codeOf(ada.registry.put('billing/1', 'z')), 'denied');
 });
 
+test('[LOCK-89] the permission for the key of an election is enough to observe it', async () => {
+  const { access } = node().registry;
+  await access.addRole('candidates');
+  await access.grant('candidates', { to: ['read', 'write'], key: 'jobs/leader' });
+  await access.addUser('candidate', { password: 'c', roles: ['candidates'] });
+  await using user = await client({ user: 'candidate', password: 'c' });
+  const election = user.registry.election('jobs/leader');
+  const leadership = await election.campaign('first');
+  const events = election.observe()[Symbol.asyncIterator]();
+  assert.equal((await events.next()).value?.type, 'elected');
+  await leadership.proclaim('second');
+  assert.equal((await events.next()).value?.type, 'proclaimed');
+  await events.return?.();
+});
+
 test('[API-530] rights are shown as they were given', async () => {
   const { access } = node().registry;
   await access.addRole('shown');

@@ -8,8 +8,9 @@ export interface LockOptions extends CallOptions {
   /** Reject with `locked` immediately if the lock is not free, instead of waiting. */
   readonly try?: boolean;
   /**
-   * Maximum time to wait for the lock, after which the call rejects with `lock-timeout`. Without it
-   * the wait has no limit.
+   * Maximum time to wait for a lock that is taken, after which the call rejects with
+   * `lock-timeout`. Without it the wait has no limit. Until the cluster has responded, `timeout` is
+   * the limit.
    */
   readonly wait?: Duration;
   /**
@@ -87,6 +88,7 @@ export interface LockDetails {
 /** Options of `locks`. */
 export interface LocksOptions extends GetOptions {
   readonly prefix?: Key;
+  /** Maximum number of locks in the page; 0 returns none. */
   readonly limit?: number;
   /** Start after this name: pass the last name of the previous page. */
   readonly after?: Key;
@@ -110,14 +112,17 @@ export interface Lock extends AsyncDisposable {
   readonly token: number;
   readonly mode: LockMode;
   /**
-   * Aborts when the lock is lost: its session has or may have ended, an operator broke the lock, or
-   * another caller in the same session released it. It does not abort after `unlock`. `aborted`,
-   * `reason` and `throwIfAborted` check the clock, so they are accurate even right after the event
-   * loop was blocked. A derived signal, such as one from `AbortSignal.any`, is only updated by the
-   * next timer or incoming message.
+   * Aborts when the lock is lost: its session has or may have ended, an operator broke the lock,
+   * `Registry.unlock` released it, or the client closes. It does not abort after `unlock`.
+   * `aborted`, `reason` and `throwIfAborted` check the clock, so they are accurate even right after
+   * the event loop was blocked. A derived signal, such as one from `AbortSignal.any`, is only
+   * updated by the next timer or incoming message.
    */
   readonly signal: AbortSignal;
-  /** Releases the lock. Can be called repeatedly, also after a failure. */
+  /**
+   * Ends this hold, and releases the lock unless another call holds it in the same session. Can be
+   * called repeatedly, also after a failure.
+   */
   unlock(options?: CallOptions): Promise<void>;
 }
 /** Options of `withLock`. */

@@ -31,8 +31,10 @@ export const NO_SESSION: ActingSession = {
 export interface ClientSessions {
   /** The id of the registry's own session; undefined while it has none. */
   readonly own: SessionId | undefined;
-  /** Whether this client opened the session, and it is still live. */
-  isOpenHere(id: number): boolean;
+  /** Returns a session that this client opened, and that is still live. */
+  find(id: number): (Session & { readonly keepsAlive: boolean }) | undefined;
+  /** Stops renewing a session, and leaves it and its locks to expire on the cluster. */
+  leaveToCluster(id: number): void;
   /**
    * Whether this client must not release the session's locks, because the session was lost and a
    * release would skip their lock-delay. See `SessionClock.leaveToCluster`.

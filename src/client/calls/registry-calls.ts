@@ -262,7 +262,7 @@ export class RegistryCalls {
    * session of this same client.
    */
   #withHint(message: string, { holder }: ErrorFields): string {
-    if (holder === undefined || !this.sessions.isOpenHere(holder)) return message;
+    if (holder === undefined || this.sessions.find(holder) === undefined) return message;
     const remedy = `to write as its holder, pass { session: ${holder} }`;
     return `${message}, which this client opened: ${remedy}`;
   }

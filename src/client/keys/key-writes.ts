@@ -1,7 +1,8 @@
 /** The calls of the `Registry` that write one key. */
 import { HoldfastError } from '../../base/index.ts';
+import type { ByteString } from '../../registry/schema/index.ts';
 import type { Key, Value } from '../api/common.ts';
-import type { PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
+import type { LockRef, PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import {
@@ -12,11 +13,17 @@ import {
 } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 
+/** Counts the holds of locks. */
+interface PutLocks {
+  heldByPut(name: ByteString, lock: LockRef): void;
+}
+
 export function putKey(
   calls: RegistryCalls,
   key: Key,
   value: Value,
   options: PutOptions,
+  locks: PutLocks,
 ): Promise<RegistryRecord> {
   try {
     const command = {
@@ -30,7 +37,8 @@ export function putKey(
     const deadline = calls.deadline(options, 'put');
     const needsSession = command.ephemeral || command.lock;
     const { session } = options;
-    return calls.proposeFor(command, session, deadline, needsSession, putRecord);
+    const read = command.lock ? lockingRecord(command.key, locks) : putRecord;
+    return calls.proposeFor(command, session, deadline, needsSession, read);
   } catch (error) {
     return Promise.reject(error);
   }
@@ -39,6 +47,15 @@ export function putKey(
 /** Returns the record that a put wrote. */
 function putRecord({ result }: Applied): RegistryRecord {
   return putViewToReadRecord(resultOf(result, 'key').view);
+}
+
+/** Like `putRecord`, for a put that has taken the key's lock. */
+function lockingRecord(key: ByteString, locks: PutLocks): typeof putRecord {
+  return (applied) => {
+    const record = putRecord(applied);
+    if (record.lock !== undefined) locks.heldByPut(key, record.lock);
+    return record;
+  };
 }
 
 /** Deletes a key, or removes its TTL. Resolves to undefined if the key does not exist. */

@@ -7,10 +7,11 @@ import {
 } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
-import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
 import { compare } from '../transactions/compares.ts';
-import type { HeldLockHandle, Locks } from './locks.ts';
-import { lockRequest, type LockRequest } from './lock-values.ts';
+import type { Hold } from './hold.ts';
+import type { LockCalls } from './lock-calls.ts';
+import type { Locks } from './locks.ts';
+import { lockRequest } from './lock-values.ts';
 import { encodeKey, encodeValue } from '../values/records.ts';
 import { op } from '../transactions/operations.ts';
 import type { CallOptions, Key, Value } from '../api/common.ts';
@@ -24,22 +25,18 @@ import type {
 } from '../api/elections.ts';
 import type { ReadOptions, RegistryRecord } from '../api/keys.ts';
 import type { Registry } from '../api/registry.ts';
-import type { Session } from '../api/sessions.ts';
 import type { Comparison } from '../api/transactions.ts';
 import type { WatchEvent } from '../api/watches.ts';
 import { throwAsUnknown } from '../link/errors.ts';
-import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 export class RegistryElection implements Election {
   readonly #registry: Registry;
-  readonly #calls: RegistryCalls;
-  readonly #locks: Locks;
+  readonly #lockCalls: LockCalls;
   readonly #name: Key;
 
-  constructor(registry: Registry, calls: RegistryCalls, locks: Locks, name: Key) {
+  constructor(registry: Registry, lockCalls: LockCalls, name: Key) {
     this.#registry = registry;
-    this.#calls = calls;
-    this.#locks = locks;
+    this.#lockCalls = lockCalls;
     // Copied, because the caller may modify its buffer.
     this.#name = typeof name === 'string' ? name : new Uint8Array(name);
   }
@@ -48,40 +45,24 @@ export class RegistryElection implements Election {
     knownOptions('campaign', options);
     // Encode first: an invalid value fails before the wait, and the caller may reuse its buffers.
     const proclaimed = encodeValue(value);
-    const request = lockRequest(options);
-    const own = options.session === undefined ? await this.#openSession(options) : undefined;
+    // No warning of a deadlock: candidates in one process may wait for each other indefinitely.
+    const request = { ...lockRequest(options), mayBlockItself: false };
+    const label = `election ${typeof this.#name === 'string' ? this.#name : 'of bytes'}`;
+    const hold = await this.#lockCalls.hold(encodeKey(this.#name, 'name'), request, label);
+    const leadership = new LeadershipHandle(
+      this.#registry,
+      this.#lockCalls.locks,
+      this.#name,
+      hold,
+    );
     try {
-      const lock = await this.#lock(own, request);
-      const leadership = new LeadershipHandle(this.#registry, this.#locks, this.#name, lock, own);
-      try {
-        await leadership.proclaim(proclaimed, timeoutOf(options));
-        return leadership;
-      } catch (error) {
-        leadership.end();
-        if (own === undefined) await lock[Symbol.asyncDispose]();
-        else lock.forget();
-        throw error;
-      }
+      await leadership.proclaim(proclaimed, timeoutOf(options));
+      return leadership;
     } catch (error) {
-      // Close the campaign's session. Its lock queue entry is removed when it ends, now or after
-      // its TTL.
-      await own?.[Symbol.asyncDispose]();
+      leadership.end();
+      await hold[Symbol.asyncDispose]();
       throw error;
     }
-  }
-
-  /**
-   * Acquires the election's lock in `own`, the session opened for this campaign, or else in the
-   * session from the options.
-   */
-  async #lock(own: Session | undefined, request: LockRequest): Promise<HeldLockHandle> {
-    const { options } = request;
-    const deadline = this.#calls.deadline(options, 'campaign');
-    const acting = await this.#calls.sessions.sessionFor(own ?? options.session, deadline, true);
-    const name = encodeKey(this.#name, 'name');
-    // Disable the deadlock warning: candidates in one process may wait for each other indefinitely.
-    const quietRequest = { ...request, mayBlockItself: false };
-    return await this.#locks.lock(name, acting, quietRequest);
   }
 
   async leader(options: ReadOptions = {}): Promise<ElectionLeader | undefined> {
@@ -140,22 +121,7 @@ export class RegistryElection implements Election {
 
   async #leaderAt(revision: number, until: CallOptions): Promise<ElectionLeader | undefined> {
     if (revision === 0) return undefined;
-    const page = { prefix: this.#name, limit: 1, revision, ...until };
-    const { records } = await this.#registry.list(page);
-    const [record] = records;
-    return record !== undefined && sameKey(record, this.#name) ? leaderOf(record) : undefined;
-  }
-
-  #openSession(options: CampaignOptions): Promise<Session> {
-    const { ttl } = options;
-    const name = typeof this.#name === 'string' ? this.#name : 'of bytes';
-    const label = `election ${name}`.slice(0, MAX_LABEL_LENGTH);
-    return this.#registry.openSession({
-      ...timeoutOf(options),
-      label,
-      ...(ttl === undefined ? {} : { ttl }),
-      ...(options.signal === undefined ? {} : { signal: options.signal }),
-    });
+    return leaderOf(await this.#registry.get(this.#name, { revision, ...until }));
   }
 }
 
@@ -167,9 +133,7 @@ class LeadershipHandle implements Leadership {
   readonly #registry: Registry;
   readonly #locks: Locks;
   readonly #key: Key;
-  readonly #lock: HeldLockHandle;
-  /** The session that was opened for this leadership; undefined when the user passed one. */
-  readonly #own: Session | undefined;
+  readonly #lock: Hold;
   /** Whether the lock was lost, so that nothing is left to release. */
   #isLost = false;
   /** The revision at which this leader last wrote its value. */
@@ -177,18 +141,11 @@ class LeadershipHandle implements Leadership {
   readonly #controller = new AbortController();
   #resigned: Promise<void> | undefined = undefined;
 
-  constructor(
-    registry: Registry,
-    locks: Locks,
-    key: Key,
-    lock: HeldLockHandle,
-    own: Session | undefined,
-  ) {
+  constructor(registry: Registry, locks: Locks, key: Key, lock: Hold) {
     this.#registry = registry;
     this.#locks = locks;
     this.#key = key;
     this.#lock = lock;
-    this.#own = own;
     this.name = lock.name;
     this.session = lock.session;
     this.token = lock.token;
@@ -205,7 +162,7 @@ class LeadershipHandle implements Leadership {
    */
   async proclaim(value: Value, options: CallOptions = {}): Promise<void> {
     this.#throwIfOver();
-    const session = this.#own ?? this.session;
+    const { session } = this;
     const { succeeded, revision } = await this.#registry
       .txn()
       .if(this.#holds())
@@ -248,20 +205,18 @@ class LeadershipHandle implements Leadership {
 
   /** Returns the transaction condition that this leader still holds the election's lock. */
   #holds(): Comparison {
-    const { name, session } = this.#lock.place;
+    const { name, session } = this.#lock.entry;
     return compare.held({ name: byteStringToBytes(name), session, token: this.token });
   }
 
   /**
-   * Removes the proclaimed value and releases the lock. Closing the campaign's own session does
-   * both at once. A session that the user passed stays open: the key is deleted first, then the
-   * lock released.
+   * Removes the proclaimed value and ends the hold. Closing the campaign's own session does both at
+   * once. If the session stays open, the key is deleted first.
    */
   async #resign(options: CallOptions): Promise<void> {
     this.end();
-    if (this.#own !== undefined) {
-      this.#lock.forget();
-      await this.#own.close(options);
+    if (this.#lock.closesSession) {
+      await this.#lock.unlock(options);
     } else if (!this.#isLost) {
       const { session } = this;
       const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
@@ -275,13 +230,13 @@ class LeadershipHandle implements Leadership {
     this.#isLost = true;
     this.#controller.abort(loss);
     this.#lock.endWatch();
-    this.#lock.forget();
-    // Do not close an expired session: that would release the lock without its lock-delay.
-    if (loss.code === 'session-expired') return;
+    // Do not close an expired session: that would release the lock without its lock-delay. A client
+    // that closes releases its locks itself, once its running functions have ended.
+    if (loss.code === 'session-expired' || loss.code === 'closed') return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.
-    if (this.#own === undefined) void this.#locks.persistently(() => this.#withdraw());
-    else this.#own.close().catch(() => undefined);
+    if (!this.#lock.closesSession) void this.#locks.persistently(() => this.#withdraw());
+    void this.#lock[Symbol.asyncDispose]();
   }
 
   /** Deletes the proclaimed value, unless another leader has proclaimed one since. */
@@ -322,13 +277,6 @@ function eventOf(last: ElectionLeader | undefined, leader: ElectionLeader): Elec
 
 function isAborted(signal: AbortSignal | undefined): boolean {
   return signal?.aborted === true;
-}
-
-function sameKey(record: RegistryRecord, key: Key): boolean {
-  if (typeof key === 'string') return record.key === key;
-  return (
-    key.length === record.keyBytes.length && record.keyBytes.every((byte, i) => byte === key[i])
-  );
 }
 
 function timeoutOf({ timeout }: CallOptions): CallOptions {

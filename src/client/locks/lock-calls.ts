@@ -3,68 +3,56 @@ import type { ByteString, FencingToken, SessionId } from '../../registry/schema/
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
-import type { Session } from '../api/sessions.ts';
-import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
+import { PendingWork } from '../time/pending-work.ts';
 import { settledWithin } from '../time/waiting.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
-import { AcquiredLock } from './acquired-lock.ts';
-import { lockRequest } from './lock-values.ts';
-import { type Locks, runHolding } from './locks.ts';
+import { Hold } from './hold.ts';
+import { LockSessions } from './lock-sessions.ts';
+import { lockRequest, type LockRequest } from './lock-values.ts';
+import { Locks } from './locks.ts';
+import { PutHolds } from './put-holds.ts';
 
 /** How long `withLock` waits for the release of its lock. */
 const RELEASE_MS = 500;
+/** How long `close` waits for the functions of `withLock`, after it has aborted their signals. */
+const FUNCTIONS_MS = 2_000;
+/** How long `close` waits for the cluster to release locks. The others are left to expire. */
+const RELEASES_MS = 1_000;
 
 /**
- * Implements the lock methods of `Registry`. Each method validates its arguments, chooses the
- * session that holds the lock, and delegates to `Locks`.
+ * Implements the lock methods of `Registry`. It chooses the session of each hold, runs the
+ * functions of `withLock`, and ends all holds when the client closes.
  */
 export class LockCalls {
+  readonly locks: Locks;
   readonly #calls: RegistryCalls;
-  readonly #locks: Locks;
+  readonly #lockSessions = new LockSessions();
+  readonly #putHolds = new PutHolds();
+  /** The holds whose functions are running. */
+  readonly #running = new Set<Hold>();
+  readonly #functions = new PendingWork();
 
-  constructor(calls: RegistryCalls, locks: Locks) {
+  constructor(calls: RegistryCalls) {
     this.#calls = calls;
-    this.#locks = locks;
+    this.locks = new Locks(calls);
   }
 
   async lock(name: Key, options: LockOptions): Promise<Lock> {
+    knownOptions('lock', options);
     const key = encodeKey(name, 'name');
-    const request = lockRequest(options);
-    const acting = await this.#calls.sessions.sessionFor(
-      options.session,
-      this.#calls.deadline(options, 'lock'),
-      true,
-    );
-    return (await this.#locks.lock(key, acting, request)).watched();
+    return (await this.locks.work.add(this.#holdIn(key, lockRequest(options)))).watched();
   }
 
   async acquire(name: Key, options: AcquireOptions): Promise<Lock> {
     knownOptions('acquire', options);
-    const key = encodeKey(name, 'name');
-    const request = lockRequest(options);
-    const session = await this.#openLockSession(key, options);
-    try {
-      return new AcquiredLock(await this.#locks.lock(key, session, request), session);
-    } catch (error) {
-      await session[Symbol.asyncDispose]();
-      throw error;
-    }
-  }
-
-  async unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void> {
-    const key = encodeKey(name, 'name');
-    const session = wholeNumber(lock.session, 'session') as SessionId;
-    const token = wholeNumber(lock.token, 'token') as FencingToken;
-    const acting = await this.#calls.sessions.sessionFor(
-      undefined,
-      this.#calls.deadline(options, 'call'),
-      false,
-    );
-    await this.#locks.unlock({ name: key, session, token }, acting, options);
+    const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
+    // Reading the signal starts its watch.
+    void hold.signal;
+    return hold;
   }
 
   async withLock<T>(
@@ -77,56 +65,137 @@ export class LockCalls {
       throw new HoldfastError('invalid-argument', `withLock needs a function: ${example}`);
     }
     knownOptions('withLock', options);
-    const key = encodeKey(name, 'name');
-    const request = lockRequest(options);
-    if (options.session !== undefined) {
-      const acting = await this.#calls.sessions.sessionFor(
-        options.session,
-        this.#calls.deadline(options),
-        true,
-      );
-      const lock = await this.#locks.lock(key, acting, request);
+    const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
+    const lockSession = this.#lockSessions.find(hold.entry.session);
+    if (lockSession !== undefined) hold.keepOpen(lockSession);
+    let released!: PromiseLike<void>;
+    const run = async (): Promise<T> => {
+      this.#running.add(hold);
       try {
-        return await runHolding(lock, acting, body);
+        return await hold.run(body);
       } finally {
-        await this.#awaitBriefly(lock[Symbol.asyncDispose]());
+        this.#running.delete(hold);
+        released = hold[Symbol.asyncDispose]();
       }
-    }
-    const session = await this.#openLockSession(key, options);
+    };
     try {
-      const lock = await this.#locks.lock(key, session, request);
-      try {
-        return await runHolding(lock, session, body);
-      } finally {
-        lock.forget();
-      }
+      return await this.#functions.add(run());
     } finally {
-      await this.#awaitBriefly(session[Symbol.asyncDispose]());
+      // Without a response the release continues in the background, and the lock ends with its
+      // session at the latest.
+      await settledWithin(released, RELEASE_MS, this.#calls.environment);
     }
-  }
-
-  async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {
-    await this.#locks.break(encodeKey(name, 'name'), wholeNumber(token, 'token'), reason, options);
   }
 
   /**
-   * Waits briefly for the release of a lock. If the cluster does not respond in time, the release
-   * continues in the background, and the lock ends with its session at the latest.
+   * Takes a lock in the session of the request's options, or else in a session of its own.
+   * @param label describes the session of its own, in `holdfast session list`
    */
-  #awaitBriefly(release: PromiseLike<void>): Promise<void> {
-    return settledWithin(release, RELEASE_MS, this.#calls.environment);
+  hold(name: ByteString, request: LockRequest, label = `lock ${textOf(name)}`): Promise<Hold> {
+    const isGiven = request.options.session !== undefined;
+    return this.locks.work.add(
+      isGiven ? this.#holdIn(name, request) : this.#holdInNewSession(name, request, label),
+    );
   }
 
-  #openLockSession(
+  /** Takes a lock in `session`, by default that of the options or else the registry's own. */
+  async #holdIn(
     name: ByteString,
-    { ttl, timeout, signal }: AcquireOptions,
-  ): Promise<Session & ActingSession> {
-    const label = `lock ${textOf(name)}`.slice(0, MAX_LABEL_LENGTH);
-    return this.#calls.sessions.open({
-      label,
+    request: LockRequest,
+    session = request.options.session,
+  ): Promise<Hold> {
+    this.locks.throwIfClosing();
+    const deadline = this.#calls.deadline(request.options);
+    const acting = await this.#calls.sessions.sessionFor(session, deadline, true);
+    const hold = await this.locks.lock(name, acting, request);
+    const lockSession = this.#lockSessions.find(acting.session);
+    if (lockSession?.name === name) hold.keepOpen(lockSession);
+    return hold;
+  }
+
+  async #holdInNewSession(name: ByteString, request: LockRequest, label: string): Promise<Hold> {
+    this.locks.throwIfClosing();
+    const { ttl, timeout, signal }: WithLockOptions = request.options;
+    const session = await this.#calls.sessions.open({
+      label: label.slice(0, MAX_LABEL_LENGTH),
       ...(ttl === undefined ? {} : { ttl }),
       ...(timeout === undefined ? {} : { timeout }),
       ...(signal === undefined ? {} : { signal }),
     });
+    this.#lockSessions.add(name, session);
+    try {
+      return await this.#holdIn(name, request, session);
+    } catch (error) {
+      await session[Symbol.asyncDispose]();
+      throw error;
+    }
+  }
+
+  /** Counts the hold of a put with `lock`, if this client opened its session. */
+  heldByPut(name: ByteString, { session: id, token }: LockRef): void {
+    const session = this.#calls.sessions.find(id);
+    const claim = session && this.locks.claims.enterHeld(name, id as SessionId);
+    if (claim !== undefined) this.#putHolds.add(name, session!, token as FencingToken, claim);
+  }
+
+  /**
+   * Ends the hold of a handle, or else that of a put. With neither, releases the lock for all
+   * callers of the session.
+   */
+  async unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void> {
+    const key = encodeKey(name, 'name');
+    const session = wholeNumber(lock.session, 'session') as SessionId;
+    const token = wholeNumber(lock.token, 'token') as FencingToken;
+    const deadline = this.#calls.deadline(options, 'call');
+    const entry = { name: key, session, token };
+    const { claims } = this.locks;
+    if (lock instanceof Hold && lock.entry.name === key && claims.holdsOf(entry) > 1) {
+      return await lock.unlock(options);
+    }
+    const ofPut = this.#putHolds.take(key, session, token);
+    if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
+    const release = async (): Promise<void> => {
+      const acting = await this.#calls.sessions.sessionFor(undefined, deadline, false);
+      await this.locks.unlock(entry, acting, options);
+    };
+    const text = `lock '${textOf(key)}' was released by another call of this client`;
+    await claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
+  }
+
+  async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {
+    await this.locks.break(encodeKey(name, 'name'), wholeNumber(token, 'token'), reason, options);
+  }
+
+  /**
+   * Aborts all holds and waits. Returns a promise if functions are running: it resolves when they
+   * have ended, or their time is over. The session of a function that still runs is left to expire.
+   */
+  abort(): Promise<void> | undefined {
+    this.locks.abort();
+    return this.#functions.isIdle ? undefined : this.#awaitFunctions();
+  }
+
+  async #awaitFunctions(): Promise<void> {
+    const { environment, sessions } = this.#calls;
+    await this.#functions.idleWithin(FUNCTIONS_MS, environment);
+    for (const { session } of this.#running) sessions.leaveToCluster(session);
+  }
+
+  /**
+   * Releases the locks whose sessions this client renews, after `abort`. The end of the registry's
+   * own session releases the locks in it.
+   */
+  async close(): Promise<void> {
+    const { environment, sessions, settings } = this.#calls;
+    const { claims, work } = this.locks;
+    for (const { session } of this.#lockSessions.all()) {
+      void work.add(Promise.resolve(session[Symbol.asyncDispose]()));
+    }
+    for (const entry of claims.held()) {
+      const isRenewed = sessions.find(entry.session)?.keepsAlive === true;
+      if (isRenewed && entry.session !== sessions.own) this.locks.leaveInBackground(entry);
+    }
+    await work.idleWithin(Math.min(RELEASES_MS, settings.requestTimeoutMs), environment);
+    this.locks.close();
   }
 }

@@ -1,4 +1,10 @@
-import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
+import type { HoldfastError } from '../../base/index.ts';
+import type {
+  ByteString,
+  FencingToken,
+  QueueEntryRef,
+  SessionId,
+} from '../../registry/schema/index.ts';
 
 /** One caller's reference to its session's entry in a lock queue. */
 export interface Claim {
@@ -6,6 +12,10 @@ export interface Claim {
   queued(token: FencingToken): void;
   /** Records that the queue entry now holds the lock. */
   holds(): void;
+  /** Whether another caller holds or waits for the queue entry, or may be about to. */
+  isShared(): boolean;
+  /** Calls `lost` if `forceRelease` releases the entry. */
+  onForcedRelease(lost: (error: HoldfastError) => void): void;
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
   leave(): void;
   /**
@@ -28,9 +38,11 @@ export interface Claim {
 interface Claimant {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined;
+  isHeld: boolean;
+  lost: ((error: HoldfastError) => void) | undefined;
 }
 
-interface Removal extends Claimant {
+interface Removal extends Pick<Claimant, 'token'> {
   readonly undo: () => Promise<void>;
 }
 
@@ -40,7 +52,6 @@ interface Removal extends Claimant {
  */
 interface ClaimedEntry {
   readonly claims: Set<Claimant>;
-  isHeld: boolean;
   leaving: Promise<void> | undefined;
   /** Removals of the lock queue entry that are deferred because other callers still used it. */
   deferred: readonly Removal[];
@@ -73,15 +84,20 @@ export class LockClaims {
    * Like `enter`, but returns undefined instead of waiting while the queue entry is being removed.
    */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
+    const isLeaving = this.#entries.get(name)?.get(session)?.leaving !== undefined;
+    return isLeaving ? undefined : this.enterHeld(name, session);
+  }
+
+  /** Like `enter`, for a caller that holds the lock already, and so waits for no removal. */
+  enterHeld(name: ByteString, session: SessionId): Claim {
     let queueEntries = this.#entries.get(name);
     let entry = queueEntries?.get(session);
-    if (entry?.leaving !== undefined) return undefined;
     if (queueEntries === undefined) {
       queueEntries = new Map();
       this.#entries.set(name, queueEntries);
     }
     if (entry === undefined) {
-      entry = { claims: new Set(), isHeld: false, leaving: undefined, deferred: NONE };
+      entry = { claims: new Set(), leaving: undefined, deferred: NONE };
       queueEntries.set(session, entry);
     }
     return this.#claim(name, session, entry);
@@ -93,13 +109,48 @@ export class LockClaims {
    */
   hasOther(name: ByteString, session: SessionId, isHeld = false): boolean {
     for (const [other, entry] of this.#entries.get(name) ?? []) {
-      if (other !== session && (entry.isHeld || !isHeld)) return true;
+      if (other !== session && (!isHeld || holdersOf(entry).length > 0)) return true;
     }
     return false;
   }
 
+  /** The number of callers that hold the lock through this queue entry. */
+  holdsOf({ name, session, token }: QueueEntryRef): number {
+    const entry = this.#entries.get(name)?.get(session);
+    return entry === undefined ? 0 : holdersOf(entry).filter((one) => one.token === token).length;
+  }
+
+  /** The queue entries that hold their locks. */
+  held(): QueueEntryRef[] {
+    return [...this.#entries].flatMap(([name, entries]) =>
+      [...entries].flatMap(([session, entry]) => {
+        const tokens = new Set(holdersOf(entry).map(({ token }) => token!));
+        return Array.from(tokens, (token) => ({ name, session, token }));
+      }),
+    );
+  }
+
+  /**
+   * Releases a queue entry for all of its callers. Their holds end with `reason` before `release`
+   * runs, and new callers wait until that has settled.
+   */
+  forceRelease(
+    { name, session, token }: QueueEntryRef,
+    reason: () => HoldfastError,
+    release: () => Promise<void>,
+  ): Promise<void> {
+    const own = this.enterHeld(name, session);
+    const holders = holdersOf(this.#entries.get(name)!.get(session)!);
+    own.queued(token);
+    const released = release();
+    own.releasing(released);
+    own.gone();
+    for (const one of holders) if (one.token === token) one.lost?.(reason());
+    return released;
+  }
+
   #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
-    const own: Claimant = { token: undefined };
+    const own: Claimant = { token: undefined, isHeld: false, lost: undefined };
     entry.claims.add(own);
     const forget = (): void => {
       const queueEntries = this.#entries.get(name);
@@ -134,11 +185,18 @@ export class LockClaims {
         own.token = token;
       },
       holds: () => {
-        entry.isHeld = true;
+        own.isHeld = true;
+      },
+      isShared: () => entry.claims.has(own) && isShared(own, entry.claims),
+      onForcedRelease: (lost) => {
+        own.lost = lost;
       },
       leave: drop,
       leaveAfter: (undo) => {
-        if (entry.claims.has(own)) entry.deferred = [...entry.deferred, { ...own, undo }];
+        // A caller with the same token removes the entry in its turn.
+        if (entry.claims.has(own) && !hasTwin(own, entry.claims)) {
+          entry.deferred = [...entry.deferred, { token: own.token, undo }];
+        }
         drop();
       },
       gone: () => {
@@ -153,16 +211,27 @@ export class LockClaims {
   }
 }
 
-function isSameEntry(one: Claimant, other: Claimant): boolean {
+function holdersOf({ claims }: ClaimedEntry): Claimant[] {
+  return [...claims].filter(({ isHeld }) => isHeld);
+}
+
+function isSameEntry(one: Pick<Claimant, 'token'>, other: Claimant): boolean {
   return one.token !== undefined && one.token === other.token;
 }
 
+function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
+  for (const other of claims) if (other !== own && isSameEntry(other, own)) return true;
+  return false;
+}
+
 /**
- * Whether any claim may still refer to the queue entry that is to be removed. A token that is not
+ * Whether another claim may refer to the same queue entry. A token that is not
  * known yet counts as a match.
  */
-function isShared({ token }: Removal, claims: ReadonlySet<Claimant>): boolean {
+function isShared(own: Pick<Claimant, 'token'>, claims: ReadonlySet<Claimant>): boolean {
+  const { token } = own;
   for (const other of claims) {
+    if (other === own) continue;
     if (token === undefined || other.token === undefined || token === other.token) return true;
   }
   return false;

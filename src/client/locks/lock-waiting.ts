@@ -20,6 +20,11 @@ interface QueueEntryState {
 }
 export interface Queued extends QueueEntry, QueueEntryState {}
 
+/** A queue entry that was granted the lock, with a revision at which it held it. */
+export interface HeldEntry extends QueueEntry {
+  readonly revision: number;
+}
+
 /** Timeout of one query for the state of a lock queue entry. A query that times out is retried. */
 const QUERY_TIMEOUT_MS = 5_000;
 /**

@@ -1,17 +1,23 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
-import type { ByteString, FencingToken, LockMode } from '../../registry/schema/index.ts';
+import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { parseDuration } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
+import { Hold, type HoldHost } from './hold.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { wholeQueue } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
-import { type QueueEntry, type Queued, untilHeld, untilLost } from './lock-waiting.ts';
-import { LossSignal } from './loss-signal.ts';
+import {
+  type HeldEntry,
+  type QueueEntry,
+  type Queued,
+  untilHeld,
+  untilLost,
+} from './lock-waiting.ts';
+import { PendingWork } from '../time/pending-work.ts';
 import { sharedController, WaitEnd } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
-import type { HeldLock, Lock } from '../api/locks.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
@@ -42,10 +48,15 @@ const MAX_SUSPECTED = 100;
  * Acquires and releases locks, and watches held locks for loss. When a caller gives up waiting, its
  * entry is removed from the lock's queue.
  */
-export class Locks {
+export class Locks implements HoldHost {
+  readonly claims: LockClaims = new LockClaims();
+  /** The calls that take or release a lock, in the foreground and in the background. */
+  readonly work: PendingWork = new PendingWork();
   readonly #calls: RegistryCalls;
-  readonly #claims = new LockClaims();
+  /** Aborts the waits and the holds. */
   readonly #closing = sharedController();
+  /** Aborts the releases in the background. */
+  readonly #closed = sharedController();
   /** The deadlines at which to start watching newly acquired locks for loss. */
   readonly #unwatched: Deadlines<Expiring>;
   #suspectedLeft = MAX_SUSPECTED;
@@ -56,33 +67,24 @@ export class Locks {
     this.#unwatched = new Deadlines(calls.environment);
   }
 
-  lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<HeldLockHandle> {
+  lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<Hold> {
     return withCaller(this.#lock(name, acting, request));
   }
 
-  async #lock(
-    name: ByteString,
-    acting: ActingSession,
-    request: LockRequest,
-  ): Promise<HeldLockHandle> {
-    const { waitMs } = request;
+  async #lock(name: ByteString, acting: ActingSession, request: LockRequest): Promise<Hold> {
+    const begunAtMs = this.#calls.environment.now();
     const end = this.#waitEnd(acting, request.options.signal, textOf(name));
-    end.after(waitMs, this.#calls.environment, () => {
-      const text = `lock '${textOf(name)}' was not free within ${waitMs} ms`;
-      const isOurs = this.#claims.hasOther(name, acting.session);
-      return new HoldfastError('lock-timeout', isOurs ? `${text}; ${TAKEN_HERE}` : text);
-    });
     try {
       end.throwIfEnded();
       const claim =
-        this.#claims.enterNow(name, acting.session) ?? (await this.#enter(name, acting, end));
+        this.claims.enterNow(name, acting.session) ??
+        (await this.#enter(name, acting, request, end));
       const queued = await this.#enqueue(name, acting, request, end, claim);
-      if (!queued.held && request.mayBlockItself) this.#suspect(queued, end);
-      if (!queued.held && waitMs === undefined) this.#warnAfterTimeout(name, request, end);
+      if (!queued.held) this.#limitWait(queued, request, begunAtMs, end);
       try {
         const revision = await untilHeld(this.#calls, queued, end);
         claim.holds();
-        return new HeldLockHandle(this, acting, claim, { ...queued, revision });
+        return new Hold(this, acting, claim, { ...queued, revision });
       } catch (error) {
         if (isGone(error)) acting.gone();
         this.releaseInBackground(queued, claim);
@@ -98,6 +100,23 @@ export class Locks {
     } finally {
       end.dispose();
     }
+  }
+
+  /**
+   * Ends the wait when its time is over, or warns of one without a limit. Called once the cluster
+   * has reported the lock as taken, since `lock-timeout` promises that it was.
+   */
+  #limitWait(queued: Queued, request: LockRequest, begunAtMs: number, end: WaitEnd): void {
+    const { name, session } = queued;
+    const { environment } = this.#calls;
+    const { waitMs } = request;
+    if (request.mayBlockItself) this.#suspect(queued, end);
+    if (waitMs === undefined) return this.#warnAfterTimeout(name, request, end);
+    end.after(Math.max(0, begunAtMs + waitMs - environment.now()), environment, () => {
+      const text = `lock '${textOf(name)}' was not free within ${waitMs} ms`;
+      const isOurs = this.claims.hasOther(name, session);
+      return new HoldfastError('lock-timeout', isOurs ? `${text}; ${TAKEN_HERE}` : text);
+    });
   }
 
   /** Warns once if a call waits longer than its `timeout`, which is often mistaken for `wait`. */
@@ -122,7 +141,7 @@ export class Locks {
     end.whenLasting(SUSPICIOUS_MS, environment, () => {
       if (this.#suspectedLeft === 0) return;
       this.#suspectedLeft--;
-      if (!this.#claims.hasOther(name, session, true)) return;
+      if (!this.claims.hasOther(name, session, true)) return;
       this.#suspectedLeft = 0;
       const since = `a call has waited ${SUSPICIOUS_MS / 1_000} s for lock '${textOf(name)}'`;
       const rule = 'If it runs inside that one, it waits for ever';
@@ -132,21 +151,34 @@ export class Locks {
 
   /**
    * Claims the session's entry in the lock queue, once an earlier release of it has finished. If
-   * the caller gives up first, the claim is dropped.
+   * the caller gives up first, or its `timeout` elapses, the claim is dropped.
    */
-  async #enter(name: ByteString, acting: ActingSession, end: WaitEnd): Promise<Claim> {
-    const entering = this.#claims.enter(name, acting.session);
+  async #enter(
+    name: ByteString,
+    acting: ActingSession,
+    { options }: LockRequest,
+    end: WaitEnd,
+  ): Promise<Claim> {
+    const { environment } = this.#calls;
+    const entering = this.claims.enter(name, acting.session);
+    const timeoutMs = this.#calls.deadline(options).deadlineMs - environment.now();
+    const cancel = environment.setTimer(timeoutMs, () => {
+      const text = `the cluster has not confirmed the last release of lock '${textOf(name)}'`;
+      end.end(new HoldfastError('timeout', `${text} within ${Math.ceil(timeoutMs)} ms`));
+    });
     try {
       return await end.race(entering);
     } catch (error) {
       void entering.then((claim) => claim.leave());
       throw error;
+    } finally {
+      cancel();
     }
   }
 
   /** Releases a lock, given the holder's session and token. */
   async unlock(
-    place: Omit<QueueEntry, 'mode'>,
+    place: QueueEntryRef,
     acting: ActingSession,
     options: CallOptions | undefined,
   ): Promise<void> {
@@ -176,8 +208,13 @@ export class Locks {
   }
 
   /** Removes a queue entry in the background, with retries until the cluster has done so. */
-  releaseInBackground(place: QueueEntry, claim: Claim): void {
+  releaseInBackground(place: QueueEntryRef, claim: Claim): void {
     claim.leaveAfter(() => this.persistently(() => this.#leave(place)));
+  }
+
+  /** Like `releaseInBackground`, but does not wait for the entry's other callers. */
+  leaveInBackground(entry: QueueEntryRef): void {
+    void this.persistently(() => this.#leave(entry));
   }
 
   /**
@@ -185,11 +222,12 @@ export class Locks {
    * watching, end the returned `WaitEnd`.
    */
   watchForLoss(
-    lock: HeldLockHandle,
+    entry: HeldEntry,
     acting: ActingSession,
     lost: (error: HoldfastError) => void,
   ): WaitEnd {
-    const end = this.#waitEnd(acting, undefined, lock.name);
+    const name = textOf(entry.name);
+    const end = this.#waitEnd(acting, undefined, name);
     // Calls `lost` synchronously and not through a promise, so that the lock holder learns of the
     // loss before any other code runs.
     const ended = (): void => {
@@ -197,8 +235,8 @@ export class Locks {
     };
     end.signal.addEventListener('abort', ended);
     ended();
-    untilLost(this.#calls, lock.place, lock.place.revision, end).catch((error: unknown) => {
-      if (end.error === undefined) lost(asLoss(error, lock.name));
+    untilLost(this.#calls, entry, entry.revision, end).catch((error: unknown) => {
+      if (end.error === undefined) lost(asLoss(error, name));
     });
     return end;
   }
@@ -213,19 +251,29 @@ export class Locks {
     return () => this.#unwatched.delete(one);
   }
 
-  close(): void {
+  /** Ends all waits, and aborts the signals of all holds. */
+  abort(): void {
     this.#closing.abort();
+  }
+
+  throwIfClosing(): void {
+    if (this.#closing.signal.aborted) throw registryClosed();
+  }
+
+  /** Gives up the releases that are still pending. */
+  close(): void {
+    this.#closed.abort();
     this.#unwatched.disarm();
   }
 
   #waitEnd(acting: ActingSession, signal: AbortSignal | undefined, name: string): WaitEnd {
-    const end = new WaitEnd();
+    const end = new WaitEnd().onAbortOf(this.#closing.signal, registryClosed);
     if (acting instanceof ClientSession) {
       end.onAbortOf(acting.signal, () => sessionLost(acting.signal, name));
     }
     const aborted = (): HoldfastError =>
       new HoldfastError('aborted', `waiting for lock '${name}' was aborted by its signal`);
-    return end.onAbortOf(this.#closing.signal, registryClosed).onAbortOf(signal, aborted);
+    return end.onAbortOf(signal, aborted);
   }
 
   /** Joins the lock's queue. If the outcome is unknown, the entry is removed in the background. */
@@ -268,11 +316,12 @@ export class Locks {
    */
   async persistently(work: () => Promise<void>): Promise<void> {
     const { environment } = this.#calls;
-    await retryWithBackoff(work, environment, this.#closing.signal).catch(() => undefined);
+    const retrying = retryWithBackoff(work, environment, this.#closed.signal);
+    await this.work.add(retrying).catch(() => undefined);
   }
 
   /** Leaves the lock's queue. The command is idempotent, since a token is never issued twice. */
-  async #leave({ name, session, token }: Omit<QueueEntry, 'mode'>): Promise<void> {
+  async #leave({ name, session, token }: QueueEntryRef): Promise<void> {
     if (this.#calls.sessions.isLeftToCluster(session)) return;
     const command = { type: 'unlock', name, session, token } as const;
     await this.#calls.proposeAs(command, NO_SESSION, this.#background(), true);
@@ -300,7 +349,7 @@ export class Locks {
   #background(): CallDeadline {
     const { environment } = this.#calls;
     const deadlineMs = environment.now() + CLEANUP_TIMEOUT_MS;
-    return { deadlineMs, signal: this.#closing.signal };
+    return { deadlineMs, signal: this.#closed.signal };
   }
 }
 
@@ -323,166 +372,4 @@ function sessionLost(signal: AbortSignal, name: string): HoldfastError {
   const why: unknown = signal.reason;
   const text = why instanceof Error ? `: ${why.message}` : '';
   return new HoldfastError('session-expired', `the session of lock '${name}' has ended${text}`);
-}
-
-/** A queue entry that was granted the lock, with a revision at which it held it. */
-export interface HeldEntry extends QueueEntry {
-  readonly revision: number;
-}
-
-/** A lock that was granted. */
-export class HeldLockHandle implements Lock {
-  /**
-   * Watches the lock for loss. Created when `signal` is first read, or once the lock has been held
-   * for `UNWATCHED_MS`.
-   */
-  #loss: LossSignal | undefined = undefined;
-  #cancelWatch: (() => void) | undefined = undefined;
-  /**
-   * Whether an earlier `unlock` failed with an unknown outcome, and so may have released the lock.
-   */
-  #mayBeReleased = false;
-  readonly name: string;
-  readonly session: number;
-  readonly token: number;
-  readonly mode: LockMode;
-  readonly #locks: Locks;
-  readonly #acting: ActingSession;
-  readonly #claim: Claim;
-  readonly place: HeldEntry;
-  #released: Promise<void> | undefined = undefined;
-
-  constructor(locks: Locks, acting: ActingSession, claim: Claim, place: HeldEntry) {
-    this.name = textOf(place.name);
-    this.session = place.session;
-    this.token = place.token;
-    this.mode = place.mode;
-    this.#locks = locks;
-    this.#acting = acting;
-    this.#claim = claim;
-    this.place = place;
-  }
-
-  get signal(): AbortSignal {
-    return this.#watch().signal;
-  }
-
-  /** Schedules watching the lock for loss after `UNWATCHED_MS`. Returns this handle. */
-  watched(): this {
-    this.#cancelWatch = this.#locks.watchLater(() => this.#watch());
-    return this;
-  }
-
-  /** Stops watching the lock, which its holder is about to release. */
-  endWatch(): void {
-    this.#cancelWatch?.();
-    this.#loss?.stop();
-  }
-
-  /**
-   * Releases the lock by ending its session. If that fails, the lock may still be held, and is
-   * watched again.
-   */
-  endWith(end: () => Promise<void>): Promise<void> {
-    return this.#watch().during(end);
-  }
-
-  #watch(): LossSignal {
-    this.#cancelWatch?.();
-    const acting = this.#acting;
-    this.#loss ??= new LossSignal(
-      (lost) =>
-        this.#locks.watchForLoss(this, acting, (error) => {
-          if (error.code === 'not-held') this.#claim.gone();
-          lost(error);
-        }),
-      () => acting instanceof ClientSession && acting.signal.aborted,
-    );
-    return this.#loss;
-  }
-
-  /** Releases the lock. Can be called again after a failure. */
-  unlock(options?: CallOptions): Promise<void> {
-    if (this.#released === undefined) {
-      this.#cancelWatch?.();
-      this.#released =
-        this.#loss === undefined
-          ? this.#unlock(options)
-          : this.#loss.during(() => this.#unlock(options));
-      this.#claim.releasing(this.#released);
-    }
-    return this.#released;
-  }
-
-  async #unlock(options: CallOptions | undefined): Promise<void> {
-    try {
-      await this.#locks.unlock(this.place, this.#acting, options);
-      this.#claim.gone();
-    } catch (error) {
-      this.#released = undefined;
-      const mayBeReleased = this.#mayBeReleased;
-      this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
-      if (isOver(error)) this.#claim.gone();
-      if (mayBeReleased && isOver(error)) return;
-      if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
-      throw error;
-    }
-  }
-
-  /**
-   * Drops this handle's local reference to the lock queue entry, and sends no unlock. For locks
-   * that are released by the end of their session.
-   */
-  forget(): void {
-    this.#claim.leave();
-  }
-
-  /**
-   * Releases the lock. If the cluster cannot be reached, or the session is already lost, does so in
-   * the background.
-   */
-  async [Symbol.asyncDispose](): Promise<void> {
-    const isLost = this.#acting instanceof ClientSession && !this.#acting.isLive;
-    const releasing = this.unlock().catch(() => {
-      this.endWatch();
-      this.#locks.releaseInBackground(this.place, this.#claim);
-    });
-    if (!isLost) await releasing;
-  }
-}
-
-/** Whether an error means that the session's queue entry is gone, and so needs no release. */
-function isOver(error: unknown): boolean {
-  return isGone(error) || (error instanceof HoldfastError && error.code === 'not-held');
-}
-
-/**
- * Runs `body` while the lock is held. If the lock is lost meanwhile, the body's signal aborts. When
- * the body has ended, the call rejects with the loss, because another session may have held the
- * lock at the same time.
- */
-export async function runHolding<T>(
-  lock: HeldLockHandle,
-  acting: ActingSession,
-  body: (held: HeldLock) => Promise<T>,
-): Promise<T> {
-  const { name, session, token, signal } = lock;
-  let failure: unknown;
-  let result: { readonly value: T } | undefined;
-  try {
-    result = { value: await body({ name, session, token, signal }) };
-  } catch (error) {
-    failure = error;
-  }
-  // If the body blocked the event loop, the session's deadline may have passed unnoticed.
-  if (acting instanceof ClientSession) acting.check();
-  lock.endWatch();
-  if (signal.aborted) throw lostError(signal.reason as HoldfastError, failure);
-  if (result === undefined) throw failure;
-  return result.value;
-}
-
-function lostError(loss: HoldfastError, failure: unknown): HoldfastError {
-  const message = `the lock was lost while its body ran: ${loss.message}`;
-  return new HoldfastError(loss.code, message, { cause: failure ?? loss, outcome: 'unknown' });
 }

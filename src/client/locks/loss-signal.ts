@@ -42,12 +42,15 @@ export class LossSignal {
 
   #begin(): void {
     if (this.signal.aborted) return;
-    this.#watching = this.#startWatch((error) => {
-      this.#controller.abort(error);
-      this.stop();
-    });
+    this.#watching = this.#startWatch((error) => this.lose(error));
     // The loss may have been reported before `startWatch` returned.
     if (this.signal.aborted) this.stop();
+  }
+
+  /** Aborts the signal, and stops watching. */
+  lose(error: HoldfastError): void {
+    this.#controller.abort(error);
+    this.stop();
   }
 
   /** Stops watching the lock, because its holder no longer needs it. */

@@ -53,13 +53,14 @@ const RETRIES_PER_TTL = 12;
 export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly id: SessionId;
   readonly ttlMs: number;
+  /** Whether this client renews the session in the background. */
+  readonly keepsAlive: boolean;
   readonly sequencer: Sequencer = new Sequencer(WINDOW);
   deadlineMs: number;
   renewAtMs: number = Infinity;
   readonly #calls: RegistryCalls;
   readonly #clock: SessionClock<ClientSession>;
   readonly #renewals: Renewals;
-  readonly #keepsAlive: boolean;
   readonly #trapsExits: boolean;
   readonly #controller = sharedController();
   #hasEnded = false;
@@ -83,7 +84,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#renewals = renewals;
     this.id = opened.id;
     this.ttlMs = opened.ttlMs;
-    this.#keepsAlive = opened.keepAlive;
+    this.keepsAlive = opened.keepAlive;
     this.#trapsExits = opened.trapExits;
     this.#renewedAtMs = opened.sentAtMs;
     this.deadlineMs = opened.sentAtMs;
@@ -169,7 +170,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
    * `keepAlive: false`, where the user renews the session.
    */
   confirm(): void {
-    if (this.#keepsAlive) this.#renewals.renew(this);
+    if (this.keepsAlive) this.#renewals.renew(this);
   }
 
   /**
@@ -193,7 +194,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     try {
       // Check the session by renewing it, unless the user renews it manually: then it must not be
       // extended, so only read its remaining TTL.
-      if (this.#keepsAlive) await this.#renew(deadline);
+      if (this.keepsAlive) await this.#renew(deadline);
       else if ((await timeLeft(this.#calls, this.id, deadline)) === undefined) this.gone();
     } catch {
       // The check failed. The next renewal, or the deadline, will show whether the session has
@@ -234,7 +235,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     this.#cancelDeadline = environment.setTimer(Math.max(0, this.deadlineMs - now), () => {
       this.#clock.check();
     });
-    if (this.#keepsAlive) this.#renewAt(this.#renewedAtMs + this.ttlMs / RENEWALS_PER_TTL);
+    if (this.keepsAlive) this.#renewAt(this.#renewedAtMs + this.ttlMs / RENEWALS_PER_TTL);
   }
 
   #renewAt(atMs: number): void {

@@ -71,8 +71,13 @@ export class SessionChoice implements ClientSessions {
     this.#own = new OwnSession(open, environment);
   }
 
-  isOpenHere(id: number): boolean {
-    return this.#clock.find(id) !== undefined;
+  find(id: number): ClientSession | undefined {
+    return this.#clock.find(id);
+  }
+
+  leaveToCluster(id: number): void {
+    this.#clock.leaveToCluster(id);
+    this.#clock.find(id)?.abandon();
   }
 
   isLeftToCluster(id: number): boolean {

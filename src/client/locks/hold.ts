@@ -1,0 +1,204 @@
+/**
+ * One caller's hold of a lock, from its grant until the caller ends it or its signal aborts. The
+ * callers of one session share its entry in the lock's queue, and the last of them releases it.
+ */
+import { HoldfastError } from '../../base/index.ts';
+import type { LockMode } from '../../registry/schema/index.ts';
+import type { CallOptions } from '../api/common.ts';
+import type { HeldLock, Lock } from '../api/locks.ts';
+import type { ActingSession } from '../calls/acting-session.ts';
+import { ClientSession, isGone } from '../sessions/client-session.ts';
+import type { PendingWork } from '../time/pending-work.ts';
+import type { WaitEnd } from '../time/waiting.ts';
+import { textOf } from '../values/records.ts';
+import type { Claim } from './lock-claims.ts';
+import type { LockSession } from './lock-sessions.ts';
+import type { HeldEntry, QueueEntry } from './lock-waiting.ts';
+import { LossSignal } from './loss-signal.ts';
+
+/** The methods of `Locks` that a hold uses. */
+export interface HoldHost {
+  readonly work: PendingWork;
+  unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
+  releaseInBackground(entry: QueueEntry, claim: Claim): void;
+  watchForLoss(
+    entry: HeldEntry,
+    acting: ActingSession,
+    lost: (error: HoldfastError) => void,
+  ): WaitEnd;
+  watchLater(watch: () => void): () => void;
+}
+
+export class Hold implements Lock {
+  readonly name: string;
+  readonly session: number;
+  readonly token: number;
+  readonly mode: LockMode;
+  readonly entry: HeldEntry;
+  readonly #host: HoldHost;
+  readonly #acting: ActingSession;
+  readonly #claim: Claim;
+  /** The lock session that this hold keeps open, until the hold has ended. */
+  #lockSession: LockSession | undefined = undefined;
+  /**
+   * Watches the lock for loss. Created when `signal` is first read, or once the lock has been held
+   * for a while.
+   */
+  #loss: LossSignal | undefined = undefined;
+  #cancelWatch: (() => void) | undefined = undefined;
+  /**
+   * Whether an earlier `unlock` failed with an unknown outcome, and so may have released the lock.
+   */
+  #mayBeReleased = false;
+  #released: Promise<void> | undefined = undefined;
+
+  constructor(host: HoldHost, acting: ActingSession, claim: Claim, entry: HeldEntry) {
+    this.name = textOf(entry.name);
+    this.session = entry.session;
+    this.token = entry.token;
+    this.mode = entry.mode;
+    this.entry = entry;
+    this.#host = host;
+    this.#acting = acting;
+    this.#claim = claim;
+    claim.onForcedRelease((error) => this.#watch().lose(error));
+  }
+
+  get signal(): AbortSignal {
+    return this.#watch().signal;
+  }
+
+  /** Whether the end of this hold closes its session, and so deletes its ephemeral keys. */
+  get closesSession(): boolean {
+    return this.#lockSession?.hasOneUser === true;
+  }
+
+  /** Keeps the hold's session open until the hold has ended. */
+  keepOpen(lockSession: LockSession): void {
+    if (this.#lockSession !== undefined) return;
+    this.#lockSession = lockSession;
+    lockSession.enter();
+  }
+
+  /** Starts watching the lock for loss after a while. Short holds need no watch. */
+  watched(): this {
+    this.#cancelWatch = this.#host.watchLater(() => this.#watch());
+    return this;
+  }
+
+  /** Stops watching the lock, which its holder is about to release. */
+  endWatch(): void {
+    this.#cancelWatch?.();
+    this.#loss?.stop();
+  }
+
+  #watch(): LossSignal {
+    this.#cancelWatch?.();
+    const acting = this.#acting;
+    this.#loss ??= new LossSignal(
+      (lost) =>
+        this.#host.watchForLoss(this.entry, acting, (error) => {
+          if (isOver(error)) this.#claim.gone();
+          lost(error);
+        }),
+      () => acting instanceof ClientSession && acting.signal.aborted,
+    );
+    return this.#loss;
+  }
+
+  /**
+   * Ends the hold, and releases the lock if it was the last. Can be called again after a failure.
+   */
+  unlock(options?: CallOptions): Promise<void> {
+    if (this.#released === undefined) {
+      this.#cancelWatch?.();
+      this.#released =
+        this.#loss === undefined ? this.#end(options) : this.#loss.during(() => this.#end(options));
+      this.#claim.releasing(this.#host.work.add(this.#released));
+    }
+    return this.#released;
+  }
+
+  async #end(options: CallOptions | undefined): Promise<void> {
+    try {
+      await this.#release(options);
+    } catch (error) {
+      this.#released = undefined;
+      const mayBeReleased = this.#mayBeReleased;
+      this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
+      if (isOver(error)) {
+        this.#claim.gone();
+        this.#leaveSession();
+        if (mayBeReleased) return;
+      }
+      if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
+      throw error;
+    }
+    this.#leaveSession();
+  }
+
+  async #release(options: CallOptions | undefined): Promise<void> {
+    if (this.closesSession) {
+      await this.#lockSession!.close(options);
+    } else if (this.#claim.isShared()) {
+      // The removal waits for the other callers, and is dropped if one of them releases the lock.
+      return this.#host.releaseInBackground(this.entry, this.#claim);
+    } else {
+      await this.#host.unlock(this.entry, this.#acting, options);
+    }
+    this.#claim.gone();
+  }
+
+  #leaveSession(): void {
+    const lockSession = this.#lockSession;
+    this.#lockSession = undefined;
+    if (lockSession !== undefined) void this.#host.work.add(lockSession.leave());
+  }
+
+  /**
+   * Ends the hold. If the cluster cannot be reached, or the session is already lost, the lock is
+   * released in the background.
+   */
+  async [Symbol.asyncDispose](): Promise<void> {
+    const isLost = this.#acting instanceof ClientSession && !this.#acting.isLive;
+    const releasing = this.unlock().catch(() => {
+      this.endWatch();
+      this.#host.releaseInBackground(this.entry, this.#claim);
+      this.#leaveSession();
+    });
+    if (!isLost) await releasing;
+  }
+
+  /**
+   * Runs `body` while the lock is held. If the lock is lost meanwhile, the body's signal aborts.
+   * When the body has ended, the call rejects with the loss, because another session may have held
+   * the lock at the same time.
+   */
+  async run<T>(body: (held: HeldLock) => Promise<T>): Promise<T> {
+    const { name, session, token, signal } = this;
+    signal.throwIfAborted();
+    let failure: unknown;
+    let result: { readonly value: T } | undefined;
+    try {
+      result = { value: await body({ name, session, token, signal }) };
+    } catch (error) {
+      failure = error;
+    }
+    // If the body blocked the event loop, the session's deadline may have passed unnoticed.
+    if (this.#acting instanceof ClientSession) this.#acting.check();
+    this.endWatch();
+    if (signal.aborted) throw lostError(signal.reason as HoldfastError, failure);
+    if (result === undefined) throw failure;
+    return result.value;
+  }
+}
+
+/** Whether an error means that the session's queue entry is gone, and so needs no release. */
+function isOver(error: unknown): boolean {
+  return isGone(error) || (error instanceof HoldfastError && error.code === 'not-held');
+}
+
+function lostError(loss: HoldfastError, failure: unknown): HoldfastError {
+  const message = `the lock was lost while its body ran: ${loss.message}`;
+  return new HoldfastError(loss.code, message, { cause: failure ?? loss, outcome: 'unknown' });
+}

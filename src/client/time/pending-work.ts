@@ -1,0 +1,32 @@
+import type { ClientEnvironment } from './environment.ts';
+import { settledWithin } from './waiting.ts';
+
+/** Counts work in progress, so that `close` can wait for it. */
+export class PendingWork {
+  #count = 0;
+  #onIdle: (() => void) | undefined = undefined;
+
+  get isIdle(): boolean {
+    return this.#count === 0;
+  }
+
+  /**
+   * Counts the work until it has settled. Await the returned promise in its place, which keeps
+   * the callers in the stack of its error.
+   */
+  add<T>(work: Promise<T>): Promise<T> {
+    this.#count++;
+    return work.finally(this.#done);
+  }
+
+  /** Resolves when no work is left, or after `maxMs`. Only one caller may wait at a time. */
+  async idleWithin(maxMs: number, environment: ClientEnvironment): Promise<void> {
+    if (this.isIdle) return;
+    const idle = new Promise<void>((resolve) => (this.#onIdle = resolve));
+    await settledWithin(idle, maxMs, environment);
+  }
+
+  readonly #done = (): void => {
+    if (--this.#count === 0) this.#onIdle?.();
+  };
+}

@@ -1,0 +1,124 @@
+/** Several calls hold one lock in one session, in any mix. The end of the last releases it. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { HoldfastError, Registry } from '../../src/client/index.ts';
+import { failure, harness } from './support/harness.ts';
+import { type Held, HOLDS_IN_SESSION, HOLDS_WITH_SESSION, running } from './support/holds.ts';
+
+const NAME = 'accounts/7';
+
+async function holderOf(registry: Registry, name = NAME): Promise<number | undefined> {
+  return (await registry.lockQueue(name)).find(({ held }) => held)?.token;
+}
+
+const OUTER = {
+  ...HOLDS_WITH_SESSION,
+  ...Object.fromEntries(
+    Object.entries(HOLDS_IN_SESSION).map(([kind, take]) => [
+      `${kind} in a session`,
+      async (registry: Registry, name: string): Promise<Held> =>
+        await take(registry, name, (await registry.openSession()).id),
+    ]),
+  ),
+};
+
+for (const [outerKind, takeOuter] of Object.entries(OUTER)) {
+  test(`[LOCK-171] holds inside ${outerKind} are counted, whichever ends first`, async () => {
+    for (const [innerKind, takeInner] of Object.entries(HOLDS_IN_SESSION)) {
+      const areBothPuts = innerKind === 'put' && outerKind.startsWith('put');
+      // A put's hold does not keep a session open that was opened for the lock.
+      const mayOutlive = innerKind !== 'put' || !(outerKind in HOLDS_WITH_SESSION);
+      for (const isNested of areBothPuts ? [] : mayOutlive ? [true, false] : [true]) {
+        const { time, registry, another } = harness();
+        const [other, which] = [another(), `${innerKind}, nested: ${isNested}`];
+        const outer = await time.until(takeOuter(registry, NAME));
+        const inner = await time.until(takeInner(registry, NAME, outer.session));
+        assert.equal(inner.token, outer.token, which);
+        const [first, last] = isNested ? [inner, outer] : [outer, inner];
+        await time.until(first.end());
+        await time.advance(30_000);
+        assert.equal(await time.until(holderOf(other)), outer.token, which);
+        assert.notEqual(last.signal?.aborted, true, which);
+        await time.until(last.end());
+        assert.equal(await time.until(holderOf(other)), undefined, which);
+        await time.advance(100);
+        const labels = (await time.until(other.sessions())).map(({ label }) => label);
+        assert.deepEqual(
+          labels.filter((label) => label.includes(NAME)),
+          [],
+          which,
+        );
+      }
+    }
+  });
+}
+
+test('[LOCK-171] holds that end together release the lock', async () => {
+  const { time, registry } = harness();
+  const outer = await time.until(registry.acquire(NAME));
+  const take = () => registry.lock(NAME, { session: outer.session });
+  const holds = [outer, ...(await time.until(Promise.all([take(), take()])))];
+  await time.until(Promise.all(holds.map((hold) => hold.unlock())));
+  await time.advance(100);
+  assert.equal(await time.until(holderOf(registry)), undefined);
+  assert.equal(await time.until(registry.session(outer.session)), undefined);
+});
+
+test('[LOCK-171] a hold that ends while another call is on its way keeps the lock', async () => {
+  const { time, registry } = harness();
+  const first = await time.until(registry.lock(NAME));
+  const taking = registry.lock(NAME);
+  await time.advance(0);
+  await time.until(first.unlock());
+  const second = await time.until(taking);
+  await time.advance(1_000);
+  assert.equal(await time.until(holderOf(registry)), second.token);
+  await time.until(second.unlock());
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-171] a put with lock inside withLock does not keep the lock', async () => {
+  const { time, registry } = harness();
+  await time.until(
+    registry.withLock(NAME, {}, ({ session }) => registry.put(NAME, 'v', { session, lock: true })),
+  );
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-171] a function keeps its lock in the session of a lock that has ended', async () => {
+  const { time, registry } = harness();
+  const outer = await time.until(running(registry, NAME, {}));
+  const inner = await time.until(running(registry, 'other', { session: outer.session }));
+  await time.until(outer.end());
+  await time.advance(30_000);
+  assert.equal(await time.until(holderOf(registry)), undefined);
+  assert.equal(await time.until(holderOf(registry, 'other')), inner.token);
+  await time.until(inner.end());
+  assert.equal(await time.until(registry.session(outer.session)), undefined);
+});
+
+test('[LOCK-171] a hold that was broken does not count for the next grant', async () => {
+  const { time, registry, another } = harness();
+  const broken = await time.until(registry.lock(NAME));
+  await time.until(another().breakLock(NAME, broken.token, 'test'));
+  const next = await time.until(registry.lock(NAME));
+  assert.equal((await failure(time.until(broken.unlock()))).code, 'not-held');
+  assert.equal(await time.until(holderOf(registry)), next.token);
+  await time.until(next.unlock());
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-172] unlock ends the hold of a handle, and all holds of a token', async () => {
+  const { time, registry } = harness();
+  const take = () => time.until(registry.lock(NAME));
+  const [first, second, third] = [await take(), await take(), await take()];
+  await time.until(registry.unlock(NAME, first));
+  assert.equal(await time.until(holderOf(registry)), first.token);
+  const unlocking = registry.unlock(NAME, { session: first.session, token: first.token });
+  // The signals abort before the release is sent.
+  for (const { signal } of [second, third]) {
+    assert.equal((signal.reason as HoldfastError | undefined)?.code, 'not-held');
+  }
+  await time.until(unlocking);
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
