@@ -2,7 +2,7 @@
  * The base class of replicas and of nodes in a Worker: the program reaches both through a client.
  */
 import type { HoldfastError } from '../base/index.ts';
-import { connectWith } from '../client/connect.ts';
+import { connectWith, type NodeBoundClient } from '../client/connect.ts';
 import { systemClientEnvironment } from '../client/index.ts';
 import type { BackupOptions, CallOptions, HoldfastClient, MemberStatus } from '../client/index.ts';
 import type { NewMember, Registry, Verification, VerifyOptions } from '../client/index.ts';
@@ -17,7 +17,8 @@ import type { LocalDefinition, LocalMachines } from './local-machines.ts';
 import type { HoldfastNode, StopOptions } from './registry-node.ts';
 import { handOverMs } from './replica/options.ts';
 
-export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable>;
+export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable> &
+  Pick<NodeBoundClient, 'nodeFailed'>;
 
 interface ClientNodeParts {
   readonly id: string;
@@ -147,8 +148,13 @@ export abstract class ClientNode implements HoldfastNode {
     return this.#finishing !== undefined;
   }
 
-  /** Waits for running effects, and closes the client, which releases its locks. */
-  protected finish(): Promise<void> {
+  /**
+   * Waits for running effects, and closes the client, which releases its locks.
+   * @param failure the error that stopped the node. The program has not asked to release anything
+   * then, so its locks are left to expire, and their lock-delays follow.
+   */
+  protected finish(failure?: HoldfastError): Promise<void> {
+    if (failure !== undefined) (this.client as NodeClient | undefined)?.nodeFailed(failure.message);
     this.#finishing ??= (async (): Promise<void> => {
       const effects = this.#parts.machines.stop();
       if (effects !== undefined) await effects;

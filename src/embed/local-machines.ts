@@ -40,6 +40,11 @@ export interface EffectLimits {
 export interface NodeThread {
   readonly leads: () => boolean;
   /**
+   * Calls `listener` when `leads` becomes false because the node's thread is stuck. Returns a
+   * function that unsubscribes.
+   */
+  readonly onLeaseExpiry: (listener: () => void) => () => void;
+  /**
    * Makes the node send a machine's effects to `port`. The promise settles like that of the
    * machine's `effects` call.
    */

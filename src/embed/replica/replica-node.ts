@@ -110,7 +110,7 @@ class ReplicaNode extends ClientNode {
     this.#settings = settings;
     this.stopped = process.replica.ended.then(async (why) => {
       await process.close();
-      await this.finish();
+      await this.finish(why);
       return why;
     });
   }

@@ -8,21 +8,18 @@ import type { EmbeddedNode } from '../embedded-node.ts';
 import type { EffectLimits } from '../local-machines.ts';
 import type { SentError } from './port-calls.ts';
 
-export const HELLO = 'holdfast:thread';
-
 /**
  * The first message from the program to the Worker. All later ones use the ports that it carries.
  */
 export interface Hello {
-  readonly type: typeof HELLO;
   /** The port for the asynchronous calls in both directions: `NodeCalls` and `ProgramCalls`. */
   readonly calls: MessagePort;
   /** The port for the program's synchronous calls: `NodeReads`. */
   readonly reads: MessagePort;
   /** Shared memory: the number of responses on `reads`. */
   readonly responses: Int32Array;
-  /** Shared memory: the sequence number of the node's current leadership, from 1; 0 without one. */
-  readonly leadership: Int32Array;
+  /** Shared memory: see `LeadershipReader`. */
+  readonly leadership: BigInt64Array;
   /** Whether the program has given `Holdfast.start` the option `log`. */
   readonly hasLog: boolean;
 }
@@ -36,6 +33,9 @@ export interface StartedNode {
   readonly tls: (CertificateTexts & { readonly serverName?: string }) | undefined;
   /** The option `handOver` of a replica; undefined for a node with fixed peers. */
   readonly handOverMs: number | undefined;
+  /** The node's settings of these names. The program enforces them if the Worker is stuck. */
+  readonly requestTimeoutMs: number;
+  readonly stopTimeoutMs: number;
 }
 
 /** The methods of the node that `invoke` forwards with unchanged arguments. */
@@ -58,6 +58,8 @@ export interface NodeCalls {
   abortStart(): void;
   /** Reports leaderships until the node has ended. Resolves to the error that stopped it. */
   run(): Promise<SentError | undefined>;
+  /** Called when the lease of the leadership with this sequence number has expired. */
+  leaseExpired(number: number): Promise<void>;
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
   openChannel(port: MessagePort): void;
   /**

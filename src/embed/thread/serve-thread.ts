@@ -1,18 +1,23 @@
 /** `Holdfast.serveThread`: runs the node in a Worker, for the program on the other side. */
 import { parentPort, type MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
-import type { LogLevel } from '../../node/index.ts';
+import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { callGuarded } from '../../system/index.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
 import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
-import { HELLO, type Hello, type NodeCalls, type NodeMethods } from './contract.ts';
+import type { Hello, NodeCalls, NodeMethods } from './contract.ts';
 import type { NodeReads, ProgramCalls, StartedNode } from './contract.ts';
 import { HandlerWatch } from './handler-watch.ts';
+import { receiveHello } from './handshake.ts';
 import { PortCalls, sentError, type SentError } from './port-calls.ts';
 import { serveChannel } from './port-channel.ts';
+import { LeadershipWriter } from './shared-leadership.ts';
 
-type Options = Pick<RegistryNodeSetup, 'log' | 'signal' | 'tls' | 'clusterName' | 'machines'>;
+type Options = Pick<
+  RegistryNodeSetup,
+  'log' | 'signal' | 'tls' | 'clusterName' | 'machines' | 'settings'
+>;
 
 /**
  * The started node. `handOverMs` is set for a replica, and `server` for a node with fixed peers.
@@ -40,14 +45,7 @@ export function serveNode(options: Options, start: Start): void {
     throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}`);
   }
   isServing = true;
-  const take = (message: Hello | undefined): void => {
-    if (message?.type !== HELLO) return;
-    // Remove the listener, so that the Worker can exit once the program closes the ports in
-    // `Hello`.
-    port.off('message', take);
-    new NodeHost(message, options, start).announce();
-  };
-  port.on('message', take);
+  receiveHello(port, (hello) => new NodeHost(hello, options, start).announce());
 }
 
 class NodeHost implements NodeCalls {
@@ -55,6 +53,7 @@ class NodeHost implements NodeCalls {
   readonly #options: Options;
   readonly #start: Start;
   readonly #program: PortCalls<ProgramCalls>;
+  readonly #leadership: LeadershipWriter;
   readonly #aborted = new AbortController();
   /**
    * The started node. `start` sets it and `#handlers`; until `start` resolves, the program calls
@@ -68,6 +67,9 @@ class NodeHost implements NodeCalls {
     this.#options = options;
     this.#start = start;
     this.#program = new PortCalls(hello.calls, this);
+    this.#leadership = new LeadershipWriter(hello.leadership, (term, number) => {
+      this.#program.notify('leadership', term, number);
+    });
   }
 
   announce(): void {
@@ -86,7 +88,16 @@ class NodeHost implements NodeCalls {
     this.#handlers = new HandlerWatch(node, () => this.#program.call('ping'));
     void new PortCalls(this.#hello.reads, readsOf(this.#served), this.#hello.responses);
     const { id, address } = node;
-    return { id, address, status: node.status(), clusterName, tls, handOverMs };
+    const timeouts = {
+      handOverMs,
+      requestTimeoutMs: this.#setting('requestTimeoutMs'),
+      stopTimeoutMs: this.#setting('stopTimeoutMs'),
+    };
+    return { id, address, status: node.status(), clusterName, tls, ...timeouts };
+  }
+
+  #setting(name: 'electionTimeoutMs' | 'requestTimeoutMs' | 'stopTimeoutMs'): number {
+    return this.#options.settings?.[name] ?? defaultSettings[name]!;
   }
 
   abortStart(): void {
@@ -95,18 +106,13 @@ class NodeHost implements NodeCalls {
 
   async run(): Promise<SentError | undefined> {
     const { node } = this.#served;
-    let number = 0;
-    const report = (term: number | undefined): void => {
-      Atomics.store(this.#hello.leadership, 0, term === undefined ? 0 : ++number);
-      this.#program.notify('leadership', term, number);
-    };
-    for await (const { term, signal } of node.leaderships()) {
-      if (signal.aborted) continue;
-      report(term);
-      signal.addEventListener('abort', () => report(undefined));
-    }
+    await this.#leadership.follow(node, this.#setting('electionTimeoutMs'));
     const why = await node.stopped;
     return why && sentError(why);
+  }
+
+  leaseExpired(number: number): Promise<void> {
+    return this.#leadership.resume(number, () => this.#served.node.registry.revision());
   }
 
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown {

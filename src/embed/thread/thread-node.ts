@@ -1,16 +1,16 @@
 /** `Holdfast.start` with `thread`: the calls of a node that runs in a Worker. */
 import type { Worker } from 'node:worker_threads';
-import type { HoldfastError } from '../../base/index.ts';
+import { HoldfastError } from '../../base/index.ts';
 import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
 import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
 import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
 import { NodeLogger, type LogLevel, type NodeStatus } from '../../node/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-server.ts';
-import { checkRealTimers } from '../../system/index.ts';
+import { checkRealTimers, MAX_TIMER_MS, systemTimers } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode, type NodeClient } from '../client-node.ts';
-import type { WaitOptions } from '../embedded-node.ts';
+import { callOptions, type WaitOptions } from '../embedded-node.ts';
 import { Leaderships } from '../leaderships.ts';
 import { LocalMachines } from '../local-machines.ts';
 import type { HoldfastNode } from '../registry-node.ts';
@@ -35,6 +35,16 @@ export interface ThreadOptions {
  */
 const NO_MACHINES = { machineOf: () => undefined, serves: () => false };
 
+/**
+ * How long after its timeout the program gives a call up. Until then a Worker that is not stuck
+ * rejects the call itself, with an error that says more.
+ */
+const CALL_MARGIN_MS = 250;
+/** The time for a stop besides `handOver` and `stopTimeoutMs`: the last transfer, and closing. */
+const STOP_MARGIN_MS = 5_000;
+
+type TimedMethod = Exclude<keyof NodeMethods, 'log' | 'saveSnapshot'>;
+
 export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
   const { thread, log, signal } = options;
   checkRealTimers();
@@ -53,6 +63,8 @@ class ThreadNode extends ClientNode {
   readonly #link: WorkerLink;
   /** The TLS options. The client reads this object for each connection, so a renewal mutates it. */
   readonly #tls: StartedNode['tls'];
+  readonly #requestTimeoutMs: number;
+  readonly #stopTimeoutMs: number;
 
   constructor(link: WorkerLink, started: StartedNode, settings: RegistrySettings) {
     const { id, address, handOverMs, tls, clusterName } = started;
@@ -62,18 +74,20 @@ class ThreadNode extends ClientNode {
       leaderships,
       (text) => this.log('warn', text),
       {
-        leads: () => link.leads,
+        leads: () => link.leadership.leads,
+        onLeaseExpiry: (listener) => link.leadership.onExpiry(listener),
         handleEffects: (...args) => link.calls.call('handleEffects', ...args),
       },
     );
     super({ id, address, leaderships, machines, handOverMs: handOverMs ?? 0 });
     this.#link = link;
     this.#tls = tls;
-    let parts: EmbeddedParts | undefined;
+    this.#requestTimeoutMs = started.requestTimeoutMs;
+    this.#stopTimeoutMs = started.stopTimeoutMs;
     if (handOverMs === undefined) {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.
-      parts = embeddedRegistry({
+      const parts = embeddedRegistry({
         openChannel: channelsOverPorts((port) => link.calls.notify('openChannel', port)),
         nodeKeys: () => link.read('nodeKeys'),
         environment: systemClientEnvironment,
@@ -88,19 +102,19 @@ class ThreadNode extends ClientNode {
       this.connect(() => this.members(), { clusterName, clusterId, tls, registry: settings });
     }
     this.stopped = link.run(leaderships).then(async (why) => {
-      if (why !== undefined) parts?.nodeFailed(why.message);
       leaderships.end();
-      await this.finish();
+      await this.finish(why);
       return why;
     });
   }
 
   status(): NodeStatus {
     const status = this.#link.read('status')!;
-    if (!this.#link.isClosed) return status;
+    if (!this.#link.isClosed && !this.#link.leadership.isOverdue) return status;
+    // The last status of a stuck Worker is outdated: other nodes replace such a leader.
     return {
       ...status,
-      role: 'stopped',
+      role: this.#link.isClosed ? 'stopped' : 'follower',
       ready: false,
       leader: undefined,
       leaderAddress: undefined,
@@ -124,11 +138,11 @@ class ThreadNode extends ClientNode {
   }
 
   waitForLeader(options?: WaitOptions): Promise<string> {
-    return this.#method('waitForLeader')(options);
+    return this.#invoke('waitForLeader', [], options) as Promise<string>;
   }
 
   saveSnapshot(): Promise<number> {
-    return this.#method('saveSnapshot')();
+    return this.#link.calls.call('invoke', 'saveSnapshot') as Promise<number>;
   }
 
   get certificateExpiresAt(): number | undefined {
@@ -141,17 +155,35 @@ class ThreadNode extends ClientNode {
   }
 
   protected leave(handOverMs: number): void {
-    this.#link.calls.notify('stop', handOverMs);
+    this.#link.stop(handOverMs, handOverMs + this.#stopTimeoutMs + STOP_MARGIN_MS);
   }
 
-  #method<Name extends keyof NodeMethods>(name: Name): NodeMethods[Name] {
-    const invoke = (...args: unknown[]): unknown => this.#link.calls.call('invoke', name, ...args);
-    return invoke as NodeMethods[Name];
+  /** Calls a method of the node. Its timeout holds even if the Worker is stuck. */
+  async #invoke(name: TimedMethod, args: unknown[], options?: WaitOptions): Promise<unknown> {
+    const { timeoutMs = this.#requestTimeoutMs } = callOptions(options);
+    return await new Promise((resolve, reject) => {
+      const call = this.#link.calls.call('invoke', name, ...args, options);
+      const cancel = systemTimers.setTimer(
+        Math.min(timeoutMs + CALL_MARGIN_MS, MAX_TIMER_MS),
+        () => {
+          const text = `the thread of the node did not respond within ${timeoutMs} ms`;
+          const outcome = name === 'waitForLeader' ? 'not-applied' : 'unknown';
+          reject(new HoldfastError('timeout', text, { outcome }));
+        },
+      );
+      void call.then(resolve, reject).finally(cancel);
+    });
   }
 
-  #clientOf({ registry, replicas, backup }: EmbeddedParts): NodeClient {
+  #clientOf({ registry, replicas, backup, nodeFailed }: EmbeddedParts): NodeClient {
+    const change =
+      (name: TimedMethod) =>
+      async (subject: unknown, options?: WaitOptions): Promise<void> => {
+        await this.#invoke(name, [subject], options);
+      };
     return {
       registry,
+      nodeFailed,
       backup,
       machine: (definition) => registry.machine(definition),
       close: () => registry.close(),
@@ -159,12 +191,12 @@ class ThreadNode extends ClientNode {
       quarantine: (id, options) => replicas.quarantine(id, options),
       endQuarantine: (id, options) => replicas.endQuarantine(id, options),
       reinstall: (id, options) => replicas.reinstall(id, options),
-      addMember: this.#method('addMember'),
-      promote: this.#method('promote'),
-      demote: this.#method('demote'),
-      removeMember: this.#method('removeMember'),
-      raiseLevel: this.#method('raiseLevel'),
-      transfer: this.#method('transfer'),
+      addMember: change('addMember'),
+      promote: change('promote'),
+      demote: change('demote'),
+      removeMember: change('removeMember'),
+      raiseLevel: async (options) => void (await this.#invoke('raiseLevel', [], options)),
+      transfer: change('transfer'),
     };
   }
 }

@@ -3,11 +3,18 @@ import { MessageChannel, Worker } from 'node:worker_threads';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { startError } from '../../server/lifecycle/start-server.ts';
-import { addAbortListener, removeAbortListener, systemTimers } from '../../system/index.ts';
+import {
+  addAbortListener,
+  MAX_TIMER_MS,
+  removeAbortListener,
+  systemTimers,
+} from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
-import { HELLO, type Hello, type NodeCalls, type NodeReads } from './contract.ts';
+import type { NodeCalls, NodeReads } from './contract.ts';
 import type { ProgramCalls, StartedNode } from './contract.ts';
+import { sendHello } from './handshake.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
+import { LeadershipReader } from './shared-leadership.ts';
 
 /**
  * How long a synchronous read may block the program. It is short, so that a busy node, as with a
@@ -27,12 +34,16 @@ const used = new WeakSet<Worker>();
 
 export class WorkerLink {
   readonly calls: PortCalls<NodeCalls>;
+  readonly leadership: LeadershipReader = new LeadershipReader((number) => {
+    this.calls.notify('leaseExpired', number);
+  });
   readonly #worker: Worker;
   readonly #log: NodeLogger;
   readonly #reads: BlockingCalls<NodeReads>;
-  readonly #leadership = sharedNumber();
-  /** Resolves to the reason when the Worker has exited. */
+  /** Resolves to the reason when the Worker has exited, or was given up. */
   readonly #exited: Promise<HoldfastError>;
+  #onExit!: (why: HoldfastError) => void;
+  readonly #endHandshake: () => void;
   readonly #last: Values = {};
   #leaderships: Leaderships | undefined;
   #isServing = false;
@@ -50,22 +61,13 @@ export class WorkerLink {
     const [calls, reads, responses] = [new MessageChannel(), new MessageChannel(), sharedNumber()];
     this.calls = new PortCalls(calls.port1, this.#programCalls());
     this.#reads = new BlockingCalls(reads.port1, responses);
-    this.#exited = new Promise((resolve) => {
-      let cause: unknown;
-      worker.once('error', (error) => (cause = error));
-      worker.once('exit', (code) => {
-        this.calls.close();
-        resolve(this.#exitError(code, cause));
-      });
-    });
+    this.#exited = new Promise((resolve) => (this.#onExit = resolve));
+    let cause: unknown;
+    worker.once('error', (error) => (cause = error));
+    worker.once('exit', (code) => this.#end(this.#exitError(code, cause)));
     const ports = { calls: calls.port2, reads: reads.port2 };
-    const hello: Hello = { type: HELLO, ...ports, responses, leadership: this.#leadership, hasLog };
-    worker.postMessage(hello, Object.values(ports));
-  }
-
-  /** Whether the node leads now. Shared memory is current even if this thread was blocked. */
-  get leads(): boolean {
-    return Atomics.load(this.#leadership, 0) !== 0;
+    const leadership = this.leadership.memory;
+    this.#endHandshake = sendHello(worker, { ...ports, responses, leadership, hasLog });
   }
 
   get isClosed(): boolean {
@@ -92,6 +94,7 @@ export class WorkerLink {
       throw startError(why, signal);
     } finally {
       cancel();
+      this.#endHandshake();
       removeAbortListener(signal, abort);
     }
   }
@@ -110,9 +113,28 @@ export class WorkerLink {
       this.#log.write('error', why.message);
       return why;
     } finally {
-      Atomics.store(this.#leadership, 0, 0);
+      this.leadership.end();
       this.#close();
     }
+  }
+
+  /** Asks the node to stop. Terminates the Worker if the node has not ended within `limitMs`. */
+  stop(handOverMs: number, limitMs: number): void {
+    if (this.isClosed) return;
+    this.calls.notify('stop', handOverMs);
+    const cancel = systemTimers.setTimer(Math.min(limitMs, MAX_TIMER_MS), () => {
+      const text = `the thread of the node did not stop within ${limitMs} ms, and was terminated`;
+      // A Worker that is stuck in a native call does not exit, so nothing waits for that.
+      this.#worker.unref();
+      void this.#worker.terminate();
+      this.#end(new HoldfastError('timeout', text));
+    });
+    void this.calls.closed.then(cancel);
+  }
+
+  #end(why: HoldfastError): void {
+    this.calls.close();
+    this.#onExit(why);
   }
 
   /** Returns the current value, or the last known one if the thread is busy or has ended. */
@@ -139,7 +161,7 @@ export class WorkerLink {
       serving: () => void (this.#isServing = true),
       log: this.#log.write,
       leadership: (term, number) => {
-        this.#leaderships?.changed(term, () => Atomics.load(this.#leadership, 0) !== number);
+        if (this.#leaderships) this.leadership.reported(this.#leaderships, term, number);
       },
       ping: () => undefined,
     };

@@ -80,6 +80,7 @@ export async function handleForThread<E>(
   if (signal?.aborted === true) stop();
   addAbortListener(signal, stop);
   const forget = beforeStop(() => runner.call('finish').catch(() => undefined));
+  const ignoreExpiry = thread.onLeaseExpiry(() => void handlers.end());
   const { concurrency, timeoutMs, attempts } = handling.settings;
   try {
     await thread.handleEffects(name, port2, { concurrency, timeoutMs, attempts });
@@ -87,6 +88,7 @@ export async function handleForThread<E>(
     if (!(error instanceof HoldfastError) || error.code !== 'stopped') throw error;
   } finally {
     forget();
+    ignoreExpiry();
     removeAbortListener(signal, stop);
     runner.close();
     await handlers.end();

@@ -1,9 +1,14 @@
 /** The file of a Worker that serves a node: see `nodeWorker`. */
-import { workerData, type MessagePort } from 'node:worker_threads';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { FileLogStore, Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import { block, counter, type Fault } from './thread-parts.ts';
 
-const { path, ...options } = workerData.options;
+const { path, listensFirst, ...options } = workerData.options;
+if (listensFirst === true) {
+  parentPort!.once('message', () => undefined);
+  await sleep(200);
+}
 const store = path === undefined ? new MemoryLogStore() : new FileLogStore({ path });
 Holdfast.serveThread({ store, machines: { counter }, ...options });
 
@@ -11,6 +16,7 @@ const faults: MessagePort = workerData.faults;
 faults.on('message', (fault: Fault) => {
   if (fault === 'throw') throw new Error('a planted fault');
   if (fault === 'block') return block(1_500);
+  if (fault === 'stick') return block(Infinity);
   for (const kept = []; ;) kept.push(Array.from({ length: 1_000 }, () => ({})));
 });
 faults.unref();

@@ -16,7 +16,7 @@ export function block(ms: number): void {
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms);
 }
 
-export type Fault = 'throw' | 'fill' | 'block';
+export type Fault = 'throw' | 'fill' | 'block' | 'stick';
 
 /** A Worker that serves a node with these options. With `path` it has a file store. */
 export function nodeWorker(
