@@ -154,6 +154,7 @@ const EXTREMES = [
   'test/machine/extremes/worst-cases.test.ts',
   'test/process/connection-floods.test.ts',
   'test/process/connection-table.test.ts',
+  'test/process/departures.test.ts',
   'test/process/large-ranges.test.ts',
 ];
 /** Two for each of two cores, since tests wait for disks, timers and elections half of the time. */

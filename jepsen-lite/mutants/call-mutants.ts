@@ -6,8 +6,8 @@ export const callMutants: readonly Mutant[] = [
     id: 'ended-owner',
     breaks: 'a put for another session that has ended makes the client abandon its own session',
     file: 'src/client/calls/other-sessions.js',
-    text: "command.type === 'leasePut' || ",
-    replacement: '',
+    text: "case 'leasePut':",
+    replacement: "case 'leasePut': return false;",
     workload: 'outcomes',
   },
   {

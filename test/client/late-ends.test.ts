@@ -26,7 +26,7 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
     onForcedRelease: () => undefined,
     leave: () => undefined,
     gone: () => void left++,
-    releasing: () => undefined,
+    releasing: (release: Promise<void>) => void release.catch(() => undefined),
     leaveAfter: () => undefined,
   };
   type Place = ConstructorParameters<typeof Hold>[3];

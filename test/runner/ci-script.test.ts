@@ -45,7 +45,7 @@ async function run(
   const env = {
     PATH: `${directory}${delimiter}${process.env['PATH']}`,
     STAND_IN: directory,
-    HOLDFAST_CI_GRACE_S: '1',
+    CI_GRACE_S: '1',
     ...variables,
   };
   const script = spawn('.ci/run', parts, { env });
@@ -95,7 +95,7 @@ describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, (
   });
 
   test('a suite that exceeds its limit is ended and named, and later suites run', async () => {
-    const { code, output } = await run([], { HANGS: 'test:replicas', HOLDFAST_CI_MINUTE_S: '1' });
+    const { code, output } = await run([], { HANGS: 'test:replicas', CI_MINUTE_S: '1' });
     assert.equal(code, 1);
     const summary = output.slice(output.indexOf('==>'));
     assert.match(summary, /test:replicas\.log <==\noutput of test:replicas\n/);

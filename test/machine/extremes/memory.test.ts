@@ -39,8 +39,8 @@ const NAMES = {
   revision: NOW,
 } as const;
 
-function limited(): Rig {
-  const rig = rigAt(NEWEST_LEVEL);
+function limited(level = NEWEST_LEVEL): Rig {
+  const rig = rigAt(level);
   rig.do({ type: 'setMemoryLimit', limit: { heapBytes: LIMIT, totalBytes: LIMIT } });
   return rig;
 }
@@ -246,7 +246,8 @@ test('[REG-121] a leader puts the memory limit into the log, from level 4 on', (
 });
 
 test("[REG-121] while kept results fill their reserve, a session's writes go singly", () => {
-  const rig = limited();
+  // At this level the results of `persist` are unchecked, so they can fill the reserve.
+  const rig = limited(4);
   const session = rig.open();
   fillUp(rig);
   const write = (sequence: number, acknowledged: number) =>

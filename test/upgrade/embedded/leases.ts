@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 
 export const USER = { user: 'ada', password: 'the password of ada' };
 const TTL_S = '600';
+const REPEATABLE = new Set(['lease/timetolive', 'lease/keepalive', 'kv/range']);
 
 type Fields = Readonly<Record<string, unknown>>;
 
@@ -40,7 +41,7 @@ export class Leases {
     }
   }
 
-  async #call(address: string, path: string, body: Fields): Promise<Fields> {
+  async #call(address: string, path: string, body: Fields, isRetry = false): Promise<Fields> {
     const response = await fetch(`http://${address}/v3/${path}`, {
       method: 'POST',
       // A connection that is kept would outlive the node's process.
@@ -48,6 +49,10 @@ export class Leases {
       body: JSON.stringify(body),
     });
     const text = await response.text();
+    // As etcd's own client does, repeat a call without effect that ended as `Unavailable`.
+    if (response.status === 503 && !isRetry && REPEATABLE.has(path)) {
+      return await this.#call(address, path, body, true);
+    }
     assert.equal(response.status, 200, `${path}: ${text}`);
     return JSON.parse(text) as Fields;
   }
