@@ -300,7 +300,7 @@ export class RegistryClient implements Registry {
     if (functions !== undefined) await functions;
     this.#maps.close();
     this.#tables.close();
-    await Promise.all([this.#lockCalls.close(), this.#calls.sessions.close()]);
+    await this.#calls.sessions.close(this.#lockCalls.close());
     this.#members.close();
     this.#calls.link.close();
   }

@@ -125,3 +125,14 @@ test('[LOCK-173] close returns soon without a cluster, and takes no new lock', a
   await time.until(closing);
   assert.ok(time.now() - begunAt <= 1_050);
 });
+
+test('[LOCK-175] close releases the lock of a put that is in flight', async () => {
+  for (const afterMs of [0, 1, 2]) {
+    const { time, registry, another } = harness();
+    const session = await time.until(registry.openSession());
+    const putting = registry.put('n', 'v', { session, lock: true });
+    await time.advance(afterMs);
+    await time.until(Promise.all([registry.close(), putting]));
+    assert.deepEqual(await time.until(another().lockQueue('n')), [], `after ${afterMs} ms`);
+  }
+});

@@ -122,3 +122,88 @@ test('[LOCK-172] unlock ends the hold of a handle, and all holds of a token', as
   await time.until(unlocking);
   assert.equal(await time.until(holderOf(registry)), undefined);
 });
+
+test('[LOCK-172] unlock with a handle keeps the lock for a call in flight', async () => {
+  const { time, registry } = harness();
+  const first = await time.until(registry.lock(NAME));
+  const taking = registry.lock(NAME);
+  await time.advance(0);
+  await time.until(registry.unlock(NAME, first));
+  const second = await time.until(taking);
+  await time.advance(1_000);
+  assert.equal(await time.until(holderOf(registry)), second.token);
+  await time.until(registry.unlock(NAME, second));
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-172] unlock with the handle of an ended hold ends no other hold', async () => {
+  const { time, registry } = harness();
+  const outer = await time.until(running(registry, NAME, {}));
+  const inner = await time.until(registry.lock(NAME, { session: outer.session }));
+  await time.until(inner.unlock());
+  assert.equal((await failure(time.until(registry.unlock(NAME, inner)))).code, 'not-held');
+  assert.equal(await time.until(holderOf(registry)), outer.token);
+  assert.equal(outer.signal?.aborted, false);
+});
+
+test('[LOCK-172] unlock with a token rejects a call in flight that gets this token', async () => {
+  for (const [kind, take] of Object.entries(HOLDS_IN_SESSION)) {
+    const { time, registry } = harness();
+    const { session, token } = await time.until(registry.lock(NAME));
+    const taking = failure(take(registry, NAME, session));
+    await time.advance(0);
+    await time.until(registry.unlock(NAME, { session, token }));
+    assert.equal((await time.until(taking)).code, 'not-held', kind);
+    assert.equal(await time.until(holderOf(registry)), undefined, kind);
+  }
+});
+
+test('[LOCK-175] a put with lock keeps the lock if the last hold ends meanwhile', async () => {
+  for (const isPutFirst of [true, false]) {
+    const { time, registry } = harness();
+    const first = await time.until(registry.lock(NAME));
+    const early = isPutFirst ? undefined : first.unlock();
+    const putting = registry.put(NAME, 'v', { lock: true });
+    await time.until(early ?? first.unlock());
+    const { lock } = await time.until(putting);
+    await time.advance(1_000);
+    assert.equal(await time.until(holderOf(registry)), lock!.token);
+    await time.until(registry.unlock(NAME, lock!));
+    assert.equal(await time.until(holderOf(registry)), undefined);
+  }
+});
+
+test('[LOCK-175] a put with lock that fails does not keep the lock', async () => {
+  const { time, registry } = harness();
+  const first = await time.until(registry.lock(NAME, { mode: 'shared' }));
+  const putting = failure(registry.put(NAME, 'v', { lock: true }));
+  await time.until(first.unlock());
+  assert.equal((await time.until(putting)).code, 'locked');
+  await time.advance(100);
+  assert.equal(await time.until(holderOf(registry)), undefined);
+});
+
+test('[LOCK-176] a session that the client has given up takes no lock', async () => {
+  const { time, cluster, registry } = harness();
+  const outer = await time.until(running(registry, NAME, { ttl: '4s' }));
+  cluster.elect('');
+  await time.advance(4_100);
+  cluster.elect('a:1');
+  assert.equal(outer.signal?.aborted, true);
+  for (const [kind, take] of Object.entries(HOLDS_IN_SESSION)) {
+    const { code } = await failure(time.until(take(registry, NAME, outer.session)));
+    assert.equal(code, 'session-expired', kind);
+  }
+  assert.equal(await time.until(holderOf(registry)), outer.token);
+});
+
+test('[LOCK-177] the value stays until the last campaign of a session resigns', async () => {
+  const { time, registry } = harness();
+  const session = await time.until(registry.openSession());
+  const campaign = () => time.until(registry.election(NAME).campaign('me', { session }));
+  const [first, second] = [await campaign(), await campaign()];
+  await time.until(first.resign());
+  assert.equal((await time.until(registry.election(NAME).leader()))?.text(), 'me');
+  await time.until(second.resign());
+  assert.equal(await time.until(registry.get(NAME)), undefined);
+});

@@ -257,3 +257,10 @@ test('[API-83] all pages of a filtered list are of one revision', async () => {
   }
   assert.deepEqual(seen, ['b', 'c', 'd', 'e']);
 });
+
+test('[API-961] op.list and op.count check their options', () => {
+  for (const options of [{ prefx: 'a/' }, { keysOnly: 'true' }] as object[]) {
+    assert.throws(() => op.list(options), { code: 'invalid-argument' });
+    assert.throws(() => op.count(options), { code: 'invalid-argument' });
+  }
+});

@@ -174,7 +174,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
    *
    * The call waits in the lock's queue unless `try` is set. If `wait` or `signal` ends the wait,
    * the session leaves the queue. A session that locks again gets the same lock and token, and the
-   * first `unlock` releases it.
+   * last `unlock` releases it.
    *
    * Rejects with `locked` (with `try`), `lock-timeout` (with `wait`), or `session-expired`. Rejects
    * with `lock-conflict` if the session is already in the queue in another mode, or if the name is
@@ -190,7 +190,7 @@ export interface Registry extends RegistryMaps, AsyncDisposable {
   lock(name: Key, options?: LockOptions): Promise<Lock>;
   /**
    * Releases a lock, given the holder's session and token. Rejects with `not-held` when they do not
-   * match.
+   * match. Given the handle of `lock` or `acquire`, it ends only that hold.
    */
   unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void>;
   /**

@@ -40,6 +40,8 @@ export interface ClientSessions {
    * release would skip their lock-delay. See `SessionClock.leaveToCluster`.
    */
   isLeftToCluster(id: number): boolean;
+  /** Whether a session of this client has ended here, but may still be open on the cluster. */
+  isGivenUp(id: number): boolean;
   /**
    * Returns the session that `ref` names, or without `ref` the registry's own session. The own
    * session is opened on demand: with `exactlyOnce`, or if `needed` is set, as it is for a lock.
@@ -59,6 +61,9 @@ export interface ClientSessions {
     deadline: CallDeadline,
   ): Promise<ActingSession> | undefined;
   open(options: SessionOptions): Promise<Session & ActingSession>;
-  /** Closes the registry's own session. The other sessions expire after their TTL. */
-  close(): Promise<void>;
+  /**
+   * Closes the registry's own session. The other sessions stay live until `lastUse` has resolved,
+   * and then expire after their TTL.
+   */
+  close(lastUse: Promise<void>): Promise<void>;
 }

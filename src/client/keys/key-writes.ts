@@ -1,10 +1,12 @@
 /** The calls of the `Registry` that write one key. */
 import { HoldfastError } from '../../base/index.ts';
-import type { ByteString } from '../../registry/schema/index.ts';
+import type { RegistryCommand } from '../../registry/schema/index.ts';
 import type { Key, Value } from '../api/common.ts';
-import type { LockRef, PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
+import type { PutOptions, RegistryRecord, WriteOptions } from '../api/keys.ts';
+import type { SessionRef } from '../api/sessions.ts';
 import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import {
   encodeKey,
   encodeValue,
@@ -13,9 +15,16 @@ import {
 } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 
-/** Counts the holds of locks. */
-interface PutLocks {
-  heldByPut(name: ByteString, lock: LockRef): void;
+export type PutCommand = Extract<RegistryCommand, { type: 'put' }>;
+
+/** The client's locks, as the writes of keys use them. */
+interface KeyLocks {
+  /** Sends a put with `lock`, and counts its hold. */
+  put(
+    command: PutCommand,
+    session: SessionRef | undefined,
+    deadline: CallDeadline,
+  ): Promise<Applied>;
 }
 
 export function putKey(
@@ -23,7 +32,7 @@ export function putKey(
   key: Key,
   value: Value,
   options: PutOptions,
-  locks: PutLocks,
+  locks: KeyLocks,
 ): Promise<RegistryRecord> {
   try {
     const command = {
@@ -35,10 +44,9 @@ export function putKey(
       lock: options.lock === true,
     } as const;
     const deadline = calls.deadline(options, 'put');
-    const needsSession = command.ephemeral || command.lock;
     const { session } = options;
-    const read = command.lock ? lockingRecord(command.key, locks) : putRecord;
-    return calls.proposeFor(command, session, deadline, needsSession, read);
+    if (command.lock) return locks.put(command, session, deadline).then(putRecord);
+    return calls.proposeFor(command, session, deadline, command.ephemeral, putRecord);
   } catch (error) {
     return Promise.reject(error);
   }
@@ -47,15 +55,6 @@ export function putKey(
 /** Returns the record that a put wrote. */
 function putRecord({ result }: Applied): RegistryRecord {
   return putViewToReadRecord(resultOf(result, 'key').view);
-}
-
-/** Like `putRecord`, for a put that has taken the key's lock. */
-function lockingRecord(key: ByteString, locks: PutLocks): typeof putRecord {
-  return (applied) => {
-    const record = putRecord(applied);
-    if (record.lock !== undefined) locks.heldByPut(key, record.lock);
-    return record;
-  };
 }
 
 /** Deletes a key, or removes its TTL. Resolves to undefined if the key does not exist. */

@@ -149,6 +149,7 @@ class LeadershipHandle implements Leadership {
     this.name = lock.name;
     this.session = lock.session;
     this.token = lock.token;
+    locks.leaderships.add(this);
     const { signal } = lock;
     this.signal = checkOnRead(this.#controller.signal, () => signal.aborted);
     const lost = (): void => this.#lost(signal.reason as HoldfastError);
@@ -188,6 +189,7 @@ class LeadershipHandle implements Leadership {
 
   /** Ends the leadership in this process, regardless of its state on the cluster. */
   end(): void {
+    this.#locks.leaderships.delete(this);
     this.#lock.endWatch();
     this.#controller.abort(
       new HoldfastError('not-held', `'${this.name}' is no longer led by this session`),
@@ -211,16 +213,19 @@ class LeadershipHandle implements Leadership {
 
   /**
    * Removes the proclaimed value and ends the hold. Closing the campaign's own session does both at
-   * once. If the session stays open, the key is deleted first.
+   * once. If the session stays open, the key is deleted first, unless another campaign of that
+   * session still leads.
    */
   async #resign(options: CallOptions): Promise<void> {
     this.end();
     if (this.#lock.closesSession) {
       await this.#lock.unlock(options);
     } else if (!this.#isLost) {
-      const { session } = this;
-      const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
-      await resigning.commit({ ...options, session });
+      const { session, token } = this;
+      if (![...this.#locks.leaderships].some((other) => other.token === token)) {
+        const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
+        await resigning.commit({ ...options, session });
+      }
       await this.#lock.unlock(options).catch(throwAsUnknown);
     }
   }
@@ -228,6 +233,7 @@ class LeadershipHandle implements Leadership {
   #lost(loss: HoldfastError): void {
     if (this.#isLost) return;
     this.#isLost = true;
+    this.#locks.leaderships.delete(this);
     this.#controller.abort(loss);
     this.#lock.endWatch();
     // Do not close an expired session: that would release the lock without its lock-delay. A client

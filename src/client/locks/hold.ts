@@ -73,6 +73,15 @@ export class Hold implements Lock {
     return this.#lockSession?.hasOneUser === true;
   }
 
+  /** Whether `unlock` has been called, and has not failed. */
+  get isEnded(): boolean {
+    return this.#released !== undefined;
+  }
+
+  belongsTo(host: HoldHost): boolean {
+    return this.#host === host;
+  }
+
   /** Keeps the hold's session open until the hold has ended. */
   keepOpen(lockSession: LockSession): void {
     if (this.#lockSession !== undefined) return;
@@ -139,7 +148,7 @@ export class Hold implements Lock {
 
   async #release(options: CallOptions | undefined): Promise<void> {
     if (this.closesSession) {
-      await this.#lockSession!.close(options);
+      await this.#lockSession!.session.close(options);
     } else if (this.#claim.isShared()) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
       return this.#host.releaseInBackground(this.entry, this.#claim);

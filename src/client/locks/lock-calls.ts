@@ -1,16 +1,29 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { ByteString, FencingToken, SessionId } from '../../registry/schema/index.ts';
+import type {
+  ByteString,
+  FencingToken,
+  QueueEntryRef,
+  SessionId,
+} from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
-import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { SessionRef } from '../api/sessions.ts';
+import type { ActingSession } from '../calls/acting-session.ts';
+import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
+import { resultOf } from '../calls/results.ts';
+import type { PutCommand } from '../keys/key-writes.ts';
+import { throwAsUnknown } from '../link/errors.ts';
+import { ClientSession } from '../sessions/client-session.ts';
 import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { settledWithin } from '../time/waiting.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import { Hold } from './hold.ts';
+import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
@@ -35,6 +48,7 @@ export class LockCalls {
   /** The holds whose functions are running. */
   readonly #running = new Set<Hold>();
   readonly #functions = new PendingWork();
+  #isClosed = false;
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
@@ -68,22 +82,13 @@ export class LockCalls {
     const hold = await this.hold(encodeKey(name, 'name'), lockRequest(options));
     const lockSession = this.#lockSessions.find(hold.entry.session);
     if (lockSession !== undefined) hold.keepOpen(lockSession);
-    let released!: PromiseLike<void>;
-    const run = async (): Promise<T> => {
-      this.#running.add(hold);
-      try {
-        return await hold.run(body);
-      } finally {
-        this.#running.delete(hold);
-        released = hold[Symbol.asyncDispose]();
-      }
-    };
+    this.#running.add(hold);
     try {
-      return await this.#functions.add(run());
+      return await this.#functions.add(hold.run(body).finally(() => this.#running.delete(hold)));
     } finally {
       // Without a response the release continues in the background, and the lock ends with its
       // session at the latest.
-      await settledWithin(released, RELEASE_MS, this.#calls.environment);
+      await settledWithin(hold[Symbol.asyncDispose](), RELEASE_MS, this.#calls.environment);
     }
   }
 
@@ -105,8 +110,9 @@ export class LockCalls {
     session = request.options.session,
   ): Promise<Hold> {
     this.locks.throwIfClosing();
-    const deadline = this.#calls.deadline(request.options);
+    const deadline = this.locks.deadlineOf(request);
     const acting = await this.#calls.sessions.sessionFor(session, deadline, true);
+    if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
     const hold = await this.locks.lock(name, acting, request);
     const lockSession = this.#lockSessions.find(acting.session);
     if (lockSession?.name === name) hold.keepOpen(lockSession);
@@ -131,11 +137,58 @@ export class LockCalls {
     }
   }
 
-  /** Counts the hold of a put with `lock`, if this client opened its session. */
-  heldByPut(name: ByteString, { session: id, token }: LockRef): void {
-    const session = this.#calls.sessions.find(id);
-    const claim = session && this.locks.claims.enterHeld(name, id as SessionId);
-    if (claim !== undefined) this.#putHolds.add(name, session!, token as FencingToken, claim);
+  /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
+  put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
+    return this.locks.work.add(this.#put(command, ref, deadline));
+  }
+
+  async #put(
+    command: PutCommand,
+    ref: SessionRef | undefined,
+    deadline: CallDeadline,
+  ): Promise<Applied> {
+    const { key: name } = command;
+    // Await only if needed, so that later writes do not overtake this one.
+    const found = this.#calls.sessions.sessionFor(ref, deadline, true);
+    const acting = found instanceof Promise ? await found : found;
+    this.#checkNotGivenUp(name, acting);
+    const claim =
+      this.locks.claims.enterNow(name, acting.session) ??
+      (await this.locks.claimAfterRelease(name, acting, deadline));
+    try {
+      const applied = await this.#calls.proposeAs(command, acting, deadline);
+      const { lock } = resultOf(applied.result, 'key').view;
+      if (lock === undefined) claim.leave();
+      else this.#heldByPut({ name, ...lock }, claim);
+      return applied;
+    } catch (error) {
+      claim.leave();
+      throw error;
+    }
+  }
+
+  /** Counts the hold of a put, if this client opened its session. */
+  #heldByPut(entry: QueueEntryRef, claim: Claim): void {
+    claim.queued(entry.token);
+    try {
+      claim.holds();
+    } catch (error) {
+      throwAsUnknown(error);
+    }
+    const session = this.#calls.sessions.find(entry.session);
+    if (session === undefined) claim.leave();
+    else this.#putHolds.add(entry.name, session, entry.token, claim);
+    if (this.#isClosed) this.#releaseAtClose(entry);
+  }
+
+  /**
+   * Rejects a session that this client no longer renews. The cluster may still grant it a lock, but
+   * that hold would have no deadline.
+   */
+  #checkNotGivenUp(name: ByteString, { session }: ActingSession): void {
+    if (!this.#calls.sessions.isGivenUp(session)) return;
+    const text = `session ${session} has ended, and cannot take lock '${textOf(name)}'`;
+    throw new HoldfastError('session-expired', `${text}: take it in a new session`);
   }
 
   /**
@@ -148,9 +201,10 @@ export class LockCalls {
     const token = wholeNumber(lock.token, 'token') as FencingToken;
     const deadline = this.#calls.deadline(options, 'call');
     const entry = { name: key, session, token };
-    const { claims } = this.locks;
-    if (lock instanceof Hold && lock.entry.name === key && claims.holdsOf(entry) > 1) {
-      return await lock.unlock(options);
+    if (lock instanceof Hold && lock.belongsTo(this.locks) && lock.entry.name === key) {
+      if (!lock.isEnded) return await lock.unlock(options);
+      await lock.unlock(options);
+      throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
     const ofPut = this.#putHolds.take(key, session, token);
     if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
@@ -159,7 +213,7 @@ export class LockCalls {
       await this.locks.unlock(entry, acting, options);
     };
     const text = `lock '${textOf(key)}' was released by another call of this client`;
-    await claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
+    await this.locks.claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
   }
 
   async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {
@@ -186,16 +240,20 @@ export class LockCalls {
    * own session releases the locks in it.
    */
   async close(): Promise<void> {
-    const { environment, sessions, settings } = this.#calls;
+    const { environment, settings } = this.#calls;
     const { claims, work } = this.locks;
+    this.#isClosed = true;
     for (const { session } of this.#lockSessions.all()) {
       void work.add(Promise.resolve(session[Symbol.asyncDispose]()));
     }
-    for (const entry of claims.held()) {
-      const isRenewed = sessions.find(entry.session)?.keepsAlive === true;
-      if (isRenewed && entry.session !== sessions.own) this.locks.leaveInBackground(entry);
-    }
+    for (const entry of claims.held()) this.#releaseAtClose(entry);
     await work.idleWithin(Math.min(RELEASES_MS, settings.requestTimeoutMs), environment);
     this.locks.close();
+  }
+
+  #releaseAtClose(entry: QueueEntryRef): void {
+    const { sessions } = this.#calls;
+    const isRenewed = sessions.find(entry.session)?.keepsAlive === true;
+    if (isRenewed && entry.session !== sessions.own) this.locks.leaveInBackground(entry);
   }
 }

@@ -10,7 +10,10 @@ import type {
 export interface Claim {
   /** Records the fencing token that the registry assigned to the queue entry. */
   queued(token: FencingToken): void;
-  /** Records that the queue entry now holds the lock. */
+  /**
+   * Records that the queue entry now holds the lock. Throws if `forceRelease` has released that
+   * entry while this caller's request was in flight.
+   */
   holds(): void;
   /** Whether another caller holds or waits for the queue entry, or may be about to. */
   isShared(): boolean;
@@ -40,6 +43,8 @@ interface Claimant {
   token: FencingToken | undefined;
   isHeld: boolean;
   lost: ((error: HoldfastError) => void) | undefined;
+  /** The entries that `forceRelease` has released since the claim began, with the reasons. */
+  released: Map<FencingToken, () => HoldfastError> | undefined;
 }
 
 interface Removal extends Pick<Claimant, 'token'> {
@@ -85,11 +90,10 @@ export class LockClaims {
    */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
     const isLeaving = this.#entries.get(name)?.get(session)?.leaving !== undefined;
-    return isLeaving ? undefined : this.enterHeld(name, session);
+    return isLeaving ? undefined : this.#enterAtOnce(name, session);
   }
 
-  /** Like `enter`, for a caller that holds the lock already, and so waits for no removal. */
-  enterHeld(name: ByteString, session: SessionId): Claim {
+  #enterAtOnce(name: ByteString, session: SessionId): Claim {
     let queueEntries = this.#entries.get(name);
     let entry = queueEntries?.get(session);
     if (queueEntries === undefined) {
@@ -114,12 +118,6 @@ export class LockClaims {
     return false;
   }
 
-  /** The number of callers that hold the lock through this queue entry. */
-  holdsOf({ name, session, token }: QueueEntryRef): number {
-    const entry = this.#entries.get(name)?.get(session);
-    return entry === undefined ? 0 : holdersOf(entry).filter((one) => one.token === token).length;
-  }
-
   /** The queue entries that hold their locks. */
   held(): QueueEntryRef[] {
     return [...this.#entries].flatMap(([name, entries]) =>
@@ -139,18 +137,21 @@ export class LockClaims {
     reason: () => HoldfastError,
     release: () => Promise<void>,
   ): Promise<void> {
-    const own = this.enterHeld(name, session);
-    const holders = holdersOf(this.#entries.get(name)!.get(session)!);
+    const own = this.#enterAtOnce(name, session);
+    const claimants = [...this.#entries.get(name)!.get(session)!.claims];
     own.queued(token);
     const released = release();
     own.releasing(released);
     own.gone();
-    for (const one of holders) if (one.token === token) one.lost?.(reason());
+    for (const one of claimants) {
+      if (!one.isHeld) (one.released ??= new Map()).set(token, reason);
+      else if (one.token === token) one.lost?.(reason());
+    }
     return released;
   }
 
   #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
-    const own: Claimant = { token: undefined, isHeld: false, lost: undefined };
+    const own: Claimant = { token: undefined, isHeld: false, lost: undefined, released: undefined };
     entry.claims.add(own);
     const forget = (): void => {
       const queueEntries = this.#entries.get(name);
@@ -185,6 +186,8 @@ export class LockClaims {
         own.token = token;
       },
       holds: () => {
+        const reason = own.released?.get(own.token!);
+        if (reason !== undefined) throw reason();
         own.isHeld = true;
       },
       isShared: () => entry.claims.has(own) && isShared(own, entry.claims),

@@ -1,6 +1,5 @@
 /** The sessions that `withLock`, `acquire` and `campaign` open for one lock. */
 import type { ByteString, SessionId } from '../../registry/schema/index.ts';
-import type { CallOptions } from '../api/common.ts';
 import type { Session } from '../api/sessions.ts';
 
 /**
@@ -30,10 +29,6 @@ export class LockSession {
   /** Removes a user. After the last one, closes the session; resolves also if that fails. */
   async leave(): Promise<void> {
     if (--this.#users === 0) await this.session[Symbol.asyncDispose]();
-  }
-
-  close(options: CallOptions | undefined): Promise<void> {
-    return this.session.close(options);
   }
 }
 

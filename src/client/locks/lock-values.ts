@@ -64,6 +64,8 @@ export interface LockRequest {
   readonly metadata: Uint8Array;
   /** The maximum time to wait for the lock; undefined for no limit. */
   readonly waitMs: number | undefined;
+  /** The timeout of each request; undefined for the client's default. */
+  readonly timeoutMs: number | undefined;
   /**
    * Whether the request would deadlock if this program already held the lock: it is exclusive, and
    * waits without a limit.
@@ -77,7 +79,9 @@ export function lockRequest(options: LockOptions): LockRequest {
   const metadata = encodeMetadata(options.metadata);
   const terms = termsOf(options);
   const mayBlockItself = waitMs === undefined && terms.mode === 'exclusive';
-  return { options, terms, metadata, waitMs, mayBlockItself };
+  const { timeout } = options;
+  const timeoutMs = timeout === undefined ? undefined : parseDuration(timeout, 'timeout');
+  return { options, terms, metadata, waitMs, timeoutMs, mayBlockItself };
 }
 
 function waitOf(options: LockOptions): number | undefined {

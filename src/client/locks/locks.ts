@@ -2,7 +2,6 @@ import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { throwAsUnknown } from '../link/errors.ts';
-import { parseDuration } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { Hold, type HoldHost } from './hold.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
@@ -16,7 +15,7 @@ import {
   untilLost,
 } from './lock-waiting.ts';
 import { PendingWork } from '../time/pending-work.ts';
-import { sharedController, WaitEnd } from '../time/waiting.ts';
+import { sharedController, type StopSignal, WaitEnd } from '../time/waiting.ts';
 import type { CallOptions } from '../api/common.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
@@ -52,6 +51,8 @@ export class Locks implements HoldHost {
   readonly claims: LockClaims = new LockClaims();
   /** The calls that take or release a lock, in the foreground and in the background. */
   readonly work: PendingWork = new PendingWork();
+  /** The leaderships that have not ended. Those of one session share a token, and the value. */
+  readonly leaderships: Set<{ readonly token: number }> = new Set();
   readonly #calls: RegistryCalls;
   /** Aborts the waits and the holds. */
   readonly #closing = sharedController();
@@ -78,7 +79,7 @@ export class Locks implements HoldHost {
       end.throwIfEnded();
       const claim =
         this.claims.enterNow(name, acting.session) ??
-        (await this.#enter(name, acting, request, end));
+        (await this.#enter(name, acting, this.deadlineOf(request), end));
       const queued = await this.#enqueue(name, acting, request, end, claim);
       if (!queued.held) this.#limitWait(queued, request, begunAtMs, end);
       try {
@@ -120,10 +121,9 @@ export class Locks implements HoldHost {
   }
 
   /** Warns once if a call waits longer than its `timeout`, which is often mistaken for `wait`. */
-  #warnAfterTimeout(name: ByteString, { options }: LockRequest, end: WaitEnd): void {
+  #warnAfterTimeout(name: ByteString, { timeoutMs }: LockRequest, end: WaitEnd): void {
     const { environment } = this.#calls;
-    if (options.timeout === undefined || environment.warn === undefined) return;
-    const timeoutMs = parseDuration(options.timeout, 'timeout');
+    if (timeoutMs === undefined || environment.warn === undefined) return;
     end.whenLasting(timeoutMs, environment, () => {
       if (this.#hasWarnedOfTimeout) return;
       this.#hasWarnedOfTimeout = true;
@@ -156,12 +156,12 @@ export class Locks implements HoldHost {
   async #enter(
     name: ByteString,
     acting: ActingSession,
-    { options }: LockRequest,
+    { deadlineMs }: CallDeadline,
     end: WaitEnd,
   ): Promise<Claim> {
     const { environment } = this.#calls;
     const entering = this.claims.enter(name, acting.session);
-    const timeoutMs = this.#calls.deadline(options).deadlineMs - environment.now();
+    const timeoutMs = deadlineMs - environment.now();
     const cancel = environment.setTimer(timeoutMs, () => {
       const text = `the cluster has not confirmed the last release of lock '${textOf(name)}'`;
       end.end(new HoldfastError('timeout', `${text} within ${Math.ceil(timeoutMs)} ms`));
@@ -174,6 +174,27 @@ export class Locks implements HoldHost {
     } finally {
       cancel();
     }
+  }
+
+  /** Like `#enter`, for a put with `lock`. */
+  async claimAfterRelease(
+    name: ByteString,
+    acting: ActingSession,
+    deadline: CallDeadline,
+  ): Promise<Claim> {
+    const end = this.#waitEnd(acting, deadline.signal, textOf(name));
+    try {
+      return await this.#enter(name, acting, deadline, end);
+    } finally {
+      end.dispose();
+    }
+  }
+
+  /** Returns the deadline for a request that a lock call sends now. */
+  deadlineOf({ timeoutMs, options }: LockRequest): CallDeadline {
+    const { environment, settings } = this.#calls;
+    const deadlineMs = environment.now() + (timeoutMs ?? settings.requestTimeoutMs);
+    return { deadlineMs, signal: options.signal };
   }
 
   /** Releases a lock, given the holder's session and token. */
@@ -266,7 +287,7 @@ export class Locks implements HoldHost {
     this.#unwatched.disarm();
   }
 
-  #waitEnd(acting: ActingSession, signal: AbortSignal | undefined, name: string): WaitEnd {
+  #waitEnd(acting: ActingSession, signal: StopSignal | undefined, name: string): WaitEnd {
     const end = new WaitEnd().onAbortOf(this.#closing.signal, registryClosed);
     if (acting instanceof ClientSession) {
       end.onAbortOf(acting.signal, () => sessionLost(acting.signal, name));
@@ -280,12 +301,13 @@ export class Locks implements HoldHost {
   async #enqueue(
     name: ByteString,
     acting: ActingSession,
-    { options, terms, metadata }: LockRequest,
+    request: LockRequest,
     end: WaitEnd,
     claim: Claim,
   ): Promise<Queued> {
     const calls = this.#calls;
-    const deadline = { deadlineMs: this.#calls.deadline(options).deadlineMs, signal: end.signal };
+    const { options, terms, metadata } = request;
+    const deadline = { deadlineMs: this.deadlineOf(request).deadlineMs, signal: end.signal };
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
     const wait = options.try !== true;
     const command = { type: 'lock', name, wait, metadata, terms } as const;

@@ -15,8 +15,6 @@ export class PutHolds {
 
   /** Records a hold. It replaces an earlier one, and ends with its session at the latest. */
   add(name: ByteString, session: Session, token: FencingToken, claim: Claim): void {
-    claim.queued(token);
-    claim.holds();
     const holds = this.#holds.get(session.id) ?? this.#begin(session);
     holds.get(name)?.claim.leave();
     holds.set(name, { token, claim });

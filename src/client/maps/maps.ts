@@ -200,10 +200,8 @@ function callOptions({ timeout, signal }: CallOptions): CallOptions {
 
 function settingsOf(options: AnyMapOptions): Settings {
   knownOptions('map', options);
-  const { persist = true, prune = false, session, schema, validate, codec, onInvalid } = options;
-  for (const [name, value] of Object.entries({ persist, prune })) {
-    if (typeof value !== 'boolean') throw invalid(`${name} is true or false`);
-  }
+  const { session, schema, validate, codec, onInvalid } = options;
+  const [persist, prune] = [options.persist ?? true, options.prune ?? false];
   if (schema !== undefined && validate !== undefined) {
     throw invalid('a map takes schema or validate, not both');
   }

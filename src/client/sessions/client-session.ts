@@ -181,12 +181,14 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
     const message = `session ${this.id} was closed on the cluster${why}`;
     this.#lose(new HoldfastError('session-expired', message));
+    this.#clock.endedOnCluster(this.id);
   }
 
   /** Ends the session because the client has moved to a restored cluster, which has no sessions. */
   lostInRestore(): void {
     const message = `session ${this.id} ended when the cluster was restored from a backup`;
     this.#lose(new HoldfastError('session-expired', message));
+    this.#clock.endedOnCluster(this.id);
   }
 
   async verify(deadline: CallDeadline): Promise<void> {
@@ -217,6 +219,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     } catch (error) {
       if (!isGone(error)) throw error;
     }
+    this.#clock.endedOnCluster(this.id);
   }
 
   #goneError(): HoldfastError {

@@ -84,6 +84,10 @@ export class SessionChoice implements ClientSessions {
     return this.#clock.isLeftToCluster(id);
   }
 
+  isGivenUp(id: number): boolean {
+    return this.#clock.isGivenUp(id);
+  }
+
   get own(): SessionId | undefined {
     return this.#own.current()?.id;
   }
@@ -155,12 +159,13 @@ export class SessionChoice implements ClientSessions {
     return await this.#open(wanted, keepAlive !== false, options);
   }
 
-  async close(): Promise<void> {
+  async close(lastUse: Promise<void>): Promise<void> {
     try {
       await this.#own.close(Math.min(CLOSE_TIMEOUT_MS, this.#calls.settings.requestTimeoutMs));
     } catch {
       // The cluster cannot be reached: the session expires there after its TTL.
     }
+    await lastUse;
     this.#clock.close();
   }
 

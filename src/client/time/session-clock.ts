@@ -5,6 +5,8 @@ import type { ClientEnvironment } from './environment.ts';
  * released before the lock-delay. Older sessions have long expired on the cluster.
  */
 const MAX_LEFT = 1_024;
+/** Maximum number of ids that `isGivenUp` remembers. The oldest is forgotten first. */
+const MAX_GIVEN_UP = 65_536;
 
 /** Something that ends at a deadline unless it is renewed, such as a session. */
 export interface Lease {
@@ -30,6 +32,7 @@ export class SessionClock<L extends Lease = Lease> {
   readonly environment: ClientEnvironment;
   readonly #leases = new Map<number, L>();
   readonly #left = new Set<number>();
+  readonly #givenUp = new Set<number>();
   /**
    * No lease has a deadline before this time. A renewal does not raise it; `check` recomputes it.
    */
@@ -50,11 +53,22 @@ export class SessionClock<L extends Lease = Lease> {
     if (lease.deadlineMs < this.#earliestMs) this.#earliestMs = lease.deadlineMs;
   }
 
+  /** Removes a lease that has ended here. It counts as given up until `endedOnCluster`. */
   forget(lease: L): void {
     this.#leases.delete(lease.id);
+    addWithin(MAX_GIVEN_UP, this.#givenUp, lease.id);
     if (this.#leases.size > 0) return;
     this.#ignoreWaking?.();
     this.#ignoreWaking = undefined;
+  }
+
+  endedOnCluster(id: number): void {
+    this.#givenUp.delete(id);
+  }
+
+  /** Whether the lease has ended here, but may still be open on the cluster. */
+  isGivenUp(id: number): boolean {
+    return this.#givenUp.has(id);
   }
 
   /** Returns the live lease with this id. */
@@ -68,9 +82,7 @@ export class SessionClock<L extends Lease = Lease> {
    * the holder's requests may still be in flight.
    */
   leaveToCluster(id: number): void {
-    this.#left.add(id);
-    const [oldest] = this.#left;
-    if (this.#left.size > MAX_LEFT) this.#left.delete(oldest!);
+    addWithin(MAX_LEFT, this.#left, id);
   }
 
   /**
@@ -112,4 +124,12 @@ export class SessionClock<L extends Lease = Lease> {
       else if (lease.deadlineMs < this.#earliestMs) this.#earliestMs = lease.deadlineMs;
     }
   };
+}
+
+/** Adds an id to a set of at most `max` ids, from which the oldest is removed. */
+function addWithin(max: number, ids: Set<number>, id: number): void {
+  ids.add(id);
+  if (ids.size <= max) return;
+  const [oldest] = ids;
+  ids.delete(oldest!);
 }

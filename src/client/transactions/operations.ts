@@ -147,6 +147,7 @@ export const op = {
   list: (
     options: OperationListOptions = {},
   ): Operation<{ readonly records: readonly RegistryRecord[]; readonly more: boolean }> => {
+    knownOptions('list', options);
     const { limit } = options;
     return operation(listQuery(options), (result) => {
       const range = resultAs(result, 'range');
@@ -157,8 +158,10 @@ export const op = {
       return { records, more };
     });
   },
-  count: (options: CountOptions = {}): Operation<number> =>
-    operation(countQuery(options), (result) => resultAs(result, 'count').count),
+  count: (options: CountOptions = {}): Operation<number> => {
+    knownOptions('count', options);
+    return operation(countQuery(options), (result) => resultAs(result, 'count').count);
+  },
   /** Nests a transaction. Its conditions also check the state before the outermost transaction. */
   txn: <Then extends Operations, Else extends Operations>(
     branches: Branches<Then, Else>,

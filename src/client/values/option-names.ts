@@ -267,10 +267,20 @@ const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
  */
 export function knownOptions(kind: KindOfCall | undefined, options: object | undefined): void {
   if (options === undefined) return;
-  const what = kind === undefined || SHARED.has(kind) ? 'options' : kind;
-  checkKnownOptions(what, options, kind === undefined ? ALL_OPTIONS : KNOWN[kind]);
+  const known = kind === undefined ? ALL_OPTIONS : KNOWN[kind];
+  if (typeof options !== 'object' || options === null || !checkTypes(options, known)) {
+    checkKnownOptions(kind === undefined || SHARED.has(kind) ? 'options' : kind, options, known);
+  }
   if ('signal' in options) checkSignal(options.signal);
-  for (const name in options) checkType(name, Reflect.get(options, name));
+}
+
+/** Checks the types of the options. Returns false at the first unknown name. */
+function checkTypes(options: object, known: OptionNames): boolean {
+  for (const name in options) {
+    if (!known.has(name)) return false;
+    checkType(name, Reflect.get(options, name));
+  }
+  return true;
 }
 
 function checkType(name: string, value: unknown): void {
