@@ -4,8 +4,10 @@
  */
 import type { Response } from '../../src/protocol/index.ts';
 import {
+  BARE_HEADER,
   decodeCommand,
   decodeResult,
+  encodeCommand,
   splitResults,
   type RegistryResult,
 } from '../../src/registry/schema/index.ts';
@@ -57,6 +59,17 @@ function resultsOf(
   });
 }
 
+/** Whether the part is a no-op that takes the number of a write which its client has abandoned. */
+function isTombstone({ header, command }: SentPart): boolean {
+  if (header.after === undefined || command.type !== 'txn') return false;
+  return command.compares.length + command.success.length + command.failure.length === 0;
+}
+
+/** What all attempts of a command share. The header of an ordered one changes between them. */
+function contentOf({ header, command, bytes }: SentPart): Uint8Array {
+  return header.after === undefined ? bytes : encodeCommand(BARE_HEADER, command).slice();
+}
+
 export class RetrySafety {
   readonly #violations: Violations;
   readonly #sessions = new Map<number, SessionRecord>();
@@ -75,12 +88,14 @@ export class RetrySafety {
       if (sequence === 0) continue;
       const session = this.#sessions.get(id) ?? { acknowledged: 0, commands: new Map() };
       this.#sessions.set(id, session);
-      if (sequence <= session.acknowledged)
+      if (sequence <= session.acknowledged && !isTombstone(part))
         this.#report(part, 'was sent after it was acknowledged');
       session.acknowledged = Math.max(session.acknowledged, acknowledged);
+      if (isTombstone(part)) continue;
+      const bytes = contentOf(part);
       const first = session.commands.get(sequence);
-      if (first === undefined) session.commands.set(sequence, { bytes: part.bytes });
-      else if (Buffer.compare(first.bytes, part.bytes) !== 0) {
+      if (first === undefined) session.commands.set(sequence, { bytes });
+      else if (Buffer.compare(first.bytes, bytes) !== 0) {
         this.#report(part, 'has the number of another command');
       }
     }
@@ -106,11 +121,13 @@ export class RetrySafety {
   }
 
   #check(part: SentPart, result: RegistryResult): void {
+    if (isTombstone(part)) return;
     const { header } = part;
     const session = this.#sessions.get(header.session)!;
     if (result.type === 'error' && NOT_KEPT.has(result.code)) {
       const isEarly = result.code === 'sequence-too-old' && header.sequence > session.acknowledged;
-      if (isEarly) this.#report(part, 'was rejected as acknowledged, which it was not');
+      if (isEarly && result.fields?.reason !== 'out-of-order')
+        this.#report(part, 'was rejected as acknowledged, which it was not');
       return;
     }
     // Compare only a summary: the cluster's level decides how much of a result is encoded.

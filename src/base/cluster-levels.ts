@@ -95,6 +95,8 @@ const FEATURES = {
 
   /** `persist` counts against the memory limit: its copy of the value, and its cached result. */
   persistGrowth: 5,
+  /** A command may name the write that it follows, and is rejected if it arrives out of order. */
+  orderedWrites: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -3,13 +3,20 @@ import type { ByteReader, ByteWriter } from './bytes.ts';
 import { FieldReader, FieldWriter } from './tagged-fields.ts';
 import { oneLine } from './printable.ts';
 
-const REASONS = ['anonymous', 'certificate-expired', 'duplicate-key', 'unknown-query'] as const;
+const REASONS = [
+  'anonymous',
+  'certificate-expired',
+  'duplicate-key',
+  'out-of-order',
+  'unknown-query',
+] as const;
 
 /**
  * Distinguishes causes that share an error code. Later releases may add more.
  * - `anonymous`: `denied` for a client that has not logged in.
  * - `certificate-expired`: `wrong-certificate` for a certificate or authority that has expired.
  * - `duplicate-key`: `invalid-argument` for a transaction that changes a key twice.
+ * - `out-of-order`: a write did not arrive in the order of the calls. The client sends it again.
  * - `unknown-query`: `invalid-command` from a node whose release does not know the query.
  */
 export type ErrorReason = (typeof REASONS)[number];

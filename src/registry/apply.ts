@@ -42,6 +42,7 @@ import { changeTable } from './commands/tables.ts';
 import { changeTree } from './commands/hash-trees.ts';
 import { transact } from './commands/transactions.ts';
 import type { CommandHeader, RegistryCommand, RegistryResult } from './schema/types.ts';
+import { checkOrder } from './write-order.ts';
 import { NO_SESSION } from './schema/basics.ts';
 
 /**
@@ -91,7 +92,7 @@ function* limitInSteps({ compaction, limits, budget }: RegistryState): Steps<voi
 
 /**
  * Checks the header and the login, and deduplicates: a retry gets the cached result of the first
- * attempt. A new command is authorized and executed.
+ * attempt. A new command that arrives in order is authorized and executed.
  */
 function admit(
   state: RegistryState,
@@ -118,12 +119,16 @@ function admit(
     keepsResult: header.sequence !== 0,
   };
   state.store.actor = header.session === NO_SESSION ? userActing(rights, login) : header.session;
-  if (session === undefined || header.sequence === 0) return permitted(context, decoded, isChecked);
+  if (session === undefined || header.sequence === 0) {
+    return checkOrder(state, header) ?? permitted(context, decoded, isChecked);
+  }
   const { memory } = state.store;
   const window = session.writableWindow();
   const before = window.heapBytes;
   window.acknowledge(header.acknowledged);
   memory.results(window.heapBytes - before);
+  const disorder = checkOrder(state, header, window);
+  if (disorder !== undefined) return disorder;
   const verdict = session.window.classify(header.sequence, state.limits);
   if (verdict.type === 'answered') return verdict.result;
   if (verdict.type === 'refused')

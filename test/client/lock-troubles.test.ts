@@ -29,7 +29,10 @@ test('[LOCK-102] so does a write whose number is too far above the acknowledged 
   await time.until(registry.put('warm', ''));
   const writes = Array.from({ length: 100 }, (_, i) => registry.put(`k${i}`, ''));
   await time.until(Promise.all(writes));
-  assert.ok(cluster.count('put') > 101, 'some were refused before');
+  const sent = cluster.applied.flatMap(({ command }): readonly unknown[] =>
+    command.type === 'joined' ? command.commands : command.type === 'put' ? [command] : [],
+  );
+  assert.ok(sent.length > 101, 'some were refused before');
 });
 
 test('[LOCK-103] a lock that can no longer be watched counts as lost', async () => {

@@ -115,7 +115,8 @@ for (const [wait, window, maxWindow] of [
 test('[API-21] a write in doubt gets no new number if its retry meets a full window', async () => {
   const { time, cluster, registry } = harness();
   await time.until(registry.put('opens the session', ''));
-  cluster.raise();
+  // From level 5 on the write keeps its number, and is sent again.
+  cluster.raise(4);
   cluster.apply(encodeCommand(BARE_HEADER, { type: 'changeLimits', limits: { maxWindow: 1 } }));
   const fates = ['held', 'doubted'] as const;
   let attempts = 0;

@@ -6,10 +6,13 @@ import { NO_SESSION } from '../../src/registry/schema/basics.ts';
 import type { FakeCluster } from './support/fake-cluster.ts';
 import { failure, harness, type Harness, type HarnessOptions } from './support/harness.ts';
 
+/** A level at which a write can succeed while an earlier one has no result. */
+const UNORDERED = 4;
+
 /** A client of a cluster that batches writes, with an open session. */
-async function batching(options: HarnessOptions = {}): Promise<Harness> {
+async function batching(options: HarnessOptions = {}, level?: number): Promise<Harness> {
   const one = harness(options);
-  one.cluster.raise();
+  one.cluster.raise(level);
   await one.time.until(one.registry.put('first', 'v'));
   sentTo(one.cluster).length = 0;
   return one;
@@ -72,7 +75,7 @@ test('[API-19] a signal ends the wait of one write, whatever else is in its requ
 });
 
 test('[API-19] a write that was given up is not sent again with the others', async () => {
-  const { time, cluster, registry } = await batching();
+  const { time, cluster, registry } = await batching({}, UNORDERED);
   cluster.fateOf = (request) =>
     request.type === 'propose' && decodeCommand(request.command).command.type === 'joined'
       ? { type: 'refused', code: 'no-leader' }
@@ -181,7 +184,7 @@ test('[API-20] writes that still wait to be sent fail with the client', async ()
 });
 
 test('[API-540] a write keeps its result when an earlier one aborts its signal', async () => {
-  const { time, registry, another } = await batching();
+  const { time, registry, another } = await batching({}, UNORDERED);
   const session = await time.until(registry.openSession({ ttl: '60s' }));
   await time.until(another().closeSession(session.id));
   const rejected = failure(registry.put('progress', 'paying', { session }));

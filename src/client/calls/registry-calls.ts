@@ -2,6 +2,7 @@ import {
   fieldsOf,
   HoldfastError,
   KIB,
+  supports,
   utf8ToByteString,
   type Consistency,
   type ErrorFields,
@@ -15,12 +16,11 @@ import {
   isBatchable,
   type RegistryCommand,
   type RegistryQuery,
-  type SentCommand,
+  type SessionId,
 } from '../../registry/schema/index.ts';
 import { readResponse } from '../link/errors.ts';
 import type { CallOutcome, Link, LinkResult, LinkCall } from '../link/link.ts';
 import type { ClientEnvironment } from '../time/environment.ts';
-import { abortError, pause } from '../time/waiting.ts';
 import { consistencyOf, parseDuration } from '../values/arguments.ts';
 import { type KindOfCall, knownOptions } from '../values/option-names.ts';
 import { withRemedy } from '../link/limit-remedy.ts';
@@ -30,10 +30,12 @@ import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { SessionRef } from '../api/sessions.ts';
 import type { ActingSession, ClientSessions } from './acting-session.ts';
-import { resultOf, type CommandResult, type QueryResult, unexpectedResult } from './results.ts';
+import { resultOf, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
+import { ProposalCall, type Applied, type InDoubtHandler, type Prepared } from './proposal-call.ts';
+import { WriteQueue, type Numbered } from './write-queue.ts';
 
 /**
  * Error codes that the registry does not cache for deduplication. After such an error, an earlier
@@ -44,52 +46,14 @@ const UNCACHED_ERRORS: ReadonlySet<string> = new Set([
   'sequence-too-old',
   'overloaded',
 ]);
-/**
- * Limits whose `overloaded` error means that the session's deduplication window (its cached
- * results) is full, or that the nodes lack memory for more results. Acknowledging results frees the
- * window, so the write is retried. Errors of other limits would only repeat.
- */
-const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
-  'maxWindow',
-  'maxWindowBytes',
-  'maxStateBytes',
-]);
-/** Delay before retrying a write that was rejected because the deduplication window was full. */
-const WINDOW_PAUSE_MS = 5;
+/** Rejections of a tombstone after which the abandoned write may still take effect. */
+const UNDECIDED_ERRORS: ReadonlySet<string> = new Set(['overloaded', 'not-logged-in']);
+/** The predecessor of an ordered write that follows no unfinished one. */
+const FIRST = { session: 0 as SessionId, sequence: 0 };
+/** The command of a tombstone. */
+const NO_OP: RegistryCommand = { type: 'txn', compares: [], success: [], failure: [] };
 
-/** The session's deduplication window is full. The write was not applied. */
-class WindowFull extends HoldfastError {}
-
-/** An encoded command with its sequence number, which can be sent repeatedly. */
-export interface Prepared extends SentCommand {
-  readonly bytes: Uint8Array;
-  readonly session: ActingSession;
-  readonly sequence: number;
-}
-
-/** A command's result, and the send time of the attempt that returned it. */
-export interface Applied {
-  readonly result: CommandResult;
-  readonly sentAtMs: number;
-}
-
-interface Proposal<T> {
-  command: RegistryCommand;
-  readonly session: ActingSession;
-  readonly deadline: CallDeadline;
-  /** Whether the command is idempotent, even without a sequence number. */
-  readonly repeatable: boolean;
-  readonly read: (applied: Applied) => T;
-  /** Whether to retry the write in a new session if `session` has ended. */
-  readonly mayMove: boolean;
-  readonly onInDoubt: InDoubtHandler | undefined;
-}
-
-/**
- * Callback for an attempt that failed with an unknown outcome. The callback takes ownership of the
- * attempt: its sequence number stays reserved, for resending, until `settle` is called.
- */
-type InDoubtHandler = (prepared: Prepared) => void;
+export type { Applied, Prepared };
 
 /**
  * Sends the commands and queries of a registry client. Locks, maps, tables, watches and sessions
@@ -102,6 +66,9 @@ export class RegistryCalls {
   readonly sessions: ClientSessions;
   /** The highest revision seen in any response. */
   seenRevision = 0;
+  readonly #writes: WriteQueue;
+  /** The results that `send` has received. */
+  readonly #resent = new WeakMap<Prepared, Applied>();
 
   constructor(
     link: Link,
@@ -112,6 +79,8 @@ export class RegistryCalls {
     this.link = link;
     this.environment = environment;
     this.settings = settings;
+    this.#writes = this.#newQueue();
+    link.onRestore?.(() => this.#writes.forgetAbandoned());
     this.sessions = sessionsOf(this);
   }
 
@@ -151,11 +120,27 @@ export class RegistryCalls {
       const session = this.sessions.sessionFor(ref, deadline, needsSession);
       const mayMove = ref === undefined;
       return session instanceof Promise
-        ? session.then((found) => this.#begin(command, found, deadline, read, mayMove))
+        ? this.#writes.reserve(session, (found) =>
+            this.#begin(command, found, deadline, read, mayMove),
+          )
         : this.#begin(command, session, deadline, read, mayMove);
     } catch (error) {
       return Promise.reject(error);
     }
+  }
+
+  /**
+   * Calls `use` with the session of `ClientSessions.sessionFor`. The writes that `use` makes before
+   * it returns keep the order of this call, even if the session has to be opened first.
+   */
+  inSession<T>(
+    ref: SessionRef | undefined,
+    deadline: CallDeadline,
+    needed: boolean,
+    use: (session: ActingSession) => Promise<T>,
+  ): Promise<T> {
+    const session = this.sessions.sessionFor(ref, deadline, needed);
+    return session instanceof Promise ? this.#writes.reserve(session, use) : use(session);
   }
 
   /**
@@ -181,38 +166,69 @@ export class RegistryCalls {
     onInDoubt?: InDoubtHandler,
   ): Promise<T> {
     const proposal = { command, session, deadline, repeatable, read, mayMove, onInDoubt };
+    // The opening of a session takes no turn, because earlier writes may wait for that session.
+    const queue = command.type === 'openSession' ? this.#newQueue() : this.#writes;
     const call = new Promise<T>((resolve, reject) => {
-      new ProposalCall(this, proposal, resolve, reject).begin();
+      new ProposalCall(this, queue, proposal, resolve, reject).begin();
     });
     return withCaller(call);
   }
 
-  /**
-   * Assigns the next sequence number to a command, and encodes it. Returns undefined while the
-   * session has too many pending writes.
-   */
-  tryPrepare(command: RegistryCommand, session: ActingSession): Prepared | undefined {
+  #newQueue(): WriteQueue {
+    return new WriteQueue(this.environment, (one, deadline) => this.#sendTombstone(one, deadline));
+  }
+
+  /** Encodes an attempt of a command, which the registry executes only after the write `after`. */
+  encode(
+    command: RegistryCommand,
+    session: ActingSession,
+    sequence: number,
+    after: Numbered | undefined,
+  ): Prepared {
     const { sequencer } = session;
-    const sequence = sequencer === undefined ? 0 : sequencer.next();
-    if (sequence === undefined) return undefined;
-    const acknowledged = sequencer === undefined ? 0 : sequencer.acknowledged;
+    const settled = sequencer === undefined ? 0 : sequencer.acknowledged;
+    // The number of a tombstone is settled already.
+    const acknowledged = sequence > 0 && settled >= sequence ? sequence - 1 : settled;
     const node = utf8ToByteString(this.link.nodeId);
-    const header = { session: session.session, sequence, acknowledged, node };
-    try {
-      const bytes = encodeCommand(header, command);
-      return { bytes, command: withinBytes(command, bytes), node, session, sequence };
-    } catch (error) {
-      sequencer?.settle(sequence);
-      throw error;
-    }
+    const isOrdered =
+      (sequence > 0 || after !== undefined) && supports(this.link.level ?? 0, 'orderedWrites');
+    const named = after && { session: after.session.session, sequence: after.sequence };
+    const header = isOrdered
+      ? { session: session.session, sequence, acknowledged, node, after: named ?? FIRST }
+      : { session: session.session, sequence, acknowledged, node };
+    const bytes = encodeCommand(header, command);
+    return { bytes, command: withinBytes(command, bytes), node, session, sequence, isOrdered };
   }
 
   /**
-   * Sends a prepared command. The caller must call `settle` once it will not resend the command.
+   * Learns the result of a write whose outcome was unknown, by sending it again. The caller must
+   * call `settle` once it will not resend the command.
    */
   async send(prepared: Prepared, deadline: CallDeadline): Promise<Applied> {
-    const call = this.#callWith(prepared, deadline, false);
-    return this.appliedBy(prepared, await this.link.call(call));
+    const known = this.#resent.get(prepared);
+    if (known !== undefined) return known;
+    const { command, session, sequence, isOrdered } = prepared;
+    // The predecessor may never get a result. While there are other writes, they decide this one.
+    const isAlone = isOrdered && !this.#writes.hasOrdered;
+    const attempt = isAlone ? this.encode(command, session, sequence, undefined) : prepared;
+    const response = await this.link.call(this.#callWith(attempt, deadline, false));
+    const applied = this.appliedBy(attempt, response);
+    // Release the number now: the caller's next write may be behind one that waits for a number.
+    this.#resent.set(prepared, applied);
+    this.settle(prepared);
+    return applied;
+  }
+
+  /** Resolves once an abandoned write has taken effect, or never will. */
+  async #sendTombstone({ session, sequence }: Numbered, deadline: CallDeadline): Promise<void> {
+    const tombstone = this.encode(NO_OP, session, sequence, undefined);
+    const response = await this.link.call(this.#callWith(tombstone, deadline, false));
+    try {
+      this.appliedBy(tombstone, response);
+    } catch (error) {
+      // Other rejections are the write's own result, or would be those of the write as well.
+      if (!(error instanceof HoldfastError) || UNDECIDED_ERRORS.has(error.code)) throw error;
+    }
   }
 
   /** Like `send`, but reports to `outcome` instead of creating a promise. */
@@ -251,10 +267,8 @@ export class RegistryCalls {
     const isOwnEnd = code === 'session-expired' && !dependsOnOtherSession(prepared.command);
     if (isOwnEnd) prepared.session.gone();
     const fields = fieldsOf(result);
-    const isFull = code === 'overloaded' && WINDOW_LIMITS.has(fields.limit);
-    const Kind = isFull && outcome === 'not-applied' ? WindowFull : HoldfastError;
     const text = withRemedy(this.#withHint(textOf(message), fields), fields);
-    throw new Kind(code, text, { outcome, fields });
+    throw new HoldfastError(code, text, { outcome, fields });
   }
 
   /**
@@ -270,6 +284,7 @@ export class RegistryCalls {
   /** Releases a command's sequence number: no further attempt will use it. */
   settle(prepared: Prepared): void {
     if (prepared.sequence > 0) prepared.session.sequencer?.settle(prepared.sequence);
+    this.#writes.advance();
   }
 
   query(
@@ -348,128 +363,4 @@ function identity<T>(value: T): T {
 function withinBytes(command: RegistryCommand, bytes: Uint8Array): RegistryCommand {
   const isLong = command.type === 'put' && command.value.length >= KIB;
   return isLong ? decodeCommand(bytes).command : command;
-}
-
-/** A command in progress, from the assignment of its sequence number to its result. */
-class ProposalCall<T> implements CallOutcome {
-  readonly #calls: RegistryCalls;
-  readonly #proposal: Proposal<T>;
-  readonly #resolve: (value: T | Promise<T>) => void;
-  readonly #reject: (error: unknown) => void;
-  #session: ActingSession;
-  #mayMove: boolean;
-  #prepared: Prepared | undefined = undefined;
-
-  constructor(
-    calls: RegistryCalls,
-    proposal: Proposal<T>,
-    resolve: (value: T | Promise<T>) => void,
-    reject: (error: unknown) => void,
-  ) {
-    this.#calls = calls;
-    this.#proposal = proposal;
-    this.#resolve = resolve;
-    this.#reject = reject;
-    this.#session = proposal.session;
-    this.#mayMove = proposal.mayMove;
-  }
-
-  begin(): void {
-    const prepared = this.#calls.tryPrepare(this.#proposal.command, this.#session);
-    if (prepared !== undefined) {
-      this.#proposal.command = prepared.command;
-      this.#send(prepared);
-      return;
-    }
-    this.#beginWithCapacity().catch(this.#reject);
-  }
-
-  /**
-   * Waits until the session's deduplication window has a free sequence number, then sends the
-   * write.
-   */
-  async #beginWithCapacity(): Promise<void> {
-    const { deadlineMs, signal } = this.#proposal.deadline;
-    await this.#session.sequencer?.untilCapacity();
-    if (signal?.aborted === true) throw abortError(signal, 'the write');
-    if (this.#calls.environment.now() >= deadlineMs) {
-      throw new HoldfastError('timeout', 'too many unanswered writes: this one was not sent');
-    }
-    this.begin();
-  }
-
-  /**
-   * Pauses, then retries the write with a new sequence number. The retry acknowledges the results
-   * received meanwhile, which frees space in the deduplication window.
-   */
-  async #beginAfterPause(): Promise<void> {
-    const { signal } = this.#proposal.deadline;
-    await pause(WINDOW_PAUSE_MS, this.#calls.environment, signal);
-    if (signal?.aborted === true) throw abortError(signal, 'the write');
-    this.begin();
-  }
-
-  #send(prepared: Prepared): void {
-    const { deadline, repeatable } = this.#proposal;
-    this.#prepared = prepared;
-    try {
-      this.#calls.beginSending(prepared, deadline, repeatable, this);
-    } catch (error) {
-      // Release the sequence number, or it would occupy the session's deduplication window forever.
-      this.#calls.settle(prepared);
-      this.#reject(error);
-    }
-  }
-
-  onResponse(result: LinkResult): void {
-    const prepared = this.#prepared!;
-    let value: T;
-    try {
-      value = this.#proposal.read(this.#calls.appliedBy(prepared, result));
-    } catch (error) {
-      this.failed(error);
-      return;
-    }
-    this.#calls.settle(prepared);
-    this.#resolve(value);
-  }
-
-  failed(reason: unknown): void {
-    const { command, deadline, onInDoubt } = this.#proposal;
-    if (
-      onInDoubt !== undefined &&
-      reason instanceof HoldfastError &&
-      reason.outcome === 'unknown'
-    ) {
-      onInDoubt(this.#prepared!);
-      this.#reject(reason);
-      return;
-    }
-    this.#calls.settle(this.#prepared!);
-    const { environment } = this.#calls;
-    if (reason instanceof WindowFull && environment.now() + WINDOW_PAUSE_MS < deadline.deadlineMs) {
-      this.#beginAfterPause().catch(this.#reject);
-      return;
-    }
-    const isEnd = reason instanceof HoldfastError && reason.code === 'session-expired';
-    const mayBeOther = isEnd && dependsOnOtherSession(command);
-    const verified = mayBeOther ? this.#session.verify?.(deadline) : undefined;
-    if (verified === undefined) this.#moveOrReject(reason);
-    else verified.then(() => this.#moveOrReject(reason)).catch(this.#reject);
-  }
-
-  #moveOrReject(reason: unknown): void {
-    const next = this.#mayMove
-      ? this.#calls.sessions.sessionAfter(reason, this.#session, this.#proposal.deadline)
-      : undefined;
-    if (next === undefined) this.#reject(reason);
-    else next.then((session) => this.#moveTo(session)).catch(this.#reject);
-  }
-
-  /** Retries the command in a replacement session. This happens at most once per command. */
-  #moveTo(session: ActingSession): void {
-    this.#session = session;
-    this.#mayMove = false;
-    this.begin();
-  }
 }

@@ -115,6 +115,8 @@ export interface Link {
   watch(subscriber: WatchSubscriber): WatchAttachment;
   /** The id of the node that the link is connected to; '' when there is none. */
   readonly nodeId: string;
+  /** The cluster's level, as far as nodes have reported it. Absent if the link cannot know it. */
+  readonly level?: number;
   /** The client's local address on the current connection; undefined for an in-process channel. */
   readonly localAddress?: string | undefined;
   /** Sets a function to call before each incoming message is processed. */

@@ -85,6 +85,7 @@ export class RetryingLink implements Link {
   readonly #watches = new Set<ResumableWatch>();
   #check: () => void = () => {};
   readonly #restoreListeners: (() => void)[] = [];
+  #level = 0;
   #closed = false;
   #closedReason = 'finish all calls before close() of the client, or stop() of the node';
 
@@ -112,6 +113,12 @@ export class RetryingLink implements Link {
 
   get nodeId(): string {
     return this.#connector.current?.nodeId ?? '';
+  }
+
+  /** The highest reported level, which also holds between connections and on a node that lags. */
+  get level(): number {
+    this.#level = Math.max(this.#level, this.#connector.current?.level ?? 0);
+    return this.#level;
   }
 
   get localAddress(): string | undefined {
@@ -283,6 +290,7 @@ export class RetryingLink implements Link {
    * cluster's history, so it ends them with `compacted`.
    */
   #restored(clusterId: string): void {
+    this.#level = 0;
     const news = `the cluster was restored from a backup, as ${clusterId}`;
     const error = new HoldfastError(
       'connection-lost',
@@ -313,6 +321,8 @@ export class RetryingLink implements Link {
     again: (call, pause, pauseMs) => this.#again(call, pause, pauseMs),
     rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
+      // An embedded node may have been installed again, in a cluster of a lower level.
+      if (error.code === 'invalid-command') this.#level = 0;
       if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {

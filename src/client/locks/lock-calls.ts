@@ -111,10 +111,11 @@ export class LockCalls {
   ): Promise<Hold> {
     this.locks.throwIfClosing();
     const deadline = this.locks.deadlineOf(request);
-    const acting = await this.#calls.sessions.sessionFor(session, deadline, true);
-    if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
-    const hold = await this.locks.lock(name, acting, request);
-    const lockSession = this.#lockSessions.find(acting.session);
+    const hold = await this.#calls.inSession(session, deadline, true, (acting) => {
+      if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
+      return this.locks.lock(name, acting, request);
+    });
+    const lockSession = this.#lockSessions.find(hold.entry.session);
     if (lockSession?.name === name) hold.keepOpen(lockSession);
     return hold;
   }
@@ -139,18 +140,12 @@ export class LockCalls {
 
   /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
   put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
-    return this.locks.work.add(this.#put(command, ref, deadline));
+    const put = (acting: ActingSession): Promise<Applied> => this.#put(command, acting, deadline);
+    return this.locks.work.add(this.#calls.inSession(ref, deadline, true, put));
   }
 
-  async #put(
-    command: PutCommand,
-    ref: SessionRef | undefined,
-    deadline: CallDeadline,
-  ): Promise<Applied> {
+  async #put(command: PutCommand, acting: ActingSession, deadline: CallDeadline): Promise<Applied> {
     const { key: name } = command;
-    // Await only if needed, so that later writes do not overtake this one.
-    const found = this.#calls.sessions.sessionFor(ref, deadline, true);
-    const acting = found instanceof Promise ? await found : found;
     this.#checkNotGivenUp(name, acting);
     const claim =
       this.locks.claims.enterNow(name, acting.session) ??
@@ -209,8 +204,9 @@ export class LockCalls {
     const ofPut = this.#putHolds.take(key, session, token);
     if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
     const release = async (): Promise<void> => {
-      const acting = await this.#calls.sessions.sessionFor(undefined, deadline, false);
-      await this.locks.unlock(entry, acting, options);
+      await this.#calls.inSession(undefined, deadline, false, (acting) =>
+        this.locks.unlock(entry, acting, options),
+      );
     };
     const text = `lock '${textOf(key)}' was released by another call of this client`;
     await this.locks.claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);

@@ -152,8 +152,13 @@ export class MapAccess {
     needsSession: boolean,
   ): Promise<CommandResult> {
     const deadline = this.calls.deadline(options);
-    const acting = await this.calls.sessions.sessionFor(options.session, deadline, needsSession);
-    return (await this.calls.proposeAs(command, acting, deadline)).result;
+    const { result } = await this.calls.inSession(
+      options.session,
+      deadline,
+      needsSession,
+      (acting) => this.calls.proposeAs(command, acting, deadline),
+    );
+    return result;
   }
 
   async #get(

@@ -42,9 +42,10 @@ export class MapOpening {
     call: CallOptions,
   ): Promise<MapOpening> {
     const deadline = calls.deadline(call);
-    const acting = await calls.sessions.sessionFor(wanted.session, deadline, true);
-    const created = await new MapAccess(calls, map, 0).open(wanted.options, acting, deadline);
-    return new MapOpening(new MapAccess(calls, map, created), wanted, acting);
+    return await calls.inSession(wanted.session, deadline, true, async (acting) => {
+      const created = await new MapAccess(calls, map, 0).open(wanted.options, acting, deadline);
+      return new MapOpening(new MapAccess(calls, map, created), wanted, acting);
+    });
   }
 
   private constructor(access: MapAccess, wanted: Wanted, acting: ActingSession) {

@@ -211,9 +211,11 @@ export class TableHandle implements Table {
     const deadline = this.#calls.deadline(options);
     const session = options.session ?? this.#session;
     if (peer === 'self') {
-      const acting = await this.#calls.sessions.sessionFor(session, deadline, true);
       const calls = this.#calls;
-      return (await calls.proposeAs(commandFor(acting.session), acting, deadline)).result;
+      const { result } = await calls.inSession(session, deadline, true, (acting) =>
+        calls.proposeAs(commandFor(acting.session), acting, deadline),
+      );
+      return result;
     }
     const command = commandFor(peer === undefined ? NO_SESSION.session : idOf(peer));
     return (await this.#calls.propose(command, session, deadline, false)).result;

@@ -59,9 +59,10 @@ export class Tables {
     }
     const linked = options.link === true;
     const deadline = this.#calls.deadline(options);
-    const acting = await this.#calls.sessions.sessionFor(options.session, deadline, linked);
     const command = { type: 'openTable', table, linked } as const;
-    const { result } = await this.#calls.proposeAs(command, acting, deadline, true);
+    const { result } = await this.#calls.inSession(options.session, deadline, linked, (acting) =>
+      this.#calls.proposeAs(command, acting, deadline, true),
+    );
     return resultOf(result, 'table').existed;
   }
 }

@@ -224,8 +224,9 @@ export class ClientHashTree implements HashTree {
   async #propose(type: TreeCommand['type'], options: TreeLockOptions): Promise<CommandResult> {
     const calls = this.#calls;
     const deadline = calls.deadline(options);
-    const acting = await calls.sessions.sessionFor(options.session, deadline, true);
-    const { result } = await calls.proposeAs({ type }, acting, deadline);
+    const { result } = await calls.inSession(options.session, deadline, true, (acting) =>
+      calls.proposeAs({ type }, acting, deadline),
+    );
     return result;
   }
 }

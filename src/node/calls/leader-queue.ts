@@ -35,6 +35,8 @@ export class LeaderQueue {
   readonly #raft: Raft;
   readonly #options: LeaderQueueOptions;
   #queue: Waiter[] = [];
+  /** How many calls at the front of the queue are retries. */
+  #retries = 0;
   #queuedBytes = 0;
   #earliestDeadline = Infinity;
   /**
@@ -90,11 +92,15 @@ export class LeaderQueue {
   }
 
   /**
-   * Requeues calls that another node certainly did not serve. They are retried at the next tick.
+   * Requeues calls that another node certainly did not serve. They are retried at the next tick,
+   * ahead of the calls that have arrived since.
    */
   retry(waiters: readonly Waiter[]): void {
     const { environment, settings } = this.#runtime;
+    const newer = this.#queue.splice(this.#retries);
     for (const waiter of waiters) this.#push(waiter);
+    this.#retries = this.#queue.length;
+    for (const waiter of newer) this.#queue.push(waiter);
     this.#notBefore = environment.now() + settings.tickMs;
   }
 
@@ -170,6 +176,7 @@ export class LeaderQueue {
   #takeAll(): Waiter[] {
     const waiters = this.#queue;
     this.#queue = [];
+    this.#retries = 0;
     this.#queuedBytes = 0;
     this.#earliestDeadline = Infinity;
     return waiters;

@@ -83,6 +83,8 @@ export interface CommandHeader {
    * node that serves them sets it.
    */
   readonly login?: number;
+  /** Makes the command ordered, and names the write that it follows; sequence 0 for none. */
+  readonly after?: { readonly session: SessionId; readonly sequence: number };
 }
 
 /** The fields that a standalone put shares with a put in a transaction. */

@@ -68,6 +68,15 @@ export class DedupWindow {
     return this.#floor;
   }
 
+  get highest(): number {
+    return this.#highest;
+  }
+
+  /** Whether a result is cached for this sequence number. */
+  has(sequence: number): boolean {
+    return sequence > this.#floor && this.#get(sequence) !== undefined;
+  }
+
   /** The size of the cached results, as `maxWindowBytes` counts it. */
   get bytes(): number {
     return this.#bytes;

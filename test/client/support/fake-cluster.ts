@@ -94,10 +94,10 @@ export class FakeCluster {
     return result;
   }
 
-  /** Raises the cluster to the newest level. */
-  raise(): void {
+  /** Raises the cluster to a level, by default the newest. */
+  raise(level: number = NEWEST_LEVEL): void {
     const context = { index: ++this.#index, term: 1, time: this.time.now() };
-    this.registry.levelRaised(NEWEST_LEVEL, context);
+    this.registry.levelRaised(level, context);
     for (const node of this.nodes.values()) node.announceLeader();
   }
 

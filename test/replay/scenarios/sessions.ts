@@ -44,6 +44,28 @@ function retries(log: Recorder): void {
   log.send(increment, { session, sequence: 200 });
 }
 
+const after = (session: SessionId, sequence: number) => ({ after: { session, sequence } });
+
+/** Ordered commands that arrive early, in their turn, again, and late. */
+function writeOrder(log: Recorder): void {
+  const [a, b] = [log.session(), log.session()];
+  const senders = [
+    { session: a, sequence: 4, ...after(b, 1) },
+    { session: b, sequence: 1, ...after(a, 2) },
+    { ...after(a, 2) },
+    { session: a, sequence: 2, ...after(a, 1) },
+    { session: a, sequence: 1, ...after(UNKNOWN, 0) },
+  ];
+  for (const sender of [...senders, ...senders.toReversed()]) log.send(put('a'), sender);
+  log.checkpoint();
+  for (const sender of senders) log.send(put('b'), sender);
+  log.send(put('late'), { session: a, sequence: 3, ...after(a, 2) });
+  log.send(put('unordered'), { session: a, sequence: 3 });
+  log.send(put('c'), { session: a, sequence: 5, acknowledged: 4, ...after(a, 4) });
+  log.send(put('c'), { session: a, sequence: 4, ...after(b, 1) });
+  log.send(put('c'), { session: a, sequence: 5, ...after(UNKNOWN, 1) });
+}
+
 function leases(log: Recorder): void {
   const session = log.session();
   log.each([openLease(0), openLease(77), openLease(77), openLease(session)]);
@@ -134,4 +156,5 @@ export const SESSIONS: readonly Scenario[] = [
   { name: 'locks', since: 1, write: locks },
   { name: 'hash trees', since: 1, write: trees },
   { name: 'leases', since: 3, write: leases },
+  { name: 'write order', since: 5, write: writeOrder },
 ];

@@ -57,6 +57,9 @@ const FIXED_BYTES = 64;
 const LIMITS_BYTES = 128;
 const EPHEMERAL = 1;
 const LOCK = 2;
+/** Added to a command's type number if `CommandHeader.after` follows it. */
+const ORDERED = 0x80;
+const ORDERED_VERSION = versionOfLevel(levelFor('orderedWrites'));
 
 function writeSessionRequest(writer: ByteWriter, request: SessionRequest): void {
   const { ttlMs, label, metadata, trapExits } = request;
@@ -247,19 +250,28 @@ export const BARE_HEADER: CommandHeader = {
  */
 export function encodeCommand(header: CommandHeader, command: RegistryCommand): Uint8Array {
   const form: CommandForm<RegistryCommand> = forms[command.type];
-  const { node } = header;
+  const { node, after } = header;
   const capacity = FIXED_BYTES + node.length + (form.bufferHint?.(command) ?? 0);
   const writer = new ByteWriter(capacity, allocateShortLived(capacity));
-  writeVersion(writer, versionOf(form, command));
+  writeVersion(writer, Math.max(versionOf(form, command), after ? ORDERED_VERSION : 0));
   writer.varint(header.session).varint(header.sequence).varint(header.acknowledged);
-  writer.byteString(node).u8(form.number);
+  writer.byteString(node);
+  if (after === undefined) writer.u8(form.number);
+  else
+    writer
+      .u8(form.number + ORDERED)
+      .varint(after.session)
+      .varint(after.sequence);
   form.write(writer, command);
   return withLogin(header.login ?? 0, writer.finish());
 }
 
 /** Encodes commands as a batch. Pass the response to `splitResults`. */
 export function encodeBatch(commands: readonly Uint8Array[]): Uint8Array {
-  return encodeCommand(BARE_HEADER, { type: 'joined', commands });
+  const bytes = encodeCommand(BARE_HEADER, { type: 'joined', commands });
+  // A batch has the version of its newest command; see `isValidBatch`.
+  for (const command of commands) if (command[0]! > bytes[0]!) bytes[0] = command[0]!;
+  return bytes;
 }
 
 function versionOf(form: CommandForm<RegistryCommand>, command: RegistryCommand): number {
@@ -296,10 +308,10 @@ export function decodeWithin(
   const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
   const login = loginOfBatch ?? loginBefore(bytes, start);
   const reader = openReader(bytes, 'command', NEWEST_VERSION, start);
-  const header = readHeader(reader, login);
-  const tag = reader.u8();
-  const form = formsByNumber[tag] ?? unknown(tag);
   const version = bytes[start]!;
+  const header = readHeader(reader, login);
+  const tag = readTag(reader, version, header);
+  const form = formsByNumber[tag] ?? unknown(tag);
   if (limits !== undefined) reader.itemsLeft = form.maxItems?.(limits) ?? MAX_COMMAND_ITEMS;
   const maxItems = reader.itemsLeft;
   let command: RegistryCommand;
@@ -314,6 +326,18 @@ export function decodeWithin(
   if (version < versionOf(form, command)) unknown(tag);
   reader.end();
   return { header, command };
+}
+
+type OpenHeader = { -readonly [Name in keyof CommandHeader]: CommandHeader[Name] };
+
+/** Reads a command's type number. Adds the predecessor of an ordered command to `header`. */
+function readTag(reader: ByteReader, version: number, header?: OpenHeader): number {
+  const tag = reader.u8();
+  if (tag < ORDERED || version < ORDERED_VERSION || version > NEWEST_VERSION) return tag;
+  const session = reader.varint() as SessionId;
+  const sequence = reader.varint();
+  if (header !== undefined) header.after = { session, sequence };
+  return tag - ORDERED;
 }
 
 function readHeader(reader: ByteReader, login: number): CommandHeader {
@@ -336,7 +360,10 @@ export function headerOf(bytes: Uint8Array, loginOfBatch?: number): CommandHeade
   const start = loginOfBatch === undefined ? offsetAfterLogin(bytes) : 0;
   try {
     const login = loginOfBatch ?? loginBefore(bytes, start);
-    return readHeader(openReader(bytes, 'command', Infinity, start), login);
+    const reader = openReader(bytes, 'command', Infinity, start);
+    const header = readHeader(reader, login);
+    if (reader.remaining > 0) readTag(reader, bytes[start]!, header);
+    return header;
   } catch (error) {
     if (error instanceof MalformedBytesError) return undefined;
     throw error;
@@ -391,8 +418,7 @@ function isValidBatch(bytes: Uint8Array): boolean {
  * users or logins, and undefined otherwise, including for quotas.
  */
 export function rightsChangeIn(bytes: Uint8Array): 'guests' | 'users' | undefined {
-  const form =
-    formsByNumber[afterHeader(bytes, offsetAfterLogin(bytes), (reader) => reader.u8()) ?? 0];
+  const form = formsByNumber[afterHeader(bytes, offsetAfterLogin(bytes), readTag) ?? 0];
   if (form === forms.setGuest) return 'guests';
   return form !== forms.putQuota && formsOfRights.has(form) ? 'users' : undefined;
 }
@@ -411,8 +437,8 @@ export function isReservedForLeader({ type }: RegistryCommand): boolean {
 export function commandsInBatch(bytes: Uint8Array): readonly Uint8Array[] | undefined {
   const start = offsetAfterLogin(bytes);
   if (!supports(levelOfVersion(bytes[start] ?? 0), 'batches')) return undefined;
-  return afterHeader(bytes, start, (reader) =>
-    reader.u8() === forms.joined.number ? readParts(reader) : undefined,
+  return afterHeader(bytes, start, (reader, version) =>
+    readTag(reader, version) === forms.joined.number ? readParts(reader) : undefined,
   );
 }
 
@@ -426,13 +452,13 @@ export function hasHeader(bytes: Uint8Array): boolean {
 
 /** The number of the command's type; undefined if its header cannot be read. */
 function ownTagOf(bytes: Uint8Array): number | undefined {
-  return afterHeader(bytes, 0, (reader) => reader.u8());
+  return afterHeader(bytes, 0, readTag);
 }
 
 function afterHeader<T>(
   bytes: Uint8Array,
   start: number,
-  read: (reader: ByteReader) => T,
+  read: (reader: ByteReader, version: number) => T,
 ): T | undefined {
   try {
     const reader = openReader(bytes, 'command', Infinity, start);
@@ -440,7 +466,7 @@ function afterHeader<T>(
     reader.varint(); // sequence
     reader.varint(); // acknowledged
     reader.skipBytes(); // node
-    return read(reader);
+    return read(reader, bytes[start]!);
   } catch (error) {
     if (error instanceof MalformedBytesError) return undefined;
     throw error;

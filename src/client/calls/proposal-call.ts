@@ -1,0 +1,244 @@
+/** One write, from its call to its result. */
+import { HoldfastError } from '../../base/index.ts';
+import type { RegistryCommand, SentCommand } from '../../registry/schema/index.ts';
+import { copyOf } from '../link/errors.ts';
+import type { CallOutcome, LinkResult } from '../link/link.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { pause } from '../time/waiting.ts';
+import type { ActingSession, ClientSessions } from './acting-session.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { dependsOnOtherSession } from './other-sessions.ts';
+import type { CommandResult } from './results.ts';
+import { Place, type Numbered, type QueuedWrite, type WriteQueue } from './write-queue.ts';
+
+/** Delay before retrying a write that was rejected because the deduplication window was full. */
+const WINDOW_PAUSE_MS = 5;
+/**
+ * Limits whose `overloaded` error means that the session's deduplication window (its cached
+ * results) is full, or that the nodes lack memory for more results. Acknowledging results frees the
+ * window, so the write is retried. Errors of other limits would only repeat.
+ */
+const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
+  'maxWindow',
+  'maxWindowBytes',
+  'maxStateBytes',
+]);
+
+/** An encoded command with its sequence number, which can be sent repeatedly. */
+export interface Prepared extends SentCommand, Numbered {
+  readonly bytes: Uint8Array;
+  /** Whether the registry checks the order of the command. */
+  readonly isOrdered: boolean;
+}
+
+/** A command's result, and the send time of the attempt that returned it. */
+export interface Applied {
+  readonly result: CommandResult;
+  readonly sentAtMs: number;
+}
+
+export interface Proposal<T> {
+  command: RegistryCommand;
+  readonly session: ActingSession;
+  readonly deadline: CallDeadline;
+  /** Whether the command is idempotent, even without a sequence number. */
+  readonly repeatable: boolean;
+  readonly read: (applied: Applied) => T;
+  /** Whether to retry the write in a new session if `session` has ended. */
+  readonly mayMove: boolean;
+  readonly onInDoubt: InDoubtHandler | undefined;
+}
+
+/**
+ * Callback for an attempt that failed with an unknown outcome. The callback takes ownership of the
+ * attempt: its sequence number stays reserved, for resending, until `settle` is called.
+ */
+export type InDoubtHandler = (prepared: Prepared) => void;
+
+/** The members of `RegistryCalls` that a write uses. */
+interface ProposalHost {
+  readonly environment: ClientEnvironment;
+  readonly sessions: ClientSessions;
+  encode(
+    command: RegistryCommand,
+    session: ActingSession,
+    sequence: number,
+    after: Numbered | undefined,
+  ): Prepared;
+  beginSending(
+    prepared: Prepared,
+    deadline: CallDeadline,
+    repeatable: boolean,
+    outcome: CallOutcome,
+  ): void;
+  appliedBy(prepared: Prepared, result: LinkResult): Applied;
+}
+
+export class ProposalCall<T> implements CallOutcome, QueuedWrite {
+  readonly #calls: ProposalHost;
+  readonly #queue: WriteQueue;
+  readonly #proposal: Proposal<T>;
+  readonly #resolve: (value: T | Promise<T>) => void;
+  readonly #reject: (error: unknown) => void;
+  readonly #place: Place = new Place(this);
+  #session: ActingSession;
+  #mayMove: boolean;
+  /** The last attempt, until its sequence number is released. */
+  #prepared: Prepared | undefined = undefined;
+  /** Whether an attempt from before the write came back to the queue may take effect. */
+  #isInDoubt = false;
+
+  constructor(
+    calls: ProposalHost,
+    queue: WriteQueue,
+    proposal: Proposal<T>,
+    resolve: (value: T | Promise<T>) => void,
+    reject: (error: unknown) => void,
+  ) {
+    this.#calls = calls;
+    this.#queue = queue;
+    this.#proposal = proposal;
+    this.#resolve = resolve;
+    this.#reject = reject;
+    this.#session = proposal.session;
+    this.#mayMove = proposal.mayMove;
+  }
+
+  begin(): void {
+    this.#queue.enter(this.#place);
+    this.#queue.release(this.#place);
+  }
+
+  get deadline(): CallDeadline {
+    return this.#proposal.deadline;
+  }
+
+  get ordered(): Numbered | undefined {
+    const prepared = this.#prepared;
+    return prepared?.isOrdered === true && prepared.sequence > 0 ? prepared : undefined;
+  }
+
+  supersedes({ session, sequence }: Numbered): boolean {
+    return session === this.#session && (this.#prepared?.sequence ?? Infinity) > sequence;
+  }
+
+  prepare(after: Numbered | undefined): boolean {
+    const { sequencer } = this.#session;
+    const sequence = this.#prepared?.sequence ?? (sequencer === undefined ? 0 : sequencer.next());
+    if (sequence === undefined) return false;
+    try {
+      this.#prepared = this.#calls.encode(this.#proposal.command, this.#session, sequence, after);
+    } catch (error) {
+      sequencer?.settle(sequence);
+      this.giveUp(error);
+      return false;
+    }
+    this.#proposal.command = this.#prepared.command;
+    return true;
+  }
+
+  send(): void {
+    const { deadline, repeatable } = this.#proposal;
+    try {
+      this.#calls.beginSending(this.#prepared!, deadline, repeatable, this);
+    } catch (error) {
+      this.giveUp(error);
+    }
+  }
+
+  onResponse(response: LinkResult): void {
+    const result = this.#isInDoubt ? { ...response, wasInDoubt: true } : response;
+    let value: T;
+    try {
+      value = this.#proposal.read(this.#calls.appliedBy(this.#prepared!, result));
+    } catch (error) {
+      // The outcome of the registry's rejection accounts for all earlier attempts.
+      this.#isInDoubt = error instanceof HoldfastError && error.outcome === 'unknown';
+      if (!(error instanceof HoldfastError && this.#retries(error))) this.failed(error);
+      return;
+    }
+    this.#releaseNumber();
+    this.#resolve(value);
+    this.#queue.leave(this.#place, true);
+  }
+
+  /** Sends the write again if the registry rejected it only for the moment of its arrival. */
+  #retries({ code, fields }: HoldfastError): boolean {
+    const { environment } = this.#calls;
+    const { deadlineMs, signal } = this.#proposal.deadline;
+    if (fields?.reason === 'out-of-order') {
+      if (code === 'sequence-too-old') {
+        // No attempt with this number was executed, and none will be.
+        this.#isInDoubt = false;
+        this.#releaseNumber();
+      }
+      this.#queue.hold(this.#place);
+      this.#queue.release(this.#place);
+      return true;
+    }
+    const isFull = code === 'overloaded' && WINDOW_LIMITS.has(fields?.limit);
+    if (!isFull || environment.now() + WINDOW_PAUSE_MS >= deadlineMs) return false;
+    if (this.ordered === undefined) {
+      // The results of later writes may fill the window. Only a new number can acknowledge them.
+      if (this.#isInDoubt) return false;
+      this.#releaseNumber();
+    }
+    this.#queue.hold(this.#place);
+    void pause(WINDOW_PAUSE_MS, environment, signal).then(() => this.#queue.release(this.#place));
+    return true;
+  }
+
+  failed(reason: unknown): void {
+    const { command, deadline } = this.#proposal;
+    const isEnd = reason instanceof HoldfastError && reason.code === 'session-expired';
+    const mayBeOther = isEnd && dependsOnOtherSession(command);
+    const verified = mayBeOther ? this.#session.verify?.(deadline) : undefined;
+    if (verified === undefined) return this.#moveOrGiveUp(reason);
+    this.#queue.hold(this.#place);
+    verified.then(() => this.#moveOrGiveUp(reason)).catch((error: unknown) => this.giveUp(error));
+  }
+
+  /** Retries the command in a replacement session. This happens at most once per command. */
+  #moveOrGiveUp(reason: unknown): void {
+    const next =
+      this.#mayMove && !this.#isInDoubt
+        ? this.#calls.sessions.sessionAfter(reason, this.#session, this.#proposal.deadline)
+        : undefined;
+    if (next === undefined) return this.giveUp(reason);
+    this.#releaseNumber();
+    this.#mayMove = false;
+    this.#queue.hold(this.#place);
+    next.then((session) => this.#moveTo(session)).catch((error: unknown) => this.giveUp(error));
+  }
+
+  #moveTo(session: ActingSession): void {
+    this.#session = session;
+    this.#queue.release(this.#place);
+  }
+
+  giveUp(reason: unknown): void {
+    const { onInDoubt } = this.#proposal;
+    const { ordered } = this;
+    const isOurs = reason instanceof HoldfastError;
+    const error =
+      isOurs && this.#isInDoubt && reason.outcome !== 'unknown'
+        ? copyOf(reason, 'unknown')
+        : reason;
+    const isInDoubt = isOurs && (this.#isInDoubt || reason.outcome === 'unknown');
+    if (isInDoubt && onInDoubt !== undefined) onInDoubt(this.#prepared!);
+    else this.#releaseNumber();
+    this.#reject(error);
+    // Keep only the number: the queue may keep it for long, and the command may be large.
+    const abandoned =
+      isInDoubt && ordered !== undefined
+        ? { session: ordered.session, sequence: ordered.sequence }
+        : undefined;
+    this.#queue.leave(this.#place, false, abandoned);
+  }
+
+  #releaseNumber(): void {
+    const prepared = this.#prepared;
+    this.#prepared = undefined;
+    prepared?.session.sequencer?.settle(prepared.sequence);
+  }
+}

@@ -1,0 +1,274 @@
+/** Keeps the writes of one client in order; see docs/internals/decisions/write-order.md. */
+import { HoldfastError } from '../../base/index.ts';
+import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { copyOf } from '../link/errors.ts';
+import type { CallDeadline } from '../time/call-deadline.ts';
+import { Deadlines, type Expiring } from '../time/deadlines.ts';
+import type { ClientEnvironment } from '../time/environment.ts';
+import { abortError } from '../time/waiting.ts';
+import type { ActingSession } from './acting-session.ts';
+
+/** Identifies a numbered write. */
+export interface Numbered {
+  readonly session: ActingSession;
+  readonly sequence: number;
+}
+
+/** The methods of a write that the queue uses. */
+export interface QueuedWrite {
+  readonly deadline: CallDeadline;
+  /** The write's number, if it has one and the registry checks its order. */
+  readonly ordered: Numbered | undefined;
+  /** Whether the registry rejects `abandoned` once it has executed this write. */
+  supersedes(abandoned: Numbered): boolean;
+  /** Encodes the next attempt. Returns false if the write has failed, or no number is free. */
+  prepare(after: Numbered | undefined): boolean;
+  send(): void;
+  /** Ends a write that is not in flight. */
+  giveUp(error: unknown): void;
+}
+
+const NONE: readonly Numbered[] = [];
+
+/** A position in the queue. One without a write is reserved for a later call. */
+export class Place {
+  readonly write: QueuedWrite | undefined;
+  previous: Place = this;
+  next: Place = this;
+  /** A `held` write cannot be sent yet. A `ready` one waits only for its turn. */
+  state: 'held' | 'ready' | 'sent' | 'left' = 'held';
+  /** The round in which the write was last sent. */
+  round = -1;
+  wasHeld = false;
+  /**
+   * Earlier writes that ended with an unknown outcome, and must not take effect after this one: the
+   * last of each session, oldest first.
+   */
+  abandoned: readonly Numbered[] = NONE;
+  /** Cancels the timeout and the abort listener of a `ready` write. */
+  stopWaiting: (() => void) | undefined = undefined;
+
+  constructor(write?: QueuedWrite) {
+    this.write = write;
+  }
+}
+
+/** Sends a no-op under the number of an abandoned write, which then can no longer take effect. */
+type SendTombstone = (abandoned: Numbered, deadline: CallDeadline) => Promise<void>;
+
+/**
+ * The unfinished writes of a client, in the order of their calls. They are sent without waiting for
+ * results, and each names the one before it. When one of them comes back, a new round begins: from
+ * the front of the queue, each write either finishes or comes back and is sent again.
+ */
+export class WriteQueue {
+  readonly #environment: ClientEnvironment;
+  readonly #sendTombstone: SendTombstone;
+  readonly #deadlines: Deadlines<Expiring>;
+  /** Closes the ring of places: `next` is the first one, and `previous` the last. */
+  readonly #end = new Place();
+  /** New writes are inserted before this place. */
+  #entrance = this.#end;
+  /** The first place that was not sent in this round. */
+  #cursor = this.#end;
+  #round = 0;
+  /** The last ordered write before the cursor. */
+  #predecessor: Place | undefined = undefined;
+  /** The number of places before the cursor. */
+  #inFlight = 0;
+  /** Limits `#inFlight` once a write has come back twice, and grows with each finished write. */
+  #maxInFlight = Infinity;
+  #isAdvancing = false;
+
+  constructor(environment: ClientEnvironment, sendTombstone: SendTombstone) {
+    this.#environment = environment;
+    this.#sendTombstone = sendTombstone;
+    this.#deadlines = new Deadlines(environment);
+  }
+
+  /** Whether an unfinished write has a number whose order the registry checks. */
+  get hasOrdered(): boolean {
+    for (let place = this.#end.next; place !== this.#end; place = place.next) {
+      if (place.write?.ordered !== undefined) return true;
+    }
+    return false;
+  }
+
+  /** Appends a place. It blocks those behind it until `release` or `leave` is called. */
+  enter(place: Place): void {
+    const next = this.#entrance;
+    place.next = next;
+    place.previous = next.previous;
+    next.previous.next = place;
+    next.previous = place;
+    place.abandoned = next.abandoned;
+    next.abandoned = NONE;
+    if (this.#cursor === next) this.#cursor = place;
+  }
+
+  /**
+   * Calls `use` once `needed` has resolved. The writes that it makes before it returns are ordered
+   * as if they were made now.
+   */
+  async reserve<T, R>(needed: Promise<T>, use: (value: T) => Promise<R>): Promise<R> {
+    const reserved = new Place();
+    this.enter(reserved);
+    let result: Promise<R>;
+    try {
+      const value = await needed;
+      this.#entrance = reserved;
+      result = use(value);
+    } finally {
+      this.#entrance = this.#end;
+      this.leave(reserved, false);
+    }
+    return await result;
+  }
+
+  /** Sends a held write as soon as it is its turn. */
+  release(place: Place): void {
+    place.state = 'ready';
+    this.advance();
+    if (place.state === 'ready' && place.stopWaiting === undefined) this.#limitWait(place);
+  }
+
+  /** Takes back a write that the cluster did not execute, to send it again after `release`. */
+  hold(place: Place): void {
+    if (place.state !== 'sent') return;
+    place.state = 'held';
+    if (place.wasHeld) this.#maxInFlight = 1;
+    place.wasHeld = true;
+    if (place.round === this.#round) this.#newRound();
+  }
+
+  /**
+   * Removes a finished write.
+   * @param hasSucceeded proves that no earlier write can take effect any more
+   * @param inDoubt the write's own number, if it may still take effect
+   */
+  leave(place: Place, hasSucceeded: boolean, inDoubt?: Numbered): void {
+    const { previous, next } = place;
+    const isFirst = previous === this.#end;
+    place.stopWaiting?.();
+    place.state = 'left';
+    previous.next = next;
+    next.previous = previous;
+    place.previous = place.next = place;
+    if (place.round === this.#round) this.#inFlight--;
+    if (this.#cursor === place) this.#cursor = next;
+    if (this.#predecessor === place) {
+      // After a failure, only a new round finds the predecessor of the next write.
+      if (hasSucceeded || isFirst) this.#predecessor = undefined;
+      else this.#newRound();
+    }
+    if (!hasSucceeded && (inDoubt !== undefined || place.abandoned.length > 0)) {
+      const all = [...place.abandoned, ...(inDoubt === undefined ? NONE : [inDoubt])];
+      next.abandoned = lastOfEachSession([...all, ...next.abandoned]);
+      if (next.round === this.#round) this.#newRound();
+    }
+    this.#maxInFlight = this.#end.next === this.#end ? Infinity : this.#maxInFlight + 1;
+    this.advance();
+  }
+
+  /** Forgets the abandoned writes, because their sessions no longer exist. */
+  forgetAbandoned(): void {
+    let place = this.#end;
+    do {
+      place.abandoned = NONE;
+      place = place.next;
+    } while (place !== this.#end);
+  }
+
+  /** Sends the writes whose turn it is. */
+  advance(): void {
+    if (this.#isAdvancing || this.#cursor.state !== 'ready') return;
+    this.#isAdvancing = true;
+    try {
+      while (this.#cursor.state === 'ready' && this.#inFlight < this.#maxInFlight) {
+        const place = this.#cursor;
+        this.#trySend(place, place.write!);
+        if (this.#cursor === place && place.round !== this.#round) return;
+      }
+    } finally {
+      this.#isAdvancing = false;
+    }
+  }
+
+  #trySend(place: Place, write: QueuedWrite): void {
+    const hasWaited = place.stopWaiting !== undefined || place.wasHeld;
+    if (hasWaited && this.#environment.now() >= write.deadline.deadlineMs) {
+      write.giveUp(notSentInTime());
+      return;
+    }
+    if (place.abandoned.length > 0) {
+      const abandoned = place.abandoned.find((one) => !write.supersedes(one));
+      if (abandoned !== undefined) {
+        // A tombstone would make the registry reject the earlier writes of its session.
+        if (place.previous === this.#end) void this.#cancel(abandoned, place, write);
+        return;
+      }
+    }
+    if (!write.prepare(this.#predecessor?.write!.ordered)) return;
+    place.stopWaiting?.();
+    place.state = 'sent';
+    place.round = this.#round;
+    this.#inFlight++;
+    this.#cursor = place.next;
+    write.send();
+    // The link may have rejected the write at once.
+    if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
+  }
+
+  /** Makes sure that `abandoned` takes no effect after `write`, which is the first in the queue. */
+  async #cancel(abandoned: Numbered, place: Place, write: QueuedWrite): Promise<void> {
+    place.stopWaiting?.();
+    place.state = 'held';
+    try {
+      await this.#sendTombstone(abandoned, write.deadline);
+    } catch (error) {
+      write.giveUp(error instanceof HoldfastError ? copyOf(error, 'not-applied') : error);
+      return;
+    }
+    place.abandoned = place.abandoned.filter((one) => one !== abandoned);
+    this.release(place);
+  }
+
+  #newRound(): void {
+    this.#round++;
+    this.#cursor = this.#end.next;
+    this.#predecessor = undefined;
+    this.#inFlight = 0;
+  }
+
+  /** Ends a write at its deadline or by its signal, unless it is sent first. */
+  #limitWait(place: Place): void {
+    const write = place.write!;
+    const { deadlineMs, signal } = write.deadline;
+    const abort = (): void => write.giveUp(abortError(signal!, 'the write'));
+    if (signal?.aborted === true) return abort();
+    const timeout = { deadlineMs, slot: -1, expire: () => write.giveUp(notSentInTime()) };
+    this.#deadlines.add(timeout);
+    if (signal !== undefined) addAbortListener(signal, abort);
+    place.stopWaiting = () => {
+      place.stopWaiting = undefined;
+      removeAbortListener(signal, abort);
+      this.#deadlines.delete(timeout);
+      if (this.#deadlines.size === 0) this.#deadlines.disarm();
+    };
+  }
+}
+
+function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
+  const last = new Map<ActingSession, Numbered>();
+  for (const write of writes) {
+    const other = last.get(write.session);
+    last.delete(write.session);
+    last.set(write.session, other !== undefined && other.sequence > write.sequence ? other : write);
+  }
+  return [...last.values()];
+}
+
+function notSentInTime(): HoldfastError {
+  const why = 'earlier writes of this client are still unanswered';
+  return new HoldfastError('timeout', `the write did not get its turn in time: ${why}`);
+}
