@@ -93,6 +93,8 @@ const FEATURES = {
   /** etcd's clients can take compaction over, and their quiet watches outlast the cluster's. */
   compactionTakeover: 4,
 
+  /** A write may name the token with which its session must hold the lock of the key. */
+  fences: 5,
   /** `persist` counts against the memory limit: its copy of the value, and its cached result. */
   persistGrowth: 5,
   /** A command may name the write that it follows, and is rejected if it arrives out of order. */

@@ -102,8 +102,8 @@ export class RegistryClient implements Registry {
     this.limits = new ClientLimits(calls);
     this.access = new ClientAccess(calls);
     this.hashTree = new ClientHashTree(calls, members);
-    this.#commit = commitThrough(calls);
     this.#lockCalls = new LockCalls(calls);
+    this.#commit = commitThrough(calls, (txn, ref) => this.#lockCalls.fences.ofTxn(txn, ref));
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
   }
@@ -122,11 +122,11 @@ export class RegistryClient implements Registry {
   }
 
   delete(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
-    return changeKey(this.#calls, 'delete', key, options);
+    return changeKey(this.#calls, 'delete', key, options, this.#lockCalls);
   }
 
   persist(key: Key, options: WriteOptions = {}): Promise<RegistryRecord | undefined> {
-    return changeKey(this.#calls, 'persist', key, options);
+    return changeKey(this.#calls, 'persist', key, options, this.#lockCalls);
   }
 
   list(options: ListOptions = {}): Promise<ListPage> {

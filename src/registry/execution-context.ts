@@ -2,7 +2,7 @@ import type { Caller } from './hosted-machines.ts';
 import type { LockQueue } from './store/lock-queue.ts';
 import { registryError, show } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
-import type { KeyView, RegistryCommand, RegistryError } from './schema/types.ts';
+import type { FencingToken, KeyView, RegistryCommand, RegistryError } from './schema/types.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
 
 /** A command of one type. */
@@ -31,12 +31,21 @@ export interface ExecutionContext {
   readonly timer?: Caller;
 }
 
-/** Returns an error if the lock `name` prevents the acting session from writing that key. */
+/**
+ * Returns an error if the lock `name` prevents the acting session from writing that key.
+ * @param fence the token with which that session must hold the lock
+ */
 export function checkNotLocked(
   context: ExecutionContext,
   name: ByteString,
+  fence?: FencingToken,
 ): RegistryError | undefined {
   const queue = context.state.store.locks.queue(name);
+  if (fence !== undefined && queue?.granted.get(context.session)?.token !== fence) {
+    const text = `lock ${show(name)} is lost, so its former holder cannot change its key`;
+    const remedy = 'unlock it or return from withLock, take it again, and read the key again';
+    return registryError('not-held', `${text}: ${remedy} (token ${fence} does not hold it)`);
+  }
   if (queue?.first === undefined) return undefined;
   const mayWrite = queue.first.terms.mode !== 'shared' && queue.granted.has(context.session);
   return mayWrite ? undefined : lockedBy(queue);

@@ -111,3 +111,16 @@ test('[CLI-55] a leader whose lock is broken ends with the reason', async () => 
   await rejected(2, /needs a value/, 'elect', 'cli/lost');
   await rejected(2, /not both/, 'elect', 'cli/lost', 'me', '--observe');
 });
+
+test('[LOCK-183] put and delete with --token change a key only for its holder', async () => {
+  const held: { session: number; token: number } = JSON.parse(
+    await ok('lock', 'cli/fenced', '--ttl', '1m', '-w', 'json'),
+  );
+  const holder = ['--session', `${held.session}`, '--token', `${held.token}`];
+  assert.match(await ok('put', 'cli/fenced', 'mine', ...holder), /^OK \d+/);
+  await ok('lock-break', 'cli/fenced', '--token', `${held.token}`, '--reason', 'test');
+  await rejected(1, /not-held/, 'put', 'cli/fenced', 'stale', ...holder);
+  await rejected(1, /not-held/, 'delete', 'cli/fenced', ...holder);
+  await rejected(2, /--token needs --session/, 'delete', 'cli/fenced', '--token', '1');
+  assert.equal(await ok('get', 'cli/fenced'), 'mine\n');
+});

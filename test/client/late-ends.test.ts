@@ -14,6 +14,7 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
   let left = 0;
   const locks = {
     work: new PendingWork(),
+    fences: { granted: () => ({ handles: 0 }), leave: () => undefined },
     unlock: () => {
       const error = outcomes.shift();
       return error === undefined ? Promise.resolve() : Promise.reject(error);

@@ -214,7 +214,7 @@ test('[SESS-58] no new session replaces one that was used for locks or keys', as
     await time.until(registry.closeSession(opened?.id ?? 0));
     const error = await failure(time.until(registry.put('n', 'two')));
     assert.deepEqual([error.code, error.outcome], ['session-expired', 'not-applied']);
-    assert.equal((await time.until(registry.put('n', 'three'))).text(), 'three');
+    assert.equal((await time.until(registry.put('other', 'three'))).text(), 'three');
   }
 });
 

@@ -223,3 +223,26 @@ test("[LOCK-12] the queue shows each one's metadata and since when it waits", ()
   );
   assert.deepEqual(queueOf(rig, 'nobody'), []);
 });
+
+test('[LEVEL-44] a fence needs level 5, and the token of the acting session', () => {
+  const rig = new Rig();
+  const [session, other] = [rig.open(), rig.open()];
+  const fence = rig.token('k', session);
+  const remove = { type: 'delete', key: 'k' } as const;
+  const fences = new Map([['k', fence]]);
+  const txn = { type: 'txn', compares: [], success: [remove], failure: [], fences } as const;
+  const outcomes = (by: SessionId): string[] =>
+    [{ ...remove, fence }, txn].map((command) => {
+      const result = rig.do(command, { session: by });
+      return result.type === 'error' ? result.code : result.type;
+    });
+  rig.raise({ level: 4 });
+  assert.deepEqual(outcomes(session), ['invalid-command', 'invalid-command']);
+  rig.raise();
+  assert.deepEqual(outcomes(session), ['key', 'txn']);
+  assert.deepEqual(outcomes(other), ['not-held', 'not-held']);
+  rig.unlock('k', session, fence);
+  rig.token('k', session);
+  assert.deepEqual(outcomes(session), ['not-held', 'not-held']);
+  assert.equal(rig.do({ ...txn, success: [], failure: [remove] }, { session }).type, 'txn');
+});

@@ -1,6 +1,6 @@
 /** The commands put, get, delete, list and persist. */
 import type { Command } from 'commander';
-import type { RegistryRecord } from '../../client/index.ts';
+import type { LockRef, op, Operation, Registry, RegistryRecord } from '../../client/index.ts';
 import {
   globalFormat,
   ttlOption,
@@ -31,12 +31,48 @@ function consistencyOption(text: string): (typeof CONSISTENCIES)[number] {
   throw usageError(`--consistency takes ${CONSISTENCIES.join(', ')}, not '${text}'`);
 }
 
+const TOKEN = [
+  '--token <number>',
+  "fail unless --session still holds the key's lock with this token",
+] as const;
+
+interface HolderFlags extends SessionFlag {
+  readonly token?: string;
+}
+
+/** Converts `--session` and `--token` to the holder of a lock; undefined without `--token`. */
+function holderIn(flags: HolderFlags): LockRef | undefined {
+  if (flags.token === undefined) return undefined;
+  const { session } = sessionFlag(flags);
+  if (session === undefined) throw usageError('--token needs --session: `lock` prints both');
+  return { session, token: numberOption('--token', flags.token) };
+}
+
+/** Changes a key, unless the holder has lost the lock of the same name. */
+async function asHolder<Result>(
+  registry: Registry,
+  name: string,
+  holder: LockRef,
+  change: (ops: typeof op) => Operation<Result>,
+): Promise<Result> {
+  const client = await import('../../client/index.ts');
+  const outcome = await registry
+    .txn()
+    .if(client.compare.held({ name, ...holder }))
+    .then(change(client.op))
+    .commit({ session: holder.session });
+  if (outcome.succeeded) return outcome.results[0];
+  const text = `token ${holder.token} does not hold lock '${name}'`;
+  throw rejected('not-held', `${text}: take the lock again, and then read the key again`);
+}
+
 function addPut(program: Command): void {
   program
     .command('put <key> <value>')
     .description('store a value ("-" reads it from stdin), and print OK and the new revision')
     .option('--ttl <duration>', 'expire the key after this time, for example 10s or 5m')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
+    .option(...TOKEN)
     .option('--ephemeral', 'delete the key when the session given by --session ends')
     .addHelpText(
       'after',
@@ -47,13 +83,14 @@ function addPut(program: Command): void {
         throw usageError('--ephemeral needs --session: the key ends with that session');
       }
       const ttl = options.ttl === undefined ? {} : { ttl: `${ttlOption(options.ttl)}ms` };
+      const holder = holderIn(options);
       const bytes = value === '-' ? await readStdin() : value;
       await withClient(command, async ({ client, options: { format } }) => {
-        const record = await client.registry.put(key, bytes, {
-          ...ttl,
-          ...sessionFlag(options),
-          ephemeral: options.ephemeral === true,
-        });
+        const terms = { ...ttl, ephemeral: options.ephemeral === true };
+        const record =
+          holder === undefined
+            ? await client.registry.put(key, bytes, { ...terms, ...sessionFlag(options) })
+            : await asHolder(client.registry, key, holder, (ops) => ops.put(key, bytes, terms));
         printRecord(format, record, `OK ${record.modRevision}`);
       });
     });
@@ -101,7 +138,7 @@ ${examples(
     });
 }
 
-interface DeleteOptions extends SessionFlag {
+interface DeleteOptions extends HolderFlags {
   readonly prefix?: boolean;
 }
 
@@ -111,6 +148,7 @@ function addDelete(program: Command): void {
     .alias('del')
     .description('remove a key; exit 1 when there is no such key')
     .option('--session <id>', 'act as this session, for example as the holder of the lock')
+    .option(...TOKEN)
     .option(
       '--prefix',
       'remove every key with this prefix in one revision, and print how many were removed',
@@ -120,13 +158,20 @@ function addDelete(program: Command): void {
       examples('holdfast delete config/rate', 'holdfast delete config/ --prefix'),
     )
     .action(async (key: string, options: DeleteOptions, command: Command) => {
+      const holder = holderIn(options);
+      if (holder !== undefined && options.prefix === true) {
+        throw usageError('--token is for the key of one lock: give it without --prefix');
+      }
       await withClient(command, async ({ client, options: { format } }) => {
         if (options.prefix === true) {
           const deleted = await client.registry.deletePrefix(key, sessionFlag(options));
           printResult(format, { deleted }, String(deleted));
           return;
         }
-        const record = await client.registry.delete(key, sessionFlag(options));
+        const record =
+          holder === undefined
+            ? await client.registry.delete(key, sessionFlag(options))
+            : await asHolder(client.registry, key, holder, (ops) => ops.delete(key));
         if (record === undefined) throw notFound(key);
         printRecord(format, record, 'OK');
       });

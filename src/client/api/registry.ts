@@ -60,6 +60,10 @@ import type {
  * TTL, later writes use a new session. A write that the cluster rejects because the old session has
  * ended is retried in the new one. If the old session was ever used for a lock or an ephemeral key,
  * that write fails with `session-expired` instead, to report that these are gone.
+ *
+ * A lost lock fences the key of its name: writes of that key in the former holder's session fail
+ * with `not-held` or `session-expired` until the caller ends its hold. For a lock in the registry's
+ * own session, that includes writes in the new one.
  */
 export interface Registry extends RegistryMaps, AsyncDisposable {
   /**

@@ -15,10 +15,14 @@ import {
 } from '../values/records.ts';
 import { ttlOf } from '../values/settings.ts';
 
-export type PutCommand = Extract<RegistryCommand, { type: 'put' }>;
+export type KeyCommand = Extract<RegistryCommand, { type: 'put' | 'delete' | 'persist' }>;
+export type PutCommand = Extract<KeyCommand, { type: 'put' }>;
 
 /** The client's locks, as the writes of keys use them. */
 interface KeyLocks {
+  readonly fences: {
+    ofKey<Command extends KeyCommand>(command: Command, session: SessionRef | undefined): Command;
+  };
   /** Sends a put with `lock`, and counts its hold. */
   put(
     command: PutCommand,
@@ -45,8 +49,9 @@ export function putKey(
     } as const;
     const deadline = calls.deadline(options, 'put');
     const { session } = options;
-    if (command.lock) return locks.put(command, session, deadline).then(putRecord);
-    return calls.proposeFor(command, session, deadline, command.ephemeral, putRecord);
+    const fenced = locks.fences.ofKey(command, session);
+    if (command.lock) return locks.put(fenced, session, deadline).then(putRecord);
+    return calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
   } catch (error) {
     return Promise.reject(error);
   }
@@ -63,11 +68,13 @@ export async function changeKey(
   type: 'delete' | 'persist',
   key: Key,
   options: WriteOptions,
+  locks: KeyLocks,
 ): Promise<RegistryRecord | undefined> {
   const command = { type, key: encodeKey(key) } as const;
   const deadline = calls.deadline(options, 'write');
+  const fenced = locks.fences.ofKey(command, options.session);
   try {
-    const { result } = await calls.propose(command, options.session, deadline, false);
+    const { result } = await calls.propose(fenced, options.session, deadline, false);
     return viewToReadRecord(resultOf(result, 'key').view);
   } catch (error) {
     if (error instanceof HoldfastError && error.code === 'not-found') return undefined;

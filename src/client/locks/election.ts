@@ -140,6 +140,8 @@ class LeadershipHandle implements Leadership {
   #proclaimedAt = 0;
   readonly #controller = new AbortController();
   #resigned: Promise<void> | undefined = undefined;
+  /** A leadership that is lost ends its hold by itself, but stays fenced until it resigns. */
+  #endFence: (() => void) | undefined;
 
   constructor(registry: Registry, locks: Locks, key: Key, lock: Hold) {
     this.#registry = registry;
@@ -149,6 +151,7 @@ class LeadershipHandle implements Leadership {
     this.name = lock.name;
     this.session = lock.session;
     this.token = lock.token;
+    this.#endFence = lock.keepFenced();
     locks.leaderships.add(this);
     const { signal } = lock;
     this.signal = checkOnRead(this.#controller.signal, () => signal.aborted);
@@ -189,6 +192,8 @@ class LeadershipHandle implements Leadership {
 
   /** Ends the leadership in this process, regardless of its state on the cluster. */
   end(): void {
+    this.#endFence?.();
+    this.#endFence = undefined;
     this.#locks.leaderships.delete(this);
     this.#lock.endWatch();
     this.#controller.abort(
@@ -227,6 +232,8 @@ class LeadershipHandle implements Leadership {
         await resigning.commit({ ...options, session });
       }
       await this.#lock.unlock(options).catch(throwAsUnknown);
+    } else {
+      this.#lock.endFence();
     }
   }
 
@@ -247,8 +254,8 @@ class LeadershipHandle implements Leadership {
 
   /** Deletes the proclaimed value, unless another leader has proclaimed one since. */
   async #withdraw(): Promise<void> {
-    await this.#registry
-      .txn()
+    await this.#locks
+      .unfencedTxn()
       .if(compare.modRevision(this.#key).equals(this.#proclaimedAt))
       .then(op.delete(this.#key))
       .commit({ session: this.session });

@@ -11,6 +11,7 @@ import { ClientSession, isGone } from '../sessions/client-session.ts';
 import type { PendingWork } from '../time/pending-work.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
+import type { Fence, Fences } from './fences.ts';
 import type { Claim } from './lock-claims.ts';
 import type { LockSession } from './lock-sessions.ts';
 import type { HeldEntry, QueueEntry } from './lock-waiting.ts';
@@ -19,6 +20,7 @@ import { LossSignal } from './loss-signal.ts';
 /** The methods of `Locks` that a hold uses. */
 export interface HoldHost {
   readonly work: PendingWork;
+  readonly fences: Fences;
   unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
   releaseInBackground(entry: QueueEntry, claim: Claim): void;
   watchForLoss(
@@ -35,9 +37,12 @@ export class Hold implements Lock {
   readonly token: number;
   readonly mode: LockMode;
   readonly entry: HeldEntry;
+  readonly fence: Fence;
   readonly #host: HoldHost;
   readonly #acting: ActingSession;
   readonly #claim: Claim;
+  /** Whether this hold counts in its fence, which it does until its caller first ends it. */
+  #isFenced = true;
   /** The lock session that this hold keeps open, until the hold has ended. */
   #lockSession: LockSession | undefined = undefined;
   /**
@@ -61,7 +66,12 @@ export class Hold implements Lock {
     this.#host = host;
     this.#acting = acting;
     this.#claim = claim;
-    claim.onForcedRelease((error) => this.#watch().lose(error));
+    this.fence = host.fences.granted(entry, acting);
+    this.fence.handles++;
+    claim.onForcedRelease((error) => {
+      this.fence.removal = error;
+      this.#watch().lose(error);
+    });
   }
 
   get signal(): AbortSignal {
@@ -89,6 +99,18 @@ export class Hold implements Lock {
     lockSession.enter();
   }
 
+  /** Records that the caller no longer acts as the holder. */
+  endFence(): void {
+    if (this.#isFenced) this.#host.fences.leave(this.fence, 'handles');
+    this.#isFenced = false;
+  }
+
+  /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
+  keepFenced(): () => void {
+    this.fence.handles++;
+    return () => this.#host.fences.leave(this.fence, 'handles');
+  }
+
   /** Starts watching the lock for loss after a while. Short holds need no watch. */
   watched(): this {
     this.#cancelWatch = this.#host.watchLater(() => this.#watch());
@@ -107,7 +129,10 @@ export class Hold implements Lock {
     this.#loss ??= new LossSignal(
       (lost) =>
         this.#host.watchForLoss(this.entry, acting, (error) => {
-          if (isOver(error)) this.#claim.gone();
+          if (isOver(error)) {
+            this.fence.removal = error;
+            this.#claim.gone();
+          }
           lost(error);
         }),
       () => acting instanceof ClientSession && acting.signal.aborted,
@@ -119,6 +144,7 @@ export class Hold implements Lock {
    * Ends the hold, and releases the lock if it was the last. Can be called again after a failure.
    */
   unlock(options?: CallOptions): Promise<void> {
+    this.endFence();
     if (this.#released === undefined) {
       this.#cancelWatch?.();
       this.#released =
@@ -188,11 +214,13 @@ export class Hold implements Lock {
     signal.throwIfAborted();
     let failure: unknown;
     let result: { readonly value: T } | undefined;
+    this.fence.functions++;
     try {
       result = { value: await body({ name, session, token, signal }) };
     } catch (error) {
       failure = error;
     }
+    this.#host.fences.leave(this.fence, 'functions');
     // If the body blocked the event loop, the session's deadline may have passed unnoticed.
     if (this.#acting instanceof ClientSession) this.#acting.check();
     this.endWatch();

@@ -22,6 +22,7 @@ import { settledWithin } from '../time/waiting.ts';
 import { wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
+import type { Fences } from './fences.ts';
 import { Hold } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
@@ -42,6 +43,7 @@ const RELEASES_MS = 1_000;
  */
 export class LockCalls {
   readonly locks: Locks;
+  readonly fences: Fences;
   readonly #calls: RegistryCalls;
   readonly #lockSessions = new LockSessions();
   readonly #putHolds = new PutHolds();
@@ -53,6 +55,7 @@ export class LockCalls {
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
     this.locks = new Locks(calls);
+    this.fences = this.locks.fences;
   }
 
   async lock(name: Key, options: LockOptions): Promise<Lock> {
@@ -131,7 +134,9 @@ export class LockCalls {
     });
     this.#lockSessions.add(name, session);
     try {
-      return await this.#holdIn(name, request, session);
+      const hold = await this.#holdIn(name, request, session);
+      hold.fence.ownsSession = true;
+      return hold;
     } catch (error) {
       await session[Symbol.asyncDispose]();
       throw error;
@@ -154,7 +159,7 @@ export class LockCalls {
       const applied = await this.#calls.proposeAs(command, acting, deadline);
       const { lock } = resultOf(applied.result, 'key').view;
       if (lock === undefined) claim.leave();
-      else this.#heldByPut({ name, ...lock }, claim);
+      else this.#heldByPut({ name, ...lock }, acting, claim);
       return applied;
     } catch (error) {
       claim.leave();
@@ -163,16 +168,17 @@ export class LockCalls {
   }
 
   /** Counts the hold of a put, if this client opened its session. */
-  #heldByPut(entry: QueueEntryRef, claim: Claim): void {
+  #heldByPut(entry: QueueEntryRef, acting: ActingSession, claim: Claim): void {
     claim.queued(entry.token);
     try {
       claim.holds();
     } catch (error) {
       throwAsUnknown(error);
     }
-    const session = this.#calls.sessions.find(entry.session);
-    if (session === undefined) claim.leave();
-    else this.#putHolds.add(entry.name, session, entry.token, claim);
+    if (!(acting instanceof ClientSession)) return claim.leave();
+    this.fences.granted(entry, acting).hasPut = true;
+    if (acting.isLive) this.#putHolds.add(entry.name, acting, entry.token, claim);
+    else claim.leave();
     if (this.#isClosed) this.#releaseAtClose(entry);
   }
 
@@ -201,6 +207,7 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
+    this.fences.unlocked(entry);
     const ofPut = this.#putHolds.take(key, session, token);
     if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
     const release = async (): Promise<void> => {

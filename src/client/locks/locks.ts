@@ -3,6 +3,7 @@ import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/sch
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
+import { Fences } from './fences.ts';
 import { Hold, type HoldHost } from './hold.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { wholeQueue } from './lock-reads.ts';
@@ -16,7 +17,10 @@ import {
 } from './lock-waiting.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { sharedController, type StopSignal, WaitEnd } from '../time/waiting.ts';
+import { commitThrough } from '../transactions/commit.ts';
+import { transaction } from '../transactions/transaction.ts';
 import type { CallOptions } from '../api/common.ts';
+import type { Transaction } from '../api/transactions.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
@@ -49,6 +53,7 @@ const MAX_SUSPECTED = 100;
  */
 export class Locks implements HoldHost {
   readonly claims: LockClaims = new LockClaims();
+  readonly fences: Fences;
   /** The calls that take or release a lock, in the foreground and in the background. */
   readonly work: PendingWork = new PendingWork();
   /** The leaderships that have not ended. Those of one session share a token, and the value. */
@@ -65,6 +70,7 @@ export class Locks implements HoldHost {
 
   constructor(calls: RegistryCalls) {
     this.#calls = calls;
+    this.fences = new Fences(calls);
     this.#unwatched = new Deadlines(calls.environment);
   }
 
@@ -210,6 +216,11 @@ export class Locks implements HoldHost {
     }
     const command = { type: 'unlock', name, session, token } as const;
     await this.#calls.proposeAs(command, acting, this.#calls.deadline(options));
+  }
+
+  /** Begins a transaction that no fence rejects, for the cleanup after a lost lock. */
+  unfencedTxn(): Transaction<[], []> {
+    return transaction(commitThrough(this.#calls, (txn) => txn));
   }
 
   /** Forcibly releases a lock for an operator, whichever session holds it. */

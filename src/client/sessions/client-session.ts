@@ -55,6 +55,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly ttlMs: number;
   /** Whether this client renews the session in the background. */
   readonly keepsAlive: boolean;
+  /** Whether the registry opened the session for the calls that name none. */
+  isOwn = false;
   readonly sequencer: Sequencer = new Sequencer(WINDOW);
   deadlineMs: number;
   renewAtMs: number = Infinity;

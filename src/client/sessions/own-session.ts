@@ -93,6 +93,7 @@ export class OwnSession {
     this.#opening ??= this.#open().then(
       (session) => {
         this.#opening = undefined;
+        session.isOwn = true;
         if (this.#closed) session.abandon();
         else this.#current = session;
         return session;

@@ -1,14 +1,24 @@
+import type { TxnCommand } from '../../registry/schema/index.ts';
+import type { SessionRef } from '../api/sessions.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { Commit } from './transaction.ts';
 
-/** Returns the function that sends a client's transactions. */
-export function commitThrough(calls: RegistryCalls): Commit {
+/** Returns the function that sends a client's transactions, with the fences that `fenced` adds. */
+export function commitThrough(
+  calls: RegistryCalls,
+  fenced: (txn: TxnCommand, session: SessionRef | undefined) => TxnCommand,
+): Commit {
   return async (encode, needsSession, options) => {
     const command = encode(calls.settings.defaultTtlMs);
     const deadline = calls.deadline(options);
     const { session } = options;
-    const { result } = await calls.propose(command, session, deadline, needsSession);
+    const { result } = await calls.propose(
+      fenced(command, session),
+      session,
+      deadline,
+      needsSession,
+    );
     return resultOf(result, 'txn');
   };
 }

@@ -20,7 +20,7 @@ export function put(context: ExecutionContext, command: CommandOf<'put'>): Regis
   const { key } = command;
   const rejection =
     checkPut(context, command, command.lock) ??
-    checkNotLocked(context, key) ??
+    checkNotLocked(context, key, command.fence) ??
     checkPutQuota(store, key, command.value.length);
   if (rejection !== undefined) return rejection;
   if (command.lock && store.locks.holder(key) === undefined) {
@@ -72,7 +72,8 @@ export function remove(context: ExecutionContext, command: CommandOf<'delete'>):
   const { key } = command;
   const entry = state.store.find(key);
   const exists = entry?.live !== undefined;
-  const rejection = checkKnownKey(key, state, exists) ?? checkNotLocked(context, key);
+  const rejection =
+    checkKnownKey(key, state, exists) ?? checkNotLocked(context, key, command.fence);
   if (rejection !== undefined) return rejection;
   const view = viewOf(context, key);
   if (exists) state.store.remove(entry, 'request', node);
@@ -86,7 +87,7 @@ export function persist(context: ExecutionContext, command: CommandOf<'persist'>
   const record = state.store.find(key)?.live;
   const rejection =
     checkKnownKey(key, state, record !== undefined) ??
-    checkNotLocked(context, key) ??
+    checkNotLocked(context, key, command.fence) ??
     checkCachedRecord(context, record);
   if (rejection !== undefined) return rejection;
   if (record?.expiresAt !== undefined) {

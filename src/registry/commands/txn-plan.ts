@@ -77,6 +77,7 @@ const WHOLE_NUMBER = /^-?[0-9]+$/;
 
 export class Planner {
   readonly #context: ExecutionContext;
+  readonly #fences: TxnCommand['fences'];
   #deletes = 0;
   readonly #budget: ScanBudget;
   /**
@@ -99,6 +100,7 @@ export class Planner {
 
   constructor(context: ExecutionContext, txn: TxnCommand) {
     this.#context = context;
+    this.#fences = txn.fences;
     // Most clusters have no active machine, and skip the search for machine commands.
     if (context.state.machines.inForce.versions.size > 0 && usesMachines(txn)) {
       this.#keys = new TxnKeys(context);
@@ -154,17 +156,17 @@ export class Planner {
   #step(op: Exclude<TxnOp, TxnCommand | { type: 'deleteRange' | 'machine' | 'range' }>): PlainStep {
     switch (op.type) {
       case 'increment':
-        this.rejection ??= checkNotLocked(this.#context, op.key);
+        this.#checkLock(op.key);
         return { type: 'increment', key: op.key, sum: this.#sum(op) };
       case 'put':
-        this.rejection ??= checkNotLocked(this.#context, op.key);
+        this.#checkLock(op.key);
         this.#putBytes.set(op.key, op.value.length);
         return op;
       case 'leasePut':
-        this.rejection ??= checkNotLocked(this.#context, op.key);
+        this.#checkLock(op.key);
         return this.#ownedPut(op);
       case 'delete':
-        this.rejection ??= checkNotLocked(this.#context, op.key);
+        this.#checkLock(op.key);
         this.#willRead(op.key);
         return op;
       case 'get':
@@ -173,6 +175,10 @@ export class Planner {
       default:
         return unreachable(op);
     }
+  }
+
+  #checkLock(key: ByteString): void {
+    this.rejection ??= checkNotLocked(this.#context, key, this.#fences?.get(key));
   }
 
   *#range(query: RangeQuery): Steps<RangeQuery> {
@@ -247,7 +253,7 @@ export class Planner {
           limitFields('maxTxnDeletes', maxTxnDeletes),
         );
       }
-      this.rejection ??= checkNotLocked(this.#context, key);
+      this.#checkLock(key);
       return this.rejection === undefined;
     });
     this.#checkBudget();

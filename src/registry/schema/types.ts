@@ -106,6 +106,11 @@ export interface SessionRequest {
   readonly trapExits: boolean;
 }
 
+export interface KeyFence {
+  /** The token with which the acting session must hold the key's lock. Needs level 5. */
+  readonly fence?: FencingToken;
+}
+
 export type RegistryCommand =
   | (PutRequest & {
       readonly type: 'put';
@@ -114,9 +119,9 @@ export type RegistryCommand =
        * rejected.
        */
       readonly lock: boolean;
-    })
-  | { readonly type: 'delete'; readonly key: ByteString }
-  | { readonly type: 'persist'; readonly key: ByteString }
+    } & KeyFence)
+  | ({ readonly type: 'delete'; readonly key: ByteString } & KeyFence)
+  | ({ readonly type: 'persist'; readonly key: ByteString } & KeyFence)
   /**
    * Takes the lock, or with `wait` joins its queue. A session that is in the queue already gets the
    * same token again.
@@ -213,6 +218,8 @@ export interface TxnCommand {
   readonly compares: readonly TxnCompare[];
   readonly success: readonly TxnOp[];
   readonly failure: readonly TxnOp[];
+  /** The `KeyFence` of each key that has one. Only the outermost transaction has fences. */
+  readonly fences?: ReadonlyMap<ByteString, FencingToken>;
 }
 
 export type CompareOperator = 'equal' | 'notEqual' | 'less' | 'greater';

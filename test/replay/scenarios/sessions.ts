@@ -139,6 +139,29 @@ function locks(log: Recorder): void {
   log.each([lock('rw'), permits(3)], c);
 }
 
+function fences(log: Recorder): void {
+  const [a, b] = [log.session(), log.session()];
+  const { token: fence } = log.expect('lock', lock('l'), a);
+  const fenced = { fences: new Map([['l', fence]]) };
+  const writes = [
+    put('l', 'v', { fence, ttlMs: 9000 }),
+    { type: 'persist', key: 'l', fence },
+    { ...txn([{ type: 'deleteRange', ...oneKey('l') }]), ...fenced },
+    { ...txn([txn([{ type: 'increment', key: 'l', by: 1 }])]), ...fenced },
+    { ...txn([get('l'), put('other')], [], [put('l')]), ...fenced },
+    { ...txn([remove('l')]), ...fenced },
+    { ...remove('l'), fence },
+    put('l', 'v', { fence, lock: true }),
+  ] as const;
+  log.each(writes, a);
+  log.each(writes, b);
+  log.send({ type: 'breakLock', name: 'l', token: fence, reason: 'stuck' });
+  log.each([...writes, lock('l'), ...writes], a);
+  const shared = log.expect('lock', lock('rw', { mode: 'shared' }), a).token;
+  const permit = log.expect('lock', permits(1), a).token;
+  log.each([put('rw', 'v', { fence: shared }), put('s', 'v', { fence: permit })], a);
+}
+
 function trees(log: Recorder): void {
   const [a, b] = [log.session(), log.session()];
   const all = [{ type: 'updateTree' }, { type: 'releaseTree' }, { type: 'lockTree' }] as const;
@@ -157,4 +180,5 @@ export const SESSIONS: readonly Scenario[] = [
   { name: 'hash trees', since: 1, write: trees },
   { name: 'leases', since: 3, write: leases },
   { name: 'write order', since: 5, write: writeOrder },
+  { name: 'fences', since: 5, write: fences },
 ];

@@ -15,6 +15,7 @@ import type { RegistryLimits } from '../cluster-limits.ts';
 import { claimSessionsForm } from './claims.ts';
 import { bareForm, type CommandForm, type CommandForms } from './command-form.ts';
 import { compactForm } from './compact.ts';
+import { withFence, withFences } from './fence.ts';
 import {
   FIRST_VERSION,
   openReader,
@@ -74,7 +75,7 @@ function readSessionRequest(reader: ByteReader): SessionRequest {
 }
 
 const forms: CommandForms<RegistryCommand> = {
-  put: {
+  put: withFence({
     number: 1,
     mayJoin: true,
     bufferHint: ({ key, value }) => key.length + value.length,
@@ -91,8 +92,8 @@ const forms: CommandForms<RegistryCommand> = {
       const ephemeral = (flags & EPHEMERAL) !== 0;
       return { type: 'put', key, value, ttlMs, ephemeral, lock: (flags & LOCK) !== 0 };
     },
-  },
-  delete: {
+  }),
+  delete: withFence({
     number: 2,
     mayJoin: true,
     bufferHint: ({ key }) => key.length,
@@ -100,8 +101,8 @@ const forms: CommandForms<RegistryCommand> = {
       writer.byteString(key);
     },
     read: (reader) => ({ type: 'delete', key: reader.byteString() }),
-  },
-  persist: {
+  }),
+  persist: withFence({
     number: 3,
     mayJoin: true,
     bufferHint: ({ key }) => key.length,
@@ -109,7 +110,7 @@ const forms: CommandForms<RegistryCommand> = {
       writer.byteString(key);
     },
     read: (reader) => ({ type: 'persist', key: reader.byteString() }),
-  },
+  }),
   lock: {
     number: 4,
     mayJoin: true,
@@ -190,7 +191,7 @@ const forms: CommandForms<RegistryCommand> = {
   },
   tick: { ...bareForm(10, 'tick'), leaderOnly: true },
   compact: compactForm,
-  txn: {
+  txn: withFences({
     number: 12,
     mayJoin: true,
     levelOf: levelOfTxn,
@@ -198,7 +199,7 @@ const forms: CommandForms<RegistryCommand> = {
     bufferHint: bytesOfTxn,
     write: writeTxn,
     read: readTxn,
-  },
+  }),
   ...tableForms,
   ...mapForms,
   ...treeForms,

@@ -1,0 +1,246 @@
+/**
+ * Keeps a former holder from changing the key of its lock. A write in the holder's session carries
+ * the token, which the cluster checks. A client that knows of the loss rejects the write itself.
+ */
+import { HoldfastError, supports } from '../../base/index.ts';
+import {
+  queueKey,
+  type ByteString,
+  type FencingToken,
+  type KeyRange,
+  type QueueEntryRef,
+  type SessionId,
+  type TxnCommand,
+  type TxnCompare,
+} from '../../registry/schema/index.ts';
+import type { SessionRef } from '../api/sessions.ts';
+import type { ActingSession } from '../calls/acting-session.ts';
+import type { RegistryCalls } from '../calls/registry-calls.ts';
+import type { KeyCommand } from '../keys/key-writes.ts';
+import { ClientSession } from '../sessions/client-session.ts';
+import { textOf } from '../values/records.ts';
+
+/** The most lost locks that stay fenced although their callers never end their holds. */
+const MAX_LOST = 65_536;
+/** The least number of new fences between two sweeps. */
+const SWEEP_STEP = 64;
+const NONE: readonly Fence[] = [];
+
+/** One grant of a lock, as long as a caller of this client acts as its holder. */
+export class Fence implements QueueEntryRef {
+  readonly name: ByteString;
+  readonly session: SessionId;
+  readonly token: FencingToken;
+  /** Whether the cluster checked fences when it granted the lock. */
+  readonly isChecked: boolean;
+  /** The holds with a handle that their callers have not ended. */
+  handles = 0;
+  /** The running functions of `withLock`. Only their return ends their part in the fence. */
+  functions = 0;
+  hasPut = false;
+  /** Whether the session was opened for this grant, as `acquire` does. */
+  ownsSession = false;
+  /** Set once the queue entry is known to be gone. */
+  removal: HoldfastError | undefined = undefined;
+  readonly #opened: ClientSession | undefined;
+
+  constructor({ name, session, token }: QueueEntryRef, acting: ActingSession, isChecked: boolean) {
+    this.name = name;
+    this.session = session;
+    this.token = token;
+    this.isChecked = isChecked;
+    this.#opened = acting instanceof ClientSession ? acting : undefined;
+  }
+
+  /** Whether the lock was taken in the registry's own session, which may be replaced by now. */
+  get isOwn(): boolean {
+    return this.#opened?.isOwn === true;
+  }
+
+  /**
+   * Whether the fence outlasts a later grant in its session. Such a grant comes from a nested call
+   * or another caller, while the former holder goes on with what it read before.
+   */
+  get isBinding(): boolean {
+    return this.functions > 0 || (this.ownsSession && this.handles > 0);
+  }
+
+  get hasSessionEnded(): boolean {
+    return this.#opened?.signal.aborted === true;
+  }
+
+  /** Why the lock is lost; undefined while it may be held. */
+  get loss(): HoldfastError | undefined {
+    return this.hasSessionEnded ? (this.#opened!.signal.reason as HoldfastError) : this.removal;
+  }
+}
+
+/** The fences of one client. */
+export class Fences {
+  readonly #calls: RegistryCalls;
+  readonly #byName = new Map<ByteString, readonly Fence[]>();
+  #count = 0;
+  #sweepAt = SWEEP_STEP;
+
+  constructor(calls: RegistryCalls) {
+    this.#calls = calls;
+  }
+
+  /**
+   * Returns the fence of a grant, in which the caller must count its hold. The grant ends the
+   * earlier fences of its session, unless they are binding.
+   */
+  granted(entry: QueueEntryRef, acting: ActingSession): Fence {
+    if (this.#count >= this.#sweepAt) this.#sweep();
+    const others = this.#byName.get(entry.name) ?? NONE;
+    const same = others.find(({ token }) => token === entry.token);
+    if (same !== undefined) {
+      same.removal = undefined;
+      return same;
+    }
+    const fence = new Fence(entry, acting, this.#isChecked);
+    this.#byName.set(entry.name, [...others, fence]);
+    this.#count++;
+    for (const other of others) {
+      const isReplaced = other.session === fence.session || (other.isOwn && fence.isOwn);
+      if (!isReplaced || other.token > fence.token) continue;
+      other.removal ??= new HoldfastError('not-held', `token ${fence.token} has replaced it`);
+      if (!other.isBinding) this.#endHolds(other);
+    }
+    return fence;
+  }
+
+  /** Ends a hold with a handle, or the run of a function. */
+  leave(fence: Fence, kind: 'handles' | 'functions'): void {
+    if (fence[kind] > 0) fence[kind]--;
+    this.#removeIfUnused(fence);
+  }
+
+  /** Follows `Registry.unlock` with a token: ends the hold of a put, or else those of handles. */
+  unlocked({ name, session, token }: QueueEntryRef): void {
+    const fence = this.#byName.get(name)?.find((one) => one.token === token);
+    if (fence?.session !== session) return;
+    if (fence.hasPut) fence.hasPut = false;
+    else fence.handles = 0;
+    this.#removeIfUnused(fence);
+  }
+
+  /**
+   * Adds the fence to a write of one key in the session `ref`.
+   * @throws HoldfastError if the key's lock is known to be lost
+   */
+  ofKey<Command extends KeyCommand>(command: Command, ref: SessionRef | undefined): Command {
+    const fence = this.#count === 0 ? undefined : this.#find(command.key, ref);
+    if (fence === undefined) return command;
+    // A put with `lock` is the way in which the caller of an earlier one locks the key again.
+    if (command.type === 'put' && command.lock && fence.handles + fence.functions === 0) {
+      return command;
+    }
+    return this.#carries(fence) ? { ...command, fence: fence.token } : command;
+  }
+
+  /** Like `ofKey`, for all keys that a branch of the transaction may change. */
+  ofTxn(txn: TxnCommand, ref: SessionRef | undefined): TxnCommand {
+    if (this.#count === 0) return txn;
+    const fences = new Map<ByteString, FencingToken>();
+    for (const fence of this.#within(txn, ref)) {
+      if (this.#carries(fence)) fences.set(fence.name, fence.token);
+    }
+    return fences.size === 0 ? txn : { ...txn, fences };
+  }
+
+  /** Yields the fences of a transaction's writes, unless `compare.held` guards those already. */
+  *#within(txn: TxnCommand, ref: SessionRef | undefined): Generator<Fence> {
+    for (const [ops, guards] of [
+      [txn.success, txn.compares],
+      [txn.failure, []],
+    ] as const) {
+      for (const op of ops) {
+        let found: Iterable<Fence | undefined> = NONE;
+        if (op.type === 'txn') found = this.#within(op, ref);
+        else if (op.type === 'deleteRange') found = this.#inRange(op, ref);
+        else if ('key' in op && op.type !== 'get') found = [this.#find(op.key, ref)];
+        for (const fence of found) {
+          if (fence !== undefined && !guards.some((one) => provesHeld(one, fence))) yield fence;
+        }
+      }
+    }
+  }
+
+  *#inRange({ start, end }: KeyRange, ref: SessionRef | undefined): Generator<Fence | undefined> {
+    for (const name of this.#byName.keys()) {
+      if (name >= start && (end === undefined || name < end)) yield this.#find(name, ref);
+    }
+  }
+
+  /**
+   * Returns the oldest fence in the session of a write. A write in another session is not the
+   * holder's: it fails with `locked` while the lock is held, and needs no fence afterwards.
+   */
+  #find(key: ByteString, ref: SessionRef | undefined): Fence | undefined {
+    for (const fence of this.#byName.get(key) ?? NONE) {
+      const isOfSession =
+        ref === undefined
+          ? fence.isOwn
+          : fence.session === (typeof ref === 'number' ? ref : ref.id);
+      if (isOfSession) return fence;
+    }
+    return undefined;
+  }
+
+  /** Whether a write can carry the fence to the cluster. Throws if the lock is known to be lost. */
+  #carries(fence: Fence): boolean {
+    const { loss } = fence;
+    if (loss === undefined) return fence.isChecked || this.#isChecked;
+    const text = `lock '${textOf(fence.name)}' is lost, so its former holder cannot change its key`;
+    const remedy = 'unlock it or return from withLock, take it again, and read the key again';
+    const code = loss.code === 'session-expired' ? loss.code : 'not-held';
+    throw new HoldfastError(code, `${text}: ${remedy} (${loss.message})`, { cause: loss });
+  }
+
+  get #isChecked(): boolean {
+    return supports(this.#calls.link.level ?? 0, 'fences');
+  }
+
+  #endHolds(fence: Fence): void {
+    fence.handles = 0;
+    fence.hasPut = false;
+    this.#removeIfUnused(fence);
+  }
+
+  #removeIfUnused(fence: Fence): void {
+    if (fence.handles > 0 || fence.functions > 0 || fence.hasPut) return;
+    const fences = this.#byName.get(fence.name) ?? NONE;
+    if (!fences.includes(fence)) return;
+    this.#count--;
+    if (fences.length === 1) this.#byName.delete(fence.name);
+    else {
+      const others = fences.filter((one) => one !== fence);
+      this.#byName.set(fence.name, others);
+    }
+  }
+
+  /**
+   * Frees the fences of lost locks that their callers never unlocked: those of sessions in which
+   * the cluster rejects every write, and the oldest beyond `MAX_LOST`.
+   */
+  #sweep(): void {
+    const { sessions } = this.#calls;
+    const lost: Fence[] = [];
+    for (const fence of [...this.#byName.values()].flat()) {
+      if (fence.loss === undefined) continue;
+      const isNeeded = fence.isOwn || !fence.hasSessionEnded || sessions.isGivenUp(fence.session);
+      if (isNeeded) lost.push(fence);
+      else this.#endHolds(fence);
+    }
+    for (const fence of lost.slice(0, -MAX_LOST)) this.#endHolds(fence);
+    this.#sweepAt = this.#count + Math.max(SWEEP_STEP, this.#count >> 1);
+  }
+}
+
+/** Whether `compare.held` built this comparison, for the grant or a later one in its session. */
+function provesHeld(compare: TxnCompare, { name, session, token }: Fence): boolean {
+  const { target, operator, operand, start, end } = compare;
+  if (target !== 'createRevision' || operator !== 'equal' || operand < token) return false;
+  return start === queueKey(name, session) && end === `${start}\0`;
+}
