@@ -59,7 +59,7 @@ struct call_kind {
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static __thread int inside; /* Set during the library's own calls, which are not recorded. */
 static char trace_path[PATH_MAX], root[PATH_MAX], fault[16], label[32];
-static int trace, file_count, sync_count, is_armed, writes_to_fail;
+static int trace, file_count, sync_count, last_ended_sync, is_armed, writes_to_fail;
 static struct file *files;
 static struct call_kind *call_kinds;
 
@@ -347,6 +347,21 @@ ON_WRITEV(writev, (int fd, const struct iovec *v, int n), -1)
 ON_WRITEV(pwritev, (int fd, const struct iovec *v, int n, off_t o), o)
 ON_WRITEV(pwritev64, (int fd, const struct iovec *v, int n, off64_t o), o)
 
+static int has_later_sync(int number, const int *counter) {
+  return __atomic_load_n(counter, __ATOMIC_RELAXED) > number;
+}
+
+/*
+ * Overlapping syncs end in reverse order. A store that waits only for the later one has then gone
+ * on before the earlier one ends.
+ */
+static void let_later_sync_end(int number) {
+  if (!has_later_sync(number, &sync_count)) return;
+  for (int round = 0; round < 1000 && !has_later_sync(number, &last_ended_sync); round++)
+    usleep(500);
+  let_main_thread_run(3000);
+}
+
 /* A sync covers the writes before its start. It is recorded, and need not reach the real disk. */
 static int on_sync(const char *name, int fd, int (*real)(int)) {
   char path[PATH_MAX];
@@ -356,11 +371,14 @@ static int on_sync(const char *name, int fd, int (*real)(int)) {
   if (!fstat(fd, &status) && S_ISREG(status.st_mode)) compare(f, "unseen", 0);
   int error = begin_call(name, f, path, OTHER), number = ++sync_count;
   emit(error ? "sync-failed" : "sync", f->id, number, 0, "", 0);
+  if (error) last_ended_sync = number;
   leave();
   if (error) return errno = error, -1;
   let_main_thread_run(3000);
+  let_later_sync_end(number);
   enter();
   emit("synced", f->id, number, 0, "", 0);
+  if (number > last_ended_sync) last_ended_sync = number;
   leave();
   return 0;
 }
