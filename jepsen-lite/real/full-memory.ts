@@ -36,6 +36,8 @@ export class FullMemory {
   readonly #parts: FullMemoryParts;
   /** Whether the filling client is writing or deleting its keys; undefined while it has none. */
   #step: 'fill' | 'free' | undefined = undefined;
+  /** Deleting begins when both are true. */
+  #until = { wasFull: false, hasEnded: false };
   #working: Promise<void> = Promise.resolve();
   #isOver = false;
 
@@ -51,13 +53,23 @@ export class FullMemory {
   fill(): OperatorEffect {
     if (this.#step !== undefined) return nothing('the memory is still full');
     this.#step = 'fill';
+    this.#until = { wasFull: false, hasEnded: false };
     this.#working = this.#work();
     return { targets: this.#parts.cluster.ids, undo: () => this.end() };
   }
 
-  /** Stops writing, and begins to delete what was written. */
+  /**
+   * Stops writing, and begins to delete what was written. If no write was rejected yet, as on a
+   * busy machine, that happens after the first rejection.
+   */
   end(): void {
-    if (this.#step === 'fill') this.#step = 'free';
+    this.#until.hasEnded = true;
+    this.#freeIfDue();
+  }
+
+  #freeIfDue(): void {
+    const { wasFull, hasEnded } = this.#until;
+    if (this.#step === 'fill' && wasFull && hasEnded) this.#step = 'free';
   }
 
   async stop(): Promise<void> {
@@ -89,6 +101,8 @@ export class FullMemory {
       } catch (error) {
         if (!(error instanceof HoldfastError) || error.code !== 'state-full') throw error;
         this.#parts.observer.sometimes.met('memoryFull');
+        this.#until.wasFull = true;
+        this.#freeIfDue();
         await sleep(PAUSE_MS);
       }
     }
