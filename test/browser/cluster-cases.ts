@@ -46,11 +46,12 @@ test('[PAGE-2] [PAGE-3] [PAGE-8] [PAGE-11] a real cluster is shown as it is and 
   page.setDefaultTimeout(30_000);
   try {
     await registry.put('config/mail', 'off');
-    const pid = await killedJob(endpoints);
-    queueUp(registry);
     await page.goto(`http://${cluster.endpoint(a)}/`);
     await shows(page, 'h1', 'All 3 nodes work');
 
+    // The page is loaded first, since the lock of the killed job lasts only for its TTL.
+    const pid = await killedJob(endpoints);
+    queueUp(registry);
     const holder = `nightly.js on host ${hostname()}, pid ${pid}`;
     await shows(page, '#notes', `${WAITING} sessions wait for session`);
     await shows(page, '#notes', holder);

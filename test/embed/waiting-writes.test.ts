@@ -38,7 +38,9 @@ async function startGated(
 ): Promise<{ node: HoldfastNode; store: GatedStore }> {
   const store = new GatedStore();
   const settings = { ...SETTINGS, maxStateBytes };
-  const node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings });
+  // A renewal of the session would wait in the log, too, and count as a pending command.
+  const registry = { sessionTtl: '10m' };
+  const node = await Holdfast.start({ id: 'a', listen: '127.0.0.1:0', store, settings, registry });
   await node.registry.put('first', '');
   return { node, store };
 }
