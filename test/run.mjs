@@ -15,6 +15,7 @@
 import { mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { Readable } from 'node:stream';
 import { run } from 'node:test';
 import { spec } from 'node:test/reporters';
 import { writeEntry } from './runner/entries.mjs';
@@ -157,8 +158,20 @@ const EXTREMES = [
   'test/process/departures.test.ts',
   'test/process/large-ranges.test.ts',
 ];
-/** Two for each of two cores, since tests wait for disks, timers and elections half of the time. */
-const PROCESSES = isExtreme ? 1 : 4;
+/**
+ * These files need only the processor, and have no deadline in real time. A long run gives them
+ * their own processes with a lower priority, so that they do not delay the other tests.
+ */
+const SIMULATED = new RegExp(
+  '^test/(raft|registry|replay|machine/simulation|jepsen-lite/' +
+    '(checkers|expl|long-histories|mutants|replay-file|seed-runs|simulation|user-))',
+);
+const SIMULATED_NICENESS = 5;
+/**
+ * Two for each of two cores, since tests wait for disks, timers and elections half of the time.
+ * A long run has half of them for `SIMULATED`. Chosen files include slow ones that start clusters.
+ */
+const PROCESSES = isExtreme ? 1 : isLong ? 2 : wanted.length > 0 ? 3 : 4;
 /** What takes longest begins first, or one process would work alone at the end. */
 const FIRST = ['process', 'examples', 'jepsen-lite', 'log-store', 'node', 'cli', 'embed'];
 /** Each file of these areas gets its own process: it takes long, or counts open handles. */
@@ -169,7 +182,7 @@ const LARGE = ['client', 'registry', 'raft', 'server', 'transport', ...FIRST];
  * Each process first spends about 3 s on loading and optimizing the code, so many quick files share
  * one. Slow files need smaller groups, or the last process would run alone for minutes.
  */
-const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 6 : 30;
+const FILES_PER_PROCESS = isLong || wanted.length > 0 ? 4 : 30;
 /** A file that measures the heap gets its own process, too. */
 const MEASURES_HEAP = /--expose-gc/;
 /** The time limits of one process: several times what the slowest takes on two busy cores. */
@@ -232,8 +245,15 @@ if (paths.length === 0) {
 }
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-test-'));
 process.on('exit', () => rmSync(directory, { recursive: true, force: true }));
-const groups = planned(paths).map((files, number) => writeEntry(directory, files, number));
-const timeLimit = new TimeLimit(groups, limitMsFor(paths));
+let groupCount = 0;
+const groupsOf = (files, niceness) =>
+  planned(files).map((group) => writeEntry(directory, group, groupCount++, niceness));
+const isSimulated = (path) => isLong && SIMULATED.test(path);
+const pools = [
+  groupsOf(paths.filter((path) => !isSimulated(path))),
+  groupsOf(paths.filter(isSimulated), SIMULATED_NICENESS),
+].filter((groups) => groups.length > 0);
+const timeLimit = new TimeLimit(pools.flat(), limitMsFor(paths));
 // The reports come last, so that the tail of a log has them.
 process.once('beforeExit', () => {
   for (const report of timeLimit.reports) console.log(`\n${report}`);
@@ -252,7 +272,13 @@ for (const signal of ['SIGINT', 'SIGTERM']) {
 process.execArgv.push('--single-threaded-gc');
 // Source maps make the start of a process a third slower, so only a run of chosen files has them.
 if (wanted.length > 0) process.execArgv.push('--enable-source-maps');
-run({ files: groups.map(({ entry }) => entry), concurrency: PROCESSES, signal: abort.signal })
-  .on('test:fail', () => (process.exitCode = 1))
-  .compose(new spec())
-  .pipe(process.stdout);
+const runs = pools.map((groups) => {
+  const files = groups.map(({ entry }) => entry);
+  const events = run({ files, concurrency: PROCESSES, signal: abort.signal });
+  return events.on('test:fail', () => (process.exitCode = 1));
+});
+/** The pools run at the same time. One report has them in turn, and ends with all failures. */
+async function* allEvents() {
+  for (const events of runs) yield* events;
+}
+Readable.from(allEvents()).compose(new spec()).pipe(process.stdout);

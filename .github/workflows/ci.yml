@@ -20,7 +20,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [test, long, extremes, replicas, etcd, releases, debian, platforms]
+        part: [test, long, extremes, replicas, etcd, upgrade, node, debian, platforms]
     runs-on: ubuntu-24.04
     # `.ci/run` ends earlier by itself, with its summary.
     timeout-minutes: 100

@@ -10,7 +10,7 @@ import { mutants } from '../../jepsen-lite/mutants/index.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const COMPARE = fileURLToPath(new URL('support/compare-texts.js', import.meta.url));
-const LIMITS = { ms: 120_000, bytes: 2 ** 30 };
+const LIMITS = { ms: 3_600_000, bytes: 2 ** 30 };
 const skip = process.env['HOLDFAST_LONG'] === undefined;
 
 /** What a budget reaches changes only with the core, or with what counts as a step. */

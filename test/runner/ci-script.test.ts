@@ -105,14 +105,14 @@ describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, (
 
   for (const signal of ['SIGINT', 'SIGTERM'] as const) {
     test(`${signal} ends both lanes`, async () => {
-      const hangs = { HANGS: 'test:upgrade test:deploy' };
+      const hangs = { HANGS: 'test:compat test:deploy' };
       const { code, output, calls } = await run([], hangs, async (script, children) => {
         while (children().length < 2 && script.exitCode === null) await sleep(20);
         script.kill(signal);
       });
       assert.equal(code, 1);
       assert.match(output, /the run was interrupted/);
-      assert.deepEqual(calls.slice(-2).toSorted(), ['test:deploy', 'test:upgrade']);
+      assert.deepEqual(calls.slice(-2).toSorted(), ['test:compat', 'test:deploy']);
     });
   }
 });

@@ -22,6 +22,11 @@ function loadArguments(path) {
   return `${quoted(path)}, ${quoted(compiled.href)}`;
 }
 
+function nicenessCode(niceness) {
+  return `import os from 'node:os';
+os.setPriority(Math.min(os.getPriority() + ${niceness}, os.constants.priority.PRIORITY_LOW));`;
+}
+
 function aloneCode(path, progress) {
   return [
     `progress.recordProgress(${quoted(progress)}, ${quoted(path)});`,
@@ -43,9 +48,10 @@ function sharedCode(paths, progress) {
 
 /**
  * Writes the entry module for a group of test files into `directory`. Returns its path, the files,
- * and the path of the file in which the process records its progress.
+ * and the path of the file in which the process records its progress. With a `niceness` the
+ * process lowers its priority by that much.
  */
-export function writeEntry(directory, files, number) {
+export function writeEntry(directory, files, number, niceness = 0) {
   const [first] = files;
   // node:test reports a process that crashes by this name.
   const name = files.length === 1 ? first.replaceAll('/', '-') : first.split('/')[1];
@@ -53,6 +59,7 @@ export function writeEntry(directory, files, number) {
   const progress = join(directory, `${number}.jsonl`);
   const code = [
     `import * as progress from '${import.meta.resolve('./progress.mjs')}';`,
+    ...(niceness > 0 ? [nicenessCode(niceness)] : []),
     ...(files.some(hasProperties) ? [SEEDING] : []),
     ...(files.length === 1 ? aloneCode(first, progress) : sharedCode(files, progress)),
     'progress.recordHandlesAtEnd();',

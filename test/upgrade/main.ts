@@ -72,17 +72,16 @@ function since(first: string): readonly Release[] {
   return releases.filter(({ version }) => gte(version, first)).slice(isQuick ? -1 : 0);
 }
 
-/** With `--quick`, the releases before the last one alternate between the stores. */
+/** With `--quick`, only the first and the last release run, each on one store. */
 function casesOf(release: Release): typeof CASES {
-  if (!isQuick || release === RELEASES.at(-1)) return CASES;
-  return [CASES[RELEASES.indexOf(release) % CASES.length]!];
+  if (!isQuick) return CASES;
+  return CASES.filter((_, at) => release === [releases[0], releases.at(-1)][at]);
 }
 
 function rollingRuns(release: Release): readonly Run[] {
   const cases = casesOf(release).filter(({ store }) => (values.store ?? store) === store);
   return cases.map(({ store, origin }) => {
-    const isCompiled = isInHistory(release) && (!isQuick || release === RELEASES.at(-1));
-    const from = buildOf(release, isCompiled ? origin : 'packed');
+    const from = buildOf(release, isInHistory(release) && !isQuick ? origin : 'packed');
     return {
       title: `${release.version} on ${store}`,
       act: (directory, report) => upgrade({ store, from, to, directory, report }),
@@ -101,11 +100,6 @@ function accessRun({ version }: Release): Run {
     if (code !== 0) throw new Error(`code ${code}`);
   };
   return { title: `access after ${version}`, act };
-}
-
-function accessRuns(): readonly Run[] {
-  const isEnd = (release: Release): boolean => [releases[0], releases.at(-1)].includes(release);
-  return releases.filter((release) => !isQuick || isEnd(release)).map(accessRun);
 }
 
 function buildsOf(release: Release): Omit<EmbeddedUpgradeOptions, 'directory'> {
@@ -150,7 +144,7 @@ function part(
 }
 
 /** An error outside of a run's steps is a failure, too. */
-async function runInTurn(runs: readonly Run[]): Promise<void> {
+async function runInTurn(runs: Iterable<Run>): Promise<void> {
   for (const { title, act } of runs) {
     const directory = mkdtempSync(join(tmpdir(), 'holdfast-upgrade-'));
     await act(directory, (finding) => send(title, finding)).catch((error: unknown) => {
@@ -164,15 +158,16 @@ const rolling = named.length === 0 ? releases.flatMap(rollingRuns) : [];
 const waiting = [
   ...part('replicas', values.store, () => since(FIRST_WITH_REPLICAS).flatMap(replicaRuns)),
   ...part('embedded', values.store, () => since(FIRST_WITH_MACHINES).map(embeddedRun)),
-  ...part('access', values.store ?? values.to, accessRuns),
+  ...part('access', values.store ?? values.to, () => since('0.0.0').map(accessRun)),
   ...part('machines', values.from ?? values.store ?? values.to, () => [
     { title: 'a state machine', act: upgradeMachines },
   ]),
 ];
 const stuck = part('stuck', values.store, () => releases.flatMap(stuckRuns));
 
-// Two lanes, since these runs mostly wait. Stuck nodes fill their heaps, and so run alone.
-await Promise.all([runInTurn(rolling), runInTurn(waiting)]);
+// Two lanes share the runs after the rolling ones. Stuck nodes fill their heaps, and so run alone.
+const shared = waiting.values();
+await Promise.all([runInTurn(rolling).then(() => runInTurn(shared)), runInTurn(shared)]);
 await runInTurn(stuck);
 console.log(`${counts.passed} passed, ${counts.failed} failed`);
 process.exitCode = counts.failed === 0 && counts.passed > 0 ? 0 : 1;

@@ -67,7 +67,9 @@ export class ProgramNodes<Variant> {
         : {},
       path: join(directory, id),
     };
-    const child = fork(main, [JSON.stringify(settings)], { silent: true, execArgv: [...execArgv] });
+    // Linux shares the processor between sessions, and the nodes of other runs have their own too.
+    const options = { silent: true, detached: true, execArgv: [...execArgv] };
+    const child = fork(main, [JSON.stringify(settings)], options);
     const running: Running = { process: child, said: '' };
     const { pid } = child;
     if (pid !== undefined) {

@@ -51,6 +51,7 @@ export class Leases {
     const text = await response.text();
     // As etcd's own client does, repeat a call without effect that ended as `Unavailable`.
     if (response.status === 503 && !isRetry && REPEATABLE.has(path)) {
+      console.log(`${path} is repeated after ${text}`);
       return await this.#call(address, path, body, true);
     }
     assert.equal(response.status, 200, `${path}: ${text}`);
