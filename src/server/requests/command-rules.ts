@@ -24,7 +24,7 @@ export function checkCommand(
   return (
     tooLarge('command', bytes, maxCommandBytes) ??
     (use === 'refused' ? notForClients() : undefined) ??
-    unusableLimits(bytes, maxCommandBytes)
+    (use === 'logged' ? unusableLimits(bytes, maxCommandBytes) : undefined)
   );
 }
 
