@@ -23,6 +23,12 @@ export const callMutants: readonly Mutant[] = [
         text: 'this.#possibleAttempts > 0;',
         replacement: 'this.#possibleAttempts > 0 && !this.#done;',
       },
+      // The bug shows below level 5. An ordered write is not applied after such a result.
+      {
+        file: 'src/client/calls/registry-calls.js',
+        text: "supports(this.link.level ?? 0, 'orderedWrites')",
+        replacement: 'false',
+      },
     ],
     workload: 'outcomes',
   },

@@ -179,6 +179,19 @@ for (const where of ['the same', 'another'] as const) {
   });
 }
 
+test('[API-971] the result of an abandoned write does not end its session', async () => {
+  const one = await ordered();
+  const { time, registry } = one;
+  const session = await time.until(registry.openSession());
+  const owner = await time.until(registry.openSession());
+  await time.until(owner.close());
+  nextProposals(one, { type: 'held' });
+  const forEnded = registry.txn().then(op.put('k', '', { owner }));
+  await time.until(failure(forEnded.commit({ session, timeout: 50 })));
+  await time.until(registry.put('k', ''));
+  assert.equal(session.signal.aborted, false);
+});
+
 test('[API-972] a write that fails does not keep later ones from succeeding', async () => {
   const one = await ordered();
   const { time, registry } = one;

@@ -222,12 +222,12 @@ export class RegistryCalls {
   /** Resolves once an abandoned write has taken effect, or never will. */
   async #sendTombstone({ session, sequence }: Numbered, deadline: CallDeadline): Promise<void> {
     const tombstone = this.encode(NO_OP, session, sequence, undefined);
-    const response = await this.link.call(this.#callWith(tombstone, deadline, false));
-    try {
-      this.appliedBy(tombstone, response);
-    } catch (error) {
-      // Other rejections are the write's own result, or would be those of the write as well.
-      if (!(error instanceof HoldfastError) || UNDECIDED_ERRORS.has(error.code)) throw error;
+    const { response } = await this.link.call(this.#callWith(tombstone, deadline, false));
+    if (response.type !== 'ok') throw unexpectedResult(response.type);
+    // Any other result, even `session-expired`, may be the cached one of the abandoned write.
+    const result = readResponse(decodeResult, response.payload);
+    if (result.type === 'error' && UNDECIDED_ERRORS.has(result.code)) {
+      throw new HoldfastError(result.code, textOf(result.message), { fields: fieldsOf(result) });
     }
   }
 
