@@ -94,16 +94,18 @@ for (const [kind, take] of Object.entries(HOLDS)) {
   });
 
   test(`[LOCK-179] the fence of ${kind} lasts until its caller ends the hold`, async () => {
-    const rig = raised();
-    const { time, registry } = rig;
-    const held = await time.until(take(registry));
-    const { session } = held;
-    await breakAndPassOn(rig, held);
-    await time.advance(1_000);
-    await assertFenced(rig, { session }, 'not-held');
-    await time.until(held.end().catch(() => undefined));
-    const writing = registry.put(NAME, 'free', kind.endsWith('session') ? { session } : {});
-    assert.equal((await time.until(writing)).text(), 'free');
+    // At the first level the client must notice the loss, which the hold of a put cannot.
+    for (const rig of kind.startsWith('put') ? [raised()] : [raised(), harness()]) {
+      const { time, registry } = rig;
+      const held = await time.until(take(registry));
+      const { session } = held;
+      await breakAndPassOn(rig, held);
+      await time.advance(1_000);
+      await assertFenced(rig, { session }, 'not-held');
+      await time.until(held.end().catch(() => undefined));
+      const writing = registry.put(NAME, 'free', kind.endsWith('session') ? { session } : {});
+      assert.equal((await time.until(writing)).text(), 'free');
+    }
   });
 }
 
