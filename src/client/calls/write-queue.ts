@@ -88,10 +88,7 @@ export class WriteQueue {
 
   /** Whether an unfinished write has a number whose order the registry checks. */
   get hasOrdered(): boolean {
-    for (let place = this.#end.next; place !== this.#end; place = place.next) {
-      if (place.write?.ordered !== undefined) return true;
-    }
-    return false;
+    return this.#lastOrdered(this.#end.previous) !== undefined;
   }
 
   /** Appends a place. It blocks those behind it until `release` or `leave` is called. */
@@ -148,7 +145,6 @@ export class WriteQueue {
    */
   leave(place: Place, hasSucceeded: boolean, inDoubt?: Numbered): void {
     const { previous, next } = place;
-    const isFirst = previous === this.#end;
     place.stopWaiting?.();
     place.state = 'left';
     previous.next = next;
@@ -157,9 +153,7 @@ export class WriteQueue {
     if (place.round === this.#round) this.#inFlight--;
     if (this.#cursor === place) this.#cursor = next;
     if (this.#predecessor === place) {
-      // After a failure, only a new round finds the predecessor of the next write.
-      if (hasSucceeded || isFirst) this.#predecessor = undefined;
-      else this.#newRound();
+      this.#predecessor = hasSucceeded ? undefined : this.#lastOrdered(previous);
     }
     if (!hasSucceeded && (inDoubt !== undefined || place.abandoned.length > 0)) {
       const all = [...place.abandoned, ...(inDoubt === undefined ? NONE : [inDoubt])];
@@ -231,6 +225,14 @@ export class WriteQueue {
     }
     place.abandoned = place.abandoned.filter((one) => one !== abandoned);
     this.release(place);
+  }
+
+  /** Returns the last place up to `from` whose write is ordered. */
+  #lastOrdered(from: Place): Place | undefined {
+    for (let place = from; place !== this.#end; place = place.previous) {
+      if (place.write?.ordered !== undefined) return place;
+    }
+    return undefined;
   }
 
   #newRound(): void {
