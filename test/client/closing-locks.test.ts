@@ -136,3 +136,15 @@ test('[LOCK-175] close releases the lock of a put that is in flight', async () =
     assert.deepEqual(await time.until(another().lockQueue('n')), [], `after ${afterMs} ms`);
   }
 });
+
+test('[API-63] a write that needs a session fails at once after the node has failed', async (t) => {
+  const { time, registry, link } = harness();
+  // The registry itself closes only when the functions of `withLock` have ended.
+  link.giveUp('its node stopped: a test');
+  const begin = t.mock.method(link, 'begin');
+  // Retries would never yield to a timer, so a second attempt must end the test.
+  begin.mock.mockImplementationOnce(() => assert.fail('it tried again'), 1);
+  const { code, outcome, message } = await time.until(failure(registry.put('k', 'v')));
+  assert.deepEqual([code, outcome], ['closed', 'not-applied']);
+  assert.match(message, /its node stopped: a test/);
+});

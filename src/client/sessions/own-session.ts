@@ -81,9 +81,9 @@ export class OwnSession {
         const now = openingError(error, end);
         if (end.error === error && now.code === 'timeout') throw lastError ?? now;
         lastError = now;
-        // Do not retry once the registry is closed. Attempts would fail at once and keep the event
-        // loop busy, so the timer that ends the wait could never fire.
-        const isFinal = this.#closed || !TRANSIENT_CODES.has(lastError.code);
+        // Do not retry once the registry or its link is closed. Attempts would fail at once and
+        // keep the event loop busy, so the timer that ends the wait could never fire.
+        const isFinal = this.#closed || now.code === 'closed' || !TRANSIENT_CODES.has(now.code);
         if (end.error === error || isFinal) throw lastError;
       }
     }
