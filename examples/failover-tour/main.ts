@@ -127,11 +127,12 @@ async function main(): Promise<number> {
   const directory = await mkdtemp(join(tmpdir(), 'holdfast-tour-'));
   say(`three nodes with SQLite logs under ${directory}`);
   const cluster = await ProcessCluster.start({ nodes: 3, store: 'sqlite', directory });
-  const client = await connect({ endpoints: cluster.endpoints, requestTimeout: '10s' });
   try {
+    // The nodes are still starting, which takes longer on a busy machine.
+    const requestTimeout = 10_000 + LIMIT_MS;
+    await using client = await connect({ endpoints: cluster.endpoints, requestTimeout });
     await tour(cluster, client);
   } finally {
-    await client.close();
     await cluster.stop();
     await rm(directory, { recursive: true, force: true });
   }

@@ -192,6 +192,19 @@ test('[API-971] the result of an abandoned write does not end its session', asyn
   assert.equal(session.signal.aborted, false);
 });
 
+test('[API-972] an abandoned write that met a limit does not fail later ones', async () => {
+  const one = await ordered();
+  const { time, registry } = one;
+  const session = await time.until(registry.openSession());
+  const table = await time.until(registry.table('t', { session }));
+  await time.until(registry.limits.set({ maxTableRecords: 1 }));
+  await time.until(table.store('a', ''));
+  assert.equal((await time.until(failure(table.store('b', '')))).code, 'overloaded');
+  nextProposals(one, { type: 'held' });
+  await time.until(failure(table.store('b', '', { timeout: 50 })));
+  await time.until(registry.put('k', ''));
+});
+
 test('[API-972] a write that fails does not keep later ones from succeeding', async () => {
   const one = await ordered();
   const { time, registry } = one;

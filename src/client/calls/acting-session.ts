@@ -32,7 +32,7 @@ export interface ClientSessions {
   /** The id of the registry's own session; undefined while it has none. */
   readonly own: SessionId | undefined;
   /** Returns a session that this client opened, and that is still live. */
-  find(id: number): (Session & { readonly keepsAlive: boolean }) | undefined;
+  find(id: number): Session | undefined;
   /** Stops renewing a session, and leaves it and its locks to expire on the cluster. */
   leaveToCluster(id: number): void;
   /**

@@ -1,5 +1,5 @@
 /** One write, from its call to its result. */
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, type ErrorFields } from '../../base/index.ts';
 import type { RegistryCommand, SentCommand } from '../../registry/schema/index.ts';
 import { copyOf } from '../link/errors.ts';
 import type { CallOutcome, LinkResult } from '../link/link.ts';
@@ -23,6 +23,10 @@ const WINDOW_LIMITS: ReadonlySet<string | undefined> = new Set([
   'maxWindowBytes',
   'maxStateBytes',
 ]);
+
+export function isWindowFull(code: string, fields: ErrorFields | undefined): boolean {
+  return code === 'overloaded' && WINDOW_LIMITS.has(fields?.limit);
+}
 
 /** An encoded command with its sequence number, which can be sent repeatedly. */
 export interface Prepared extends SentCommand, Numbered {
@@ -176,8 +180,8 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
       this.#queue.release(this.#place);
       return true;
     }
-    const isFull = code === 'overloaded' && WINDOW_LIMITS.has(fields?.limit);
-    if (!isFull || environment.now() + WINDOW_PAUSE_MS >= deadlineMs) return false;
+    const hasTime = environment.now() + WINDOW_PAUSE_MS < deadlineMs;
+    if (!isWindowFull(code, fields) || !hasTime) return false;
     if (this.ordered === undefined) {
       // The results of later writes may fill the window. Only a new number can acknowledge them.
       if (this.#isInDoubt) return false;

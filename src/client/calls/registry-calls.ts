@@ -34,7 +34,13 @@ import { resultOf, type QueryResult, unexpectedResult } from './results.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { withCaller } from './caller-trace.ts';
 import { dependsOnOtherSession } from './other-sessions.ts';
-import { ProposalCall, type Applied, type InDoubtHandler, type Prepared } from './proposal-call.ts';
+import {
+  isWindowFull,
+  ProposalCall,
+  type Applied,
+  type InDoubtHandler,
+  type Prepared,
+} from './proposal-call.ts';
 import { WriteQueue, type Numbered } from './write-queue.ts';
 
 /**
@@ -46,8 +52,6 @@ const UNCACHED_ERRORS: ReadonlySet<string> = new Set([
   'sequence-too-old',
   'overloaded',
 ]);
-/** Rejections of a tombstone after which the abandoned write may still take effect. */
-const UNDECIDED_ERRORS: ReadonlySet<string> = new Set(['overloaded', 'not-logged-in']);
 /** The predecessor of an ordered write that follows no unfinished one. */
 const FIRST = { session: 0 as SessionId, sequence: 0 };
 /** The command of a tombstone. */
@@ -224,10 +228,12 @@ export class RegistryCalls {
     const tombstone = this.encode(NO_OP, session, sequence, undefined);
     const { response } = await this.link.call(this.#callWith(tombstone, deadline, false));
     if (response.type !== 'ok') throw unexpectedResult(response.type);
-    // Any other result, even `session-expired`, may be the cached one of the abandoned write.
     const result = readResponse(decodeResult, response.payload);
-    if (result.type === 'error' && UNDECIDED_ERRORS.has(result.code)) {
-      throw new HoldfastError(result.code, textOf(result.message), { fields: fieldsOf(result) });
+    if (result.type !== 'error') return;
+    const [{ code }, fields] = [result, fieldsOf(result)];
+    // Any other error, even `session-expired`, may be the cached result of the abandoned write.
+    if (code === 'not-logged-in' || isWindowFull(code, fields)) {
+      throw new HoldfastError(code, textOf(result.message), { fields });
     }
   }
 

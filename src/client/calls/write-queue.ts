@@ -271,6 +271,6 @@ function lastOfEachSession(writes: readonly Numbered[]): readonly Numbered[] {
 }
 
 function notSentInTime(): HoldfastError {
-  const why = 'earlier writes of this client are still unanswered';
+  const why = 'it waited for earlier writes of this client, or for room in its session';
   return new HoldfastError('timeout', `the write did not get its turn in time: ${why}`);
 }

@@ -38,6 +38,8 @@ export class Fence implements QueueEntryRef {
   /** The running functions of `withLock`. Only their return ends their part in the fence. */
   functions = 0;
   hasPut = false;
+  /** The puts with `lock` that no `unlock` has matched yet. The first `unlock` ends their hold. */
+  unmatchedPuts = 0;
   /** Whether the session was opened for this grant, as `acquire` does. */
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
@@ -50,6 +52,11 @@ export class Fence implements QueueEntryRef {
     this.token = token;
     this.isChecked = isChecked;
     this.#opened = acting instanceof ClientSession ? acting : undefined;
+  }
+
+  addPut(): void {
+    this.hasPut = true;
+    this.unmatchedPuts++;
   }
 
   /** Whether the lock was taken in the registry's own session, which may be replaced by now. */
@@ -116,13 +123,22 @@ export class Fences {
     this.#removeIfUnused(fence);
   }
 
-  /** Follows `Registry.unlock` with a token: ends the hold of a put, or else those of handles. */
-  unlocked({ name, session, token }: QueueEntryRef): void {
+  /**
+   * Follows `Registry.unlock` with a token: ends the hold of a put, or else those of handles that
+   * are not binding. Returns `surplus` for the `unlock` of a put whose hold has ended already.
+   */
+  unlocked({ name, session, token }: QueueEntryRef): 'surplus' | undefined {
     const fence = this.#byName.get(name)?.find((one) => one.token === token);
-    if (fence?.session !== session) return;
-    if (fence.hasPut) fence.hasPut = false;
-    else fence.handles = 0;
+    if (fence?.session !== session) return undefined;
+    if (fence.unmatchedPuts > 0) {
+      fence.unmatchedPuts--;
+      if (!fence.hasPut) return 'surplus';
+      fence.hasPut = false;
+    } else if (!fence.ownsSession) {
+      fence.handles = 0;
+    }
     this.#removeIfUnused(fence);
+    return undefined;
   }
 
   /**

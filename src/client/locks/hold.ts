@@ -135,9 +135,15 @@ export class Hold implements Lock {
           }
           lost(error);
         }),
-      () => acting instanceof ClientSession && acting.signal.aborted,
+      () => this.#checkDeadline(),
     );
     return this.#loss;
+  }
+
+  /** Reports the loss if the session's deadline has passed, even before its timer fires. */
+  #checkDeadline(): void {
+    if (this.#acting instanceof ClientSession) void this.#acting.signal.aborted;
+    else this.entry.deadline?.check();
   }
 
   /**
@@ -159,6 +165,7 @@ export class Hold implements Lock {
       await this.#release(options);
     } catch (error) {
       this.#released = undefined;
+      this.#claim.releaseFailed();
       const mayBeReleased = this.#mayBeReleased;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
       if (isOver(error)) {
@@ -175,8 +182,9 @@ export class Hold implements Lock {
   async #release(options: CallOptions | undefined): Promise<void> {
     if (this.closesSession) {
       await this.#lockSession!.session.close(options);
-    } else if (this.#claim.isShared()) {
+    } else if (this.#claim.isShared() || this.fence.functions > 0) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
+      // After a loss no claim is left, and the last function that returns releases it.
       return this.#host.releaseInBackground(this.entry, this.#claim);
     } else {
       await this.#host.unlock(this.entry, this.#acting, options);
@@ -222,7 +230,7 @@ export class Hold implements Lock {
     }
     this.#host.fences.leave(this.fence, 'functions');
     // If the body blocked the event loop, the session's deadline may have passed unnoticed.
-    if (this.#acting instanceof ClientSession) this.#acting.check();
+    this.#checkDeadline();
     this.endWatch();
     if (signal.aborted) throw lostError(signal.reason as HoldfastError, failure);
     if (result === undefined) throw failure;

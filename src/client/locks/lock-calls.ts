@@ -8,7 +8,7 @@ import type {
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
-import type { SessionRef } from '../api/sessions.ts';
+import type { Session, SessionRef } from '../api/sessions.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import { resultOf } from '../calls/results.ts';
@@ -176,10 +176,10 @@ export class LockCalls {
       throwAsUnknown(error);
     }
     if (!(acting instanceof ClientSession)) return claim.leave();
-    this.fences.granted(entry, acting).hasPut = true;
+    this.fences.granted(entry, acting).addPut();
     if (acting.isLive) this.#putHolds.add(entry.name, acting, entry.token, claim);
     else claim.leave();
-    if (this.#isClosed) this.#releaseAtClose(entry);
+    if (this.#isClosed) this.#releaseAtClose(entry, acting);
   }
 
   /**
@@ -207,7 +207,7 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
-    this.fences.unlocked(entry);
+    if (this.fences.unlocked(entry) === 'surplus') return;
     const ofPut = this.#putHolds.take(key, session, token);
     if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
     const release = async (): Promise<void> => {
@@ -243,20 +243,22 @@ export class LockCalls {
    * own session releases the locks in it.
    */
   async close(): Promise<void> {
-    const { environment, settings } = this.#calls;
+    const { environment, sessions, settings } = this.#calls;
     const { claims, work } = this.locks;
     this.#isClosed = true;
     for (const { session } of this.#lockSessions.all()) {
       void work.add(Promise.resolve(session[Symbol.asyncDispose]()));
     }
-    for (const entry of claims.held()) this.#releaseAtClose(entry);
+    const held = claims.held().map((entry) => [entry, sessions.find(entry.session)] as const);
+    for (const [entry, session] of held) this.#releaseAtClose(entry, session);
     await work.idleWithin(Math.min(RELEASES_MS, settings.requestTimeoutMs), environment);
     this.locks.close();
   }
 
-  #releaseAtClose(entry: QueueEntryRef): void {
-    const { sessions } = this.#calls;
-    const isRenewed = sessions.find(entry.session)?.keepsAlive === true;
-    if (isRenewed && entry.session !== sessions.own) this.locks.leaveInBackground(entry);
+  /** Aborts the session's signal first, since the holder may watch only that. */
+  #releaseAtClose(entry: QueueEntryRef, session: Session | undefined): void {
+    if (!(session instanceof ClientSession) || !session.keepsAlive || session.isOwn) return;
+    session.abandon();
+    this.locks.leaveInBackground(entry);
   }
 }

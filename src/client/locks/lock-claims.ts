@@ -15,8 +15,13 @@ export interface Claim {
    * entry while this caller's request was in flight.
    */
   holds(): void;
-  /** Whether another caller holds or waits for the queue entry, or may be about to. */
+  /**
+   * Whether another caller holds or waits for the queue entry, or may be about to. Also answers for
+   * a claim that was dropped, since a later caller may have got the same entry.
+   */
   isShared(): boolean;
+  /** Records that the caller's release has failed. It no longer keeps others from releasing. */
+  releaseFailed(): void;
   /** Calls `lost` if `forceRelease` releases the entry. */
   onForcedRelease(lost: (error: HoldfastError) => void): void;
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
@@ -42,6 +47,7 @@ interface Claimant {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined;
   isHeld: boolean;
+  wantsRelease: boolean;
   lost: ((error: HoldfastError) => void) | undefined;
   /** The entries that `forceRelease` has released since the claim began, with the reasons. */
   released: Map<FencingToken, () => HoldfastError> | undefined;
@@ -151,7 +157,13 @@ export class LockClaims {
   }
 
   #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
-    const own: Claimant = { token: undefined, isHeld: false, lost: undefined, released: undefined };
+    const own: Claimant = {
+      token: undefined,
+      isHeld: false,
+      wantsRelease: false,
+      lost: undefined,
+      released: undefined,
+    };
     entry.claims.add(own);
     const forget = (): void => {
       const queueEntries = this.#entries.get(name);
@@ -190,7 +202,10 @@ export class LockClaims {
         if (reason !== undefined) throw reason();
         own.isHeld = true;
       },
-      isShared: () => entry.claims.has(own) && isShared(own, entry.claims),
+      isShared: () => isShared(own, this.#entries.get(name)?.get(session)?.claims ?? []),
+      releaseFailed: () => {
+        own.wantsRelease = true;
+      },
       onForcedRelease: (lost) => {
         own.lost = lost;
       },
@@ -223,7 +238,9 @@ function isSameEntry(one: Pick<Claimant, 'token'>, other: Claimant): boolean {
 }
 
 function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
-  for (const other of claims) if (other !== own && isSameEntry(other, own)) return true;
+  for (const other of claims) {
+    if (other !== own && !other.wantsRelease && isSameEntry(other, own)) return true;
+  }
   return false;
 }
 
@@ -231,10 +248,10 @@ function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
  * Whether another claim may refer to the same queue entry. A token that is not
  * known yet counts as a match.
  */
-function isShared(own: Pick<Claimant, 'token'>, claims: ReadonlySet<Claimant>): boolean {
+function isShared(own: Pick<Claimant, 'token'>, claims: Iterable<Claimant>): boolean {
   const { token } = own;
   for (const other of claims) {
-    if (other === own) continue;
+    if (other === own || other.wantsRelease) continue;
     if (token === undefined || other.token === undefined || token === other.token) return true;
   }
   return false;

@@ -1,5 +1,6 @@
 import { queueKey, type LockMode, type QueueEntryRef } from '../../registry/schema/index.ts';
 import type { WatchAttachment, WatchResponse } from '../link/link.ts';
+import type { ForeignDeadline } from '../sessions/foreign-deadline.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { watchQueueEntry } from '../watches/open-watch.ts';
 import { watchUntil, type OpenWatch } from '../watches/watch-until.ts';
@@ -23,6 +24,8 @@ export interface Queued extends QueueEntry, QueueEntryState {}
 /** A queue entry that was granted the lock, with a revision at which it held it. */
 export interface HeldEntry extends QueueEntry {
   readonly revision: number;
+  /** Set if the session belongs to another client. */
+  readonly deadline?: ForeignDeadline | undefined;
 }
 
 /** Timeout of one query for the state of a lock queue entry. A query that times out is retried. */

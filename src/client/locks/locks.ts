@@ -1,6 +1,7 @@
 import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
+import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
@@ -90,8 +91,12 @@ export class Locks implements HoldHost {
       if (!queued.held) this.#limitWait(queued, request, begunAtMs, end);
       try {
         const revision = await untilHeld(this.#calls, queued, end);
+        const deadline =
+          acting instanceof ClientSession
+            ? undefined
+            : await ForeignDeadline.read(this.#calls, acting.session, this.deadlineOf(request));
         claim.holds();
-        return new Hold(this, acting, claim, { ...queued, revision });
+        return new Hold(this, acting, claim, { ...queued, revision, deadline });
       } catch (error) {
         if (isGone(error)) acting.gone();
         this.releaseInBackground(queued, claim);
@@ -267,6 +272,7 @@ export class Locks implements HoldHost {
     };
     end.signal.addEventListener('abort', ended);
     ended();
+    void entry.deadline?.follow(end);
     untilLost(this.#calls, entry, entry.revision, end).catch((error: unknown) => {
       if (end.error === undefined) lost(asLoss(error, name));
     });
@@ -331,16 +337,25 @@ export class Locks implements HoldHost {
       claim.queued(token);
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
-      const attempt = attemptInDoubt;
-      if (attempt === undefined) claim.leave();
-      else {
-        claim.leaveAfter(async () => {
-          await this.persistently(() => this.#findAndLeave(attempt, name));
-          calls.settle(attempt);
-        });
-      }
+      if (attemptInDoubt === undefined) claim.leave();
+      else claim.releasing(this.work.add(this.#leaveInDoubt(attemptInDoubt, name, claim)));
       throw error;
     }
+  }
+
+  /**
+   * Leaves the lock's queue after a `lock` command with an unknown outcome. It learns the token at
+   * once, also if other callers share the entry: until then the command's number is reserved.
+   */
+  async #leaveInDoubt(attempt: Prepared, name: ByteString, claim: Claim): Promise<void> {
+    let token: FencingToken | undefined;
+    await this.persistently(async () => {
+      token = await this.#tokenOf(attempt, name);
+    });
+    this.#calls.settle(attempt);
+    if (token === undefined) return claim.leave();
+    claim.queued(token);
+    this.releaseInBackground({ name, session: attempt.session.session, token }, claim);
   }
 
   /**
@@ -360,23 +375,14 @@ export class Locks implements HoldHost {
     await this.#calls.proposeAs(command, NO_SESSION, this.#background(), true);
   }
 
-  /**
-   * Leaves the lock's queue after a `lock` command with an unknown outcome, whose token the client
-   * never received. If the command has a sequence number, resending it returns the token. Otherwise
-   * the token is looked up in the queue.
-   */
-  async #findAndLeave(prepared: Prepared, name: ByteString): Promise<void> {
+  /** Resends a `lock` command that has a sequence number. Otherwise reads the lock's queue. */
+  async #tokenOf(attempt: Prepared, name: ByteString): Promise<FencingToken | undefined> {
     const calls = this.#calls;
-    const { session } = prepared.session;
-    if (prepared.sequence > 0) {
-      const { result } = await calls.send(prepared, this.#background());
-      await this.#leave({ name, session, token: resultOf(result, 'lock').token });
-      return;
+    if (attempt.sequence > 0) {
+      return resultOf((await calls.send(attempt, this.#background())).result, 'lock').token;
     }
     const { queue } = await wholeQueue(calls, name, 'linearizable', this.#background());
-    const own = queue.find((one) => one.session === session);
-    if (own === undefined) return;
-    await this.#leave({ name, session, token: own.token });
+    return queue.find(({ session }) => session === attempt.session.session)?.token;
   }
 
   #background(): CallDeadline {

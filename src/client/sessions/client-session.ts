@@ -30,7 +30,7 @@ const WINDOW = 4_096;
 /**
  * The fraction of the TTL by which the client expires the session early, to allow for clock drift.
  */
-const DRIFT_SHARE = 1 / 64;
+export const DRIFT_SHARE: number = 1 / 64;
 export const RENEWALS_PER_TTL = 3;
 /** Number of renewal retries per TTL: the pause after a failed renewal is the TTL divided by it. */
 const RETRIES_PER_TTL = 12;

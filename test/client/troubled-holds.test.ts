@@ -1,0 +1,126 @@
+/** Holds whose calls fail or end in doubt, and holds in a session of another client. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Registry } from '../../src/client/index.ts';
+import type { Fate } from './support/fake-cluster.ts';
+import { failure, harness, type Harness } from './support/harness.ts';
+import { running } from './support/holds.ts';
+
+const SERVED: Fate = { type: 'served' };
+
+async function tokensOf(registry: Registry): Promise<number[]> {
+  return (await registry.lockQueue('k')).map(({ token }) => token);
+}
+
+/** Runs a call that fails, while all proposals have this fate. */
+async function failing(one: Harness, fate: Fate, call: () => Promise<unknown>): Promise<void> {
+  one.cluster.fateOf = (request) => (request.type === 'propose' ? fate : SERVED);
+  await one.time.until(failure(call()));
+  one.cluster.fateOf = () => SERVED;
+}
+
+test('[LOCK-184] a hold whose unlock failed does not keep a later one from releasing', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  const first = await time.until(registry.lock('k'));
+  await failing(one, { type: 'lost' }, () => first.unlock({ timeout: 100 }));
+  const second = await time.until(registry.lock('k'));
+  await time.until(second.unlock());
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
+test('[LOCK-184] the end of an aborted hold does not release a later one', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  const old = await time.until(registry.lock('k'));
+  const { session, token } = old;
+  const byToken = () => registry.unlock('k', { session, token }, { timeout: 100 });
+  await failing(one, { type: 'lost' }, byToken);
+  const later = await time.until(running(registry, 'k', { session }));
+  await time.until(old.unlock());
+  await time.advance(1_000);
+  assert.deepEqual(await time.until(tokensOf(registry)), [token]);
+  await time.until(later.end());
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
+test('[LOCK-184] a nested lock that ends in doubt frees its sequence number', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  const outer = await time.until(registry.lock('k'));
+  await failing(one, { type: 'held' }, () => registry.lock('k', { timeout: 100 }));
+  const puts = Array.from({ length: 4_200 }, () => registry.put('other', ''));
+  await time.until(Promise.all(puts));
+  assert.deepEqual(await time.until(tokensOf(registry)), [outer.token]);
+  await time.until(outer.unlock());
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
+test('[LOCK-184] a lock call in doubt leaves the queue beside a hold that was broken', async () => {
+  const one = harness();
+  const { time, registry, another } = one;
+  const { lock } = await time.until(registry.put('k', '', { lock: true }));
+  await time.until(another().breakLock('k', lock!.token, 'test'));
+  await failing(one, { type: 'held' }, () => registry.lock('k', { timeout: 100 }));
+  await time.advance(1_000);
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
+test('[LOCK-171] the unlock of each of several puts leaves the hold around them', async () => {
+  const { time, registry } = harness();
+  const { session, token, signal } = await time.until(running(registry, 'k', {}));
+  const put = () => registry.put('k', '', { session, lock: true });
+  for (const { lock } of await time.until(Promise.all([put(), put()]))) {
+    await time.until(registry.unlock('k', lock!));
+  }
+  assert.deepEqual([await time.until(tokensOf(registry)), signal!.aborted], [[token], false]);
+});
+
+test('[LOCK-171] after the loss of their session, the last function releases the lock', async () => {
+  const { time, cluster, registry, another } = harness();
+  const outer = await time.until(running(registry, 'k', { ttl: '6s' }));
+  const inner = await time.until(running(registry, 'k', { session: outer.session }));
+  // The renewals arrive, and their responses do not.
+  cluster.fateOf = () => ({ type: 'held' });
+  await time.advance(6_000);
+  assert.equal(inner.signal!.aborted, true);
+  cluster.fateOf = () => SERVED;
+  await time.until(failure(inner.end()));
+  await time.advance(1_000);
+  assert.deepEqual(await time.until(tokensOf(another())), [outer.token]);
+  await time.until(failure(outer.end()));
+  await time.advance(500);
+  assert.deepEqual(await time.until(tokensOf(another())), []);
+});
+
+test("[LOCK-173] close aborts a session's signal before it releases a lock in it", async () => {
+  const { time, cluster, registry } = harness();
+  const session = await time.until(registry.openSession());
+  await time.until(registry.put('k', '', { session, lock: true }));
+  const wasAborted: boolean[] = [];
+  cluster.fateOf = () => (wasAborted.push(session.signal.aborted), SERVED);
+  await time.until(registry.close());
+  assert.deepEqual([cluster.count('unlock'), new Set(wasAborted)], [1, new Set([true])]);
+});
+
+test('[LOCK-181] unlock by token leaves the key of acquire fenced', async () => {
+  const { time, registry } = harness();
+  const { session, token } = await time.until(registry.acquire('k'));
+  await time.until(registry.unlock('k', { session, token }));
+  assert.equal((await time.until(failure(registry.put('k', '', { session })))).code, 'not-held');
+});
+
+test('[LOCK-185] a hold in a session of another client ends before that session', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const session = await time.until(another().openSession({ ttl: '3s' }));
+  const held = await time.until(running(registry, 'k', { session: session.id }));
+  await time.advance(20_000);
+  assert.equal(held.signal!.aborted, false);
+  cluster.fateOf = () => ({ type: 'lost' });
+  let wasOpen: boolean | undefined;
+  held.signal!.addEventListener('abort', () => (wasOpen = cluster.count('expireSessions') === 0));
+  await time.advance(3_000);
+  assert.equal(wasOpen, true);
+  assert.equal((await time.until(failure(held.end()))).code, 'session-expired');
+});
