@@ -2,10 +2,10 @@
  * The base class of replicas and of nodes in a Worker: the program reaches both through a client.
  */
 import type { HoldfastError } from '../base/index.ts';
-import { connectWith, type NodeBoundClient } from '../client/connect.ts';
-import { systemClientEnvironment } from '../client/index.ts';
+import type { NodeBoundClient } from '../client/connect.ts';
 import type { BackupOptions, CallOptions, HoldfastClient, MemberStatus } from '../client/index.ts';
 import type { NewMember, Registry, Verification, VerifyOptions } from '../client/index.ts';
+import type { ClientEnvironment } from '../client/time/environment.ts';
 import type { ConnectSettings } from '../client/values/settings.ts';
 import type { Metric } from '../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../node/index.ts';
@@ -20,7 +20,14 @@ import { handOverMs } from './replica/options.ts';
 export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable> &
   Pick<NodeBoundClient, 'nodeFailed'>;
 
+/** The clock and the network of a node's client. A simulation replaces them. */
+export interface ClientNodeEnvironment {
+  readonly client: ClientEnvironment;
+  readonly connect: (settings: ConnectSettings) => NodeBoundClient;
+}
+
 interface ClientNodeParts {
+  readonly environment: ClientNodeEnvironment;
   readonly id: string;
   readonly address: string;
   readonly leaderships: Leaderships;
@@ -118,11 +125,12 @@ export abstract class ClientNode implements HoldfastNode {
   async stop(options?: StopOptions): Promise<void> {
     const given = options?.handOver;
     const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
-    const untilMs = systemClientEnvironment.now() + forMs;
+    const { client: clock } = this.#parts.environment;
+    const untilMs = clock.now() + forMs;
     await this.finish();
     // Subtract the time that `finish` took: the orchestrator's grace period has been running since
     // `stop` was called.
-    this.leave(Math.max(0, Math.ceil(untilMs - systemClientEnvironment.now())));
+    this.leave(Math.max(0, Math.ceil(untilMs - clock.now())));
     await this.stopped;
   }
 
@@ -139,7 +147,8 @@ export abstract class ClientNode implements HoldfastNode {
       const addresses = members().map(({ address }) => address);
       return Promise.resolve([...new Set([this.address, ...addresses])]);
     };
-    const client = connectWith({ ...settings, endpoints: [], discovery, login: {} });
+    const { connect } = this.#parts.environment;
+    const client = connect({ ...settings, endpoints: [], discovery, login: {} });
     this.client = client;
     return client;
   }

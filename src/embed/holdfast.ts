@@ -15,7 +15,7 @@ import {
 import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
 import { serveNode } from './thread/serve-thread.ts';
-import { startThreadNode, type ThreadOptions } from './thread/thread-node.ts';
+import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
 import type { NodeSettings, StateMachine } from '../node/index.ts';
 
 /** The options of every node. */

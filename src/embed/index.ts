@@ -18,5 +18,5 @@ export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';
 export type { EffectLimits, LocalDefinition, LocalMachine, NodeThread } from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';
 export type { DiscoveryOptions } from './replica/options.ts';
-export type { ThreadOptions } from './thread/thread-node.ts';
+export type { ThreadOptions } from './thread/start-thread.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';

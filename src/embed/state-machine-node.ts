@@ -32,7 +32,8 @@ import {
   type ServerOptions,
 } from '../server/lifecycle/server-options.ts';
 import { StartLog } from '../server/lifecycle/start-log.ts';
-import { checkNotAborted, resolvePort, startError } from '../server/lifecycle/start-server.ts';
+import { checkNotAborted, startError } from '../server/lifecycle/start-error.ts';
+import { resolvePort } from '../server/lifecycle/start-server.ts';
 import { TcpTransport, type RenewableTls, type TcpTransportOptions } from '../transport/index.ts';
 
 export interface QueryOptions extends WaitOptions {

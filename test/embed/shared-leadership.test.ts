@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Leaderships } from '../../src/embed/leaderships.ts';
+import { systemThreadClock as clock } from '../../src/embed/thread/environment.ts';
 import { LeadershipReader, LeadershipWriter } from '../../src/embed/thread/shared-leadership.ts';
 import type { EmbeddedNode } from '../../src/index.ts';
 import { until } from './support/cluster.ts';
@@ -11,8 +12,8 @@ test('[REPLICA-57] a leadership whose lease expired returns once it is confirmed
   const [ofNode, ofProgram] = [new Leaderships('a'), new Leaderships('a')];
   const confirmations: (() => void)[] = [];
   const confirm = () => new Promise<void>((resolve) => confirmations.push(resolve));
-  const reader = new LeadershipReader((number) => void writer.resume(number, confirm));
-  const writer: LeadershipWriter = new LeadershipWriter(reader.memory, (term, number) => {
+  const reader = new LeadershipReader(clock, (number) => void writer.resume(number, confirm));
+  const writer: LeadershipWriter = new LeadershipWriter(clock, reader.memory, (term, number) => {
     reader.reported(ofProgram, term, number);
   });
   const node = { status: () => ({}), leaderships: () => ofNode.read() };

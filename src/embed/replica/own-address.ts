@@ -5,7 +5,7 @@ import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
 import type { Environment } from '../../node/index.ts';
-import { checkNotAborted, startError } from '../../server/lifecycle/start-server.ts';
+import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { isAnyInterface, parseAddress } from '../../wire/index.ts';
 import type { ReplicaSetup } from './options.ts';
 

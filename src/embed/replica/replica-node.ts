@@ -4,6 +4,7 @@
  */
 import { hostname } from 'node:os';
 import { HoldfastError } from '../../base/index.ts';
+import { connectWith } from '../../client/connect.ts';
 import {
   systemClientEnvironment,
   type BackupOptions,
@@ -14,7 +15,7 @@ import type { Metric } from '../../metrics/index.ts';
 import { NodeLogger, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
 import { readStoredMember, StoreLock } from '../../replica/index.ts';
-import { checkNotAborted, startError } from '../../server/lifecycle/start-server.ts';
+import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
@@ -103,7 +104,8 @@ class ReplicaNode extends ClientNode {
       (text) => listeners.log.write('warn', text),
     );
     const { id, address } = resolved;
-    super({ id, address, leaderships, machines, handOverMs: discovery.handOverMs });
+    const environment = { client: systemClientEnvironment, connect: connectWith };
+    super({ environment, id, address, leaderships, machines, handOverMs: discovery.handOverMs });
     this.#process = process;
     this.#listeners = listeners;
     this.#discovery = discovery;

@@ -2,7 +2,7 @@
  * Carries a client's channel to the node over a `MessagePort`. Requests and responses travel as
  * byte arrays. A string message gives the reason why the node is closing the channel.
  */
-import { MessageChannel, type MessagePort } from 'node:worker_threads';
+import type { MessageChannel, MessagePort } from 'node:worker_threads';
 import { messageOf } from '../../base/index.ts';
 import { decodeRequest, decodeResponse, encodeRequest } from '../../protocol/index.ts';
 import { encodeResponse, type OpenChannel } from '../../protocol/index.ts';
@@ -11,9 +11,12 @@ import { encodeResponse, type OpenChannel } from '../../protocol/index.ts';
  * Opens channels on the client's side. `send` transfers each new channel's port to the node's
  * thread.
  */
-export function channelsOverPorts(send: (port: MessagePort) => void): OpenChannel {
+export function channelsOverPorts(
+  openPorts: () => MessageChannel,
+  send: (port: MessagePort) => void,
+): OpenChannel {
   return (events) => {
-    const { port1: port, port2 } = new MessageChannel();
+    const { port1: port, port2 } = openPorts();
     let reason = 'the thread of the node has ended';
     const onMessage = (message: Uint8Array | string): void => {
       if (typeof message === 'string') reason = message;

@@ -1,153 +1,18 @@
 /** `Holdfast.serveThread`: runs the node in a Worker, for the program on the other side. */
-import { parentPort, type MessagePort } from 'node:worker_threads';
+import { parentPort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
-import { defaultSettings, type LogLevel } from '../../node/index.ts';
-import type { RunningServer } from '../../server/index.ts';
-import { callGuarded } from '../../system/index.ts';
-import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
-import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
-import type { Hello, NodeCalls, NodeMethods } from './contract.ts';
-import type { NodeReads, ProgramCalls, StartedNode } from './contract.ts';
-import { HandlerWatch } from './handler-watch.ts';
+import { systemThreadClock } from './environment.ts';
 import { receiveHello } from './handshake.ts';
-import { PortCalls, sentError, type SentError } from './port-calls.ts';
-import { serveChannel } from './port-channel.ts';
-import { LeadershipWriter } from './shared-leadership.ts';
-
-type Options = Pick<
-  RegistryNodeSetup,
-  'log' | 'signal' | 'tls' | 'clusterName' | 'machines' | 'settings'
->;
-
-/**
- * The started node. `handOverMs` is set for a replica, and `server` for a node with fixed peers.
- */
-export interface ServedNode {
-  readonly node: HoldfastNode;
-  readonly server?: RunningServer;
-  readonly handOverMs?: number;
-}
-
-/** Starts the node with the user's options, but with this `log` and `signal`. */
-type Start = (replaced: Pick<Options, 'log' | 'signal'>) => Promise<ServedNode>;
-
-/** The result of `node.machine` has this internal method beside its public ones. */
-interface ForwardsEffects {
-  forwardEffects(port: MessagePort, limits: EffectLimits): Promise<void>;
-}
+import { NodeHost, type HostOptions, type StartNode } from './node-host.ts';
 
 let isServing = false;
 
-export function serveNode(options: Options, start: Start): void {
+export function serveNode(options: HostOptions, start: StartNode): void {
   const port = parentPort;
   if (port === null || isServing) {
     const rule = 'call it once, in the file of the Worker that Holdfast.start gets as `thread`';
     throw new HoldfastError('invalid-argument', `Holdfast.serveThread: ${rule}`);
   }
   isServing = true;
-  receiveHello(port, (hello) => new NodeHost(hello, options, start).announce());
-}
-
-class NodeHost implements NodeCalls {
-  readonly #hello: Hello;
-  readonly #options: Options;
-  readonly #start: Start;
-  readonly #program: PortCalls<ProgramCalls>;
-  readonly #leadership: LeadershipWriter;
-  readonly #aborted = new AbortController();
-  /**
-   * The started node. `start` sets it and `#handlers`; until `start` resolves, the program calls
-   * only `abortStart`.
-   */
-  #served!: ServedNode;
-  #handlers!: HandlerWatch;
-
-  constructor(hello: Hello, options: Options, start: Start) {
-    this.#hello = hello;
-    this.#options = options;
-    this.#start = start;
-    this.#program = new PortCalls(hello.calls, this);
-    this.#leadership = new LeadershipWriter(hello.leadership, (term, number) => {
-      this.#program.notify('leadership', term, number);
-    });
-  }
-
-  announce(): void {
-    this.#program.notify('serving');
-  }
-
-  async start(): Promise<StartedNode> {
-    const { log: own, signal: given, tls, clusterName = '' } = { ...this.#options };
-    const log = (level: LogLevel, line: string): void => {
-      this.#program.notify('log', level, line);
-      callGuarded('`log`', () => own?.(level, line));
-    };
-    const signal = AbortSignal.any([this.#aborted.signal, ...(given ? [given] : [])]);
-    this.#served = await this.#start({ signal, ...(this.#hello.hasLog && { log }) });
-    const { node, handOverMs } = this.#served;
-    this.#handlers = new HandlerWatch(node, () => this.#program.call('ping'));
-    void new PortCalls(this.#hello.reads, readsOf(this.#served), this.#hello.responses);
-    const { id, address } = node;
-    const timeouts = {
-      handOverMs,
-      requestTimeoutMs: this.#setting('requestTimeoutMs'),
-      stopTimeoutMs: this.#setting('stopTimeoutMs'),
-    };
-    return { id, address, status: node.status(), clusterName, tls, ...timeouts };
-  }
-
-  #setting(name: 'electionTimeoutMs' | 'requestTimeoutMs' | 'stopTimeoutMs'): number {
-    return this.#options.settings?.[name] ?? defaultSettings[name]!;
-  }
-
-  abortStart(): void {
-    this.#aborted.abort();
-  }
-
-  async run(): Promise<SentError | undefined> {
-    const { node } = this.#served;
-    await this.#leadership.follow(node, this.#setting('electionTimeoutMs'));
-    const why = await node.stopped;
-    return why && sentError(why);
-  }
-
-  leaseExpired(number: number): Promise<void> {
-    return this.#leadership.resume(number, () => this.#served.node.registry.revision());
-  }
-
-  invoke(method: keyof NodeMethods, ...args: unknown[]): unknown {
-    const { node } = this.#served;
-    return Reflect.apply(node[method], node, args);
-  }
-
-  openChannel(port: MessagePort): void {
-    serveChannel(port, this.#served.server!.service.openChannel);
-  }
-
-  async handleEffects(name: string, port: MessagePort, limits: EffectLimits): Promise<void> {
-    const { machines = {} } = this.#options;
-    if (!Object.hasOwn(machines, name)) {
-      const remedy = 'give `Holdfast.serveThread` its definition in `machines`';
-      throw new HoldfastError('invalid-argument', `the node has no machine ${name}: ${remedy}`);
-    }
-    const definition = machines[name] as unknown as LocalDefinition<ForwardsEffects>;
-    const machine = this.#served.node.machine(definition);
-    await this.#handlers.during(machine.forwardEffects(port, limits));
-  }
-
-  stop(handOverMs: number): Promise<void> {
-    return this.#served.node.stop({ handOver: handOverMs });
-  }
-}
-
-function readsOf({ node, server }: ServedNode): NodeReads {
-  return {
-    status: () => node.status(),
-    metrics: () => node.metrics(),
-    logLevel: () => node.logLevel,
-    certificateExpiresAt: () => node.certificateExpiresAt,
-    nodeKeys: () => server?.service.nodeKeys,
-    setLogLevel: (level) => void (node.logLevel = level),
-    renewCertificates: (tls) => node.renewCertificates(tls),
-  };
+  receiveHello(port, (hello) => new NodeHost(systemThreadClock, hello, options, start).announce());
 }

@@ -2,9 +2,9 @@
  * The node's leadership in memory that both threads share, so that it is current even while one of
  * them is blocked. It is a lease: a Worker that is stuck cannot report that it has been replaced.
  */
-import { systemTimers } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 import type { Leaderships } from '../leaderships.ts';
+import type { ThreadClock } from './environment.ts';
 
 /** The slot with the sequence number of the current leadership, from 1; 0 without one. */
 const NUMBER = 0;
@@ -15,13 +15,9 @@ const RENEWALS_PER_TIMEOUT = 4;
 const UNCONTESTED_MS = 86_400_000;
 const CONFIRM_PAUSE_MS = 100;
 
-/** Monotonic time in ms. Unlike `performance.now()`, it has the same origin on all threads. */
-function sharedNow(): number {
-  return Number(process.hrtime.bigint() / 1_000_000n);
-}
-
 /** The Worker's side: reports the node's leaderships, and renews their leases. */
 export class LeadershipWriter {
+  readonly #clock: ThreadClock;
   readonly #memory: BigInt64Array;
   readonly #report: (term: number | undefined, number: number) => void;
   #number = 0;
@@ -29,7 +25,12 @@ export class LeadershipWriter {
   #term: number | undefined;
   #cancelRenewal: (() => void) | undefined;
 
-  constructor(memory: BigInt64Array, report: (term: number | undefined, number: number) => void) {
+  constructor(
+    clock: ThreadClock,
+    memory: BigInt64Array,
+    report: (term: number | undefined, number: number) => void,
+  ) {
+    this.#clock = clock;
     this.#memory = memory;
     this.#report = report;
   }
@@ -45,8 +46,8 @@ export class LeadershipWriter {
       const intervalMs = timeoutMs / RENEWALS_PER_TIMEOUT;
       const isAlone = membership?.voters.length === 1 && membership.outgoing.length === 0;
       const leaseMs = isAlone ? UNCONTESTED_MS : intervalMs + timeoutMs;
-      Atomics.store(this.#memory, DEADLINE, BigInt(sharedNow() + Math.ceil(leaseMs)));
-      this.#cancelRenewal = systemTimers.setDeadline(intervalMs, renew);
+      Atomics.store(this.#memory, DEADLINE, BigInt(this.#clock.sharedNow() + Math.ceil(leaseMs)));
+      this.#cancelRenewal = this.#clock.timers.setDeadline(intervalMs, renew);
     };
     for await (const { term, signal } of node.leaderships()) {
       if (signal.aborted) continue;
@@ -70,7 +71,9 @@ export class LeadershipWriter {
         await confirm();
         if (isCurrent()) this.#begin(this.#term);
       } catch {
-        await new Promise<void>((resolve) => systemTimers.setDeadline(CONFIRM_PAUSE_MS, resolve));
+        await new Promise<void>((resolve) =>
+          this.#clock.timers.setDeadline(CONFIRM_PAUSE_MS, resolve),
+        );
       }
     }
   }
@@ -87,12 +90,14 @@ export class LeadershipReader {
   readonly memory: BigInt64Array = new BigInt64Array(
     new SharedArrayBuffer(2 * BigInt64Array.BYTES_PER_ELEMENT),
   );
+  readonly #clock: ThreadClock;
   readonly #expired: (number: number) => void;
   readonly #listeners = new Set<() => void>();
   #cancelTimer: (() => void) | undefined;
 
   /** @param expired called when the lease of the leadership with this number has expired */
-  constructor(expired: (number: number) => void) {
+  constructor(clock: ThreadClock, expired: (number: number) => void) {
+    this.#clock = clock;
     this.#expired = expired;
   }
 
@@ -124,7 +129,7 @@ export class LeadershipReader {
     };
     const check = (): void => {
       if (!hasEnded()) {
-        this.#cancelTimer = systemTimers.setDeadline(this.#leftMs, check);
+        this.#cancelTimer = this.#clock.timers.setDeadline(this.#leftMs, check);
       } else if (hasExpired) {
         leaderships.changed(undefined);
         for (const listener of this.#listeners) listener();
@@ -145,6 +150,6 @@ export class LeadershipReader {
   }
 
   get #leftMs(): number {
-    return Number(Atomics.load(this.memory, DEADLINE)) - sharedNow();
+    return Number(Atomics.load(this.memory, DEADLINE)) - this.#clock.sharedNow();
   }
 }

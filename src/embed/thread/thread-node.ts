@@ -1,34 +1,19 @@
-/** `Holdfast.start` with `thread`: the calls of a node that runs in a Worker. */
-import type { Worker } from 'node:worker_threads';
+/** The calls of a node that runs in a Worker, on the program's thread. */
 import { HoldfastError } from '../../base/index.ts';
 import { embeddedRegistry, type EmbeddedParts } from '../../client/embedded.ts';
-import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
-import { registrySettings, type RegistrySettings } from '../../client/values/settings.ts';
+import type { RegistrySettings } from '../../client/values/settings.ts';
 import type { Metric } from '../../metrics/index.ts';
-import { NodeLogger, type LogLevel, type NodeStatus } from '../../node/index.ts';
-import { checkNotAborted } from '../../server/lifecycle/start-server.ts';
-import { checkRealTimers, MAX_TIMER_MS, systemTimers } from '../../system/index.ts';
+import type { LogLevel, NodeStatus } from '../../node/index.ts';
+import { MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode, type NodeClient } from '../client-node.ts';
 import { callOptions, type WaitOptions } from '../embedded-node.ts';
 import { Leaderships } from '../leaderships.ts';
 import { LocalMachines } from '../local-machines.ts';
-import type { HoldfastNode } from '../registry-node.ts';
 import type { NodeMethods, StartedNode } from './contract.ts';
+import type { ProgramEnvironment } from './environment.ts';
 import { channelsOverPorts } from './port-channel.ts';
-import { WorkerLink } from './worker-link.ts';
-
-/** A node on a thread of its own. All its other options go to `Holdfast.serveThread`. */
-export interface ThreadOptions {
-  /** A new Worker whose file calls `Holdfast.serveThread`. */
-  readonly thread: Worker;
-  /** Options for the node's `registry`. */
-  readonly registry?: RegistryOptions;
-  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
-  readonly log?: (level: LogLevel, line: string) => void;
-  /** Aborts a start that is still waiting. */
-  readonly signal?: AbortSignal;
-}
+import type { WorkerLink } from './worker-link.ts';
 
 /**
  * A stub, since the state machines live on the node's thread and cannot be accessed from this one.
@@ -45,28 +30,21 @@ const STOP_MARGIN_MS = 5_000;
 
 type TimedMethod = Exclude<keyof NodeMethods, 'log' | 'saveSnapshot'>;
 
-export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
-  const { thread, log, signal } = options;
-  checkRealTimers();
-  const settings = registrySettings(options.registry ?? {});
-  // Pass every line: the node's own logger has already filtered by level.
-  const lines = new NodeLogger({ ...(log && { log }), logLevel: 'debug' });
-  const link = new WorkerLink(thread, lines, log !== undefined);
-  const node = new ThreadNode(link, await link.start(signal), settings);
-  if (signal?.aborted === true) await node.stop();
-  checkNotAborted(signal);
-  return node;
-}
-
-class ThreadNode extends ClientNode {
+export class ThreadNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly #link: WorkerLink;
+  readonly #timers: TimerSource;
   /** The TLS options. The client reads this object for each connection, so a renewal mutates it. */
   readonly #tls: StartedNode['tls'];
   readonly #requestTimeoutMs: number;
   readonly #stopTimeoutMs: number;
 
-  constructor(link: WorkerLink, started: StartedNode, settings: RegistrySettings) {
+  constructor(
+    environment: ProgramEnvironment,
+    link: WorkerLink,
+    started: StartedNode,
+    settings: RegistrySettings,
+  ) {
     const { id, address, handOverMs, tls, clusterName } = started;
     const leaderships = new Leaderships(id);
     const machines = new LocalMachines(
@@ -79,8 +57,9 @@ class ThreadNode extends ClientNode {
         handleEffects: (...args) => link.calls.call('handleEffects', ...args),
       },
     );
-    super({ id, address, leaderships, machines, handOverMs: handOverMs ?? 0 });
+    super({ environment, id, address, leaderships, machines, handOverMs: handOverMs ?? 0 });
     this.#link = link;
+    this.#timers = environment.timers;
     this.#tls = tls;
     this.#requestTimeoutMs = started.requestTimeoutMs;
     this.#stopTimeoutMs = started.stopTimeoutMs;
@@ -88,9 +67,11 @@ class ThreadNode extends ClientNode {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.
       const parts = embeddedRegistry({
-        openChannel: channelsOverPorts((port) => link.calls.notify('openChannel', port)),
+        openChannel: channelsOverPorts(environment.openPorts, (port) =>
+          link.calls.notify('openChannel', port),
+        ),
         nodeKeys: () => link.read('nodeKeys'),
-        environment: systemClientEnvironment,
+        environment: environment.client,
         nodeId: id,
         clusterName,
         settings,
@@ -163,7 +144,7 @@ class ThreadNode extends ClientNode {
     const { timeoutMs = this.#requestTimeoutMs } = callOptions(options);
     return await new Promise((resolve, reject) => {
       const call = this.#link.calls.call('invoke', name, ...args, options);
-      const cancel = systemTimers.setTimer(
+      const cancel = this.#timers.setTimer(
         Math.min(timeoutMs + CALL_MARGIN_MS, MAX_TIMER_MS),
         () => {
           const text = `the thread of the node did not respond within ${timeoutMs} ms`;

@@ -1,18 +1,17 @@
 /** The program's side of the Worker: its start, its end, and the calls in between. */
-import { MessageChannel, Worker } from 'node:worker_threads';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import type { NodeLogger } from '../../node/index.ts';
-import { startError } from '../../server/lifecycle/start-server.ts';
+import { startError } from '../../server/lifecycle/start-error.ts';
 import {
   addAbortListener,
   MAX_TIMER_MS,
   removeAbortListener,
-  systemTimers,
+  type TimerSource,
 } from '../../system/index.ts';
 import type { Leaderships } from '../leaderships.ts';
 import type { NodeCalls, NodeReads } from './contract.ts';
 import type { ProgramCalls, StartedNode } from './contract.ts';
-import { sendHello } from './handshake.ts';
+import type { ProgramEnvironment, WorkerHandle } from './environment.ts';
 import { BlockingCalls, PortCalls, receivedError, threadEnded } from './port-calls.ts';
 import { LeadershipReader } from './shared-leadership.ts';
 
@@ -23,21 +22,17 @@ import { LeadershipReader } from './shared-leadership.ts';
 const READ_MS = 250;
 const CHANGE_MS = 10_000;
 const SERVING_MS = 10_000;
-const SERVE = 'The file of the Worker must call Holdfast.serveThread';
+export const SERVE = 'The file of the Worker must call Holdfast.serveThread';
 
 type Change = 'setLogLevel' | 'renewCertificates';
 type Read = Exclude<keyof NodeReads, Change>;
 type Values = { [Name in Read]?: ReturnType<NodeReads[Name]> };
 
-/** The Workers that were already given to `Holdfast.start`. Each may be used only once. */
-const used = new WeakSet<Worker>();
-
 export class WorkerLink {
   readonly calls: PortCalls<NodeCalls>;
-  readonly leadership: LeadershipReader = new LeadershipReader((number) => {
-    this.calls.notify('leaseExpired', number);
-  });
-  readonly #worker: Worker;
+  readonly leadership: LeadershipReader;
+  readonly #worker: WorkerHandle;
+  readonly #timers: TimerSource;
   readonly #log: NodeLogger;
   readonly #reads: BlockingCalls<NodeReads>;
   /** Resolves to the reason when the Worker has exited, or was given up. */
@@ -49,16 +44,15 @@ export class WorkerLink {
   #isServing = false;
   #isClosed = false;
 
-  /** @throws HoldfastError `invalid-argument` */
-  constructor(worker: Worker, log: NodeLogger, hasLog: boolean) {
-    if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
-      const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
-      throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);
-    }
-    used.add(worker);
+  constructor(environment: ProgramEnvironment, log: NodeLogger, hasLog: boolean) {
+    const { worker, openPorts } = environment;
     this.#worker = worker;
+    this.#timers = environment.timers;
     this.#log = log;
-    const [calls, reads, responses] = [new MessageChannel(), new MessageChannel(), sharedNumber()];
+    this.leadership = new LeadershipReader(environment, (number) => {
+      this.calls.notify('leaseExpired', number);
+    });
+    const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
     this.calls = new PortCalls(calls.port1, this.#programCalls());
     this.#reads = new BlockingCalls(reads.port1, responses);
     this.#exited = new Promise((resolve) => (this.#onExit = resolve));
@@ -67,7 +61,7 @@ export class WorkerLink {
     worker.once('exit', (code) => this.#end(this.#exitError(code, cause)));
     const ports = { calls: calls.port2, reads: reads.port2 };
     const leadership = this.leadership.memory;
-    this.#endHandshake = sendHello(worker, { ...ports, responses, leadership, hasLog });
+    this.#endHandshake = environment.sendHello({ ...ports, responses, leadership, hasLog });
   }
 
   get isClosed(): boolean {
@@ -79,7 +73,7 @@ export class WorkerLink {
       if (this.#isServing) this.calls.notify('abortStart');
       else void this.#worker.terminate();
     };
-    const cancel = systemTimers.setTimer(SERVING_MS, () => {
+    const cancel = this.#timers.setTimer(SERVING_MS, () => {
       if (!this.#isServing) this.#log.write('warn', `the thread serves no node yet. ${SERVE}`);
     });
     addAbortListener(signal, abort);
@@ -122,7 +116,7 @@ export class WorkerLink {
   stop(handOverMs: number, limitMs: number): void {
     if (this.isClosed) return;
     this.calls.notify('stop', handOverMs);
-    const cancel = systemTimers.setTimer(Math.min(limitMs, MAX_TIMER_MS), () => {
+    const cancel = this.#timers.setTimer(Math.min(limitMs, MAX_TIMER_MS), () => {
       const text = `the thread of the node did not stop within ${limitMs} ms, and was terminated`;
       // A Worker that is stuck in a native call does not exit, so nothing waits for that.
       this.#worker.unref();

@@ -1,6 +1,6 @@
 import { once } from 'node:events';
 import { createServer } from 'node:net';
-import { HoldfastError, type ErrorCode, messageOf } from '../../base/index.ts';
+import type { HoldfastError } from '../../base/index.ts';
 import { addAbortListener, dateNow, removeAbortListener } from '../../system/index.ts';
 import {
   NodeLogger,
@@ -15,6 +15,7 @@ import { AuditFile } from '../audit/audit-file.ts';
 import { AuditLog } from '../audit/audit-log.ts';
 import { Maintenance } from './maintenance.ts';
 import type { RegistryService } from '../registry-service.ts';
+import { checkNotAborted, startError } from './start-error.ts';
 import { StartLog } from './start-log.ts';
 import {
   assembleInstance,
@@ -239,11 +240,6 @@ class Server implements RunningServer {
   }
 }
 
-/** Throws `aborted` if the signal is already aborted, since it will then emit no further event. */
-export function checkNotAborted(signal: AbortSignal | undefined): void {
-  if (signal?.aborted === true) throw startError(undefined, signal);
-}
-
 /**
  * Replaces port 0 by a free port. The port is needed before this node listens, since it is part of
  * the initial membership. If another process takes the port in between, the start fails with
@@ -263,33 +259,4 @@ export async function resolvePort(options: ResolvedOptions): Promise<ResolvedOpt
   } finally {
     probe.close();
   }
-}
-
-const SYSTEM_ERRORS: Readonly<Record<string, readonly [ErrorCode, string]>> = {
-  EADDRINUSE: ['address-in-use', 'something else listens there already'],
-  EADDRNOTAVAIL: ['invalid-argument', 'listen is not an address of this machine'],
-  ENOTFOUND: ['invalid-argument', 'the host of listen is unknown'],
-  EACCES: ['data-directory', 'this user may not write there'],
-  EPERM: ['data-directory', 'this user may not write there'],
-  EROFS: ['data-directory', 'the file system is read-only'],
-  ENOENT: ['data-directory', 'there is no such directory'],
-  ENOTDIR: ['data-directory', 'part of the path is no directory'],
-  EISDIR: ['data-directory', 'a directory stands where a file should be'],
-  ENOSPC: ['disk-full', 'the disk is full'],
-};
-
-/**
- * Converts a startup error to a `HoldfastError`, unless it already is one. If `signal` is aborted,
- * returns `aborted` for any error.
- */
-export function startError(error: unknown, signal: AbortSignal | undefined): HoldfastError {
-  if (signal?.aborted === true) {
-    return new HoldfastError('aborted', 'the start was aborted', { cause: error });
-  }
-  if (error instanceof HoldfastError) return error;
-  const message = messageOf(error);
-  const errno = error instanceof Error && 'code' in error ? String(error.code) : '';
-  const known = Object.hasOwn(SYSTEM_ERRORS, errno) ? SYSTEM_ERRORS[errno] : undefined;
-  if (known === undefined) return new HoldfastError('internal', message, { cause: error });
-  return new HoldfastError(known[0], `${known[1]}: ${message}`, { cause: error });
 }

@@ -1,0 +1,60 @@
+/** `Holdfast.start` with `thread`: starts the node in the program's Worker. */
+import { MessageChannel, Worker } from 'node:worker_threads';
+import { HoldfastError } from '../../base/index.ts';
+import { connectWith } from '../../client/connect.ts';
+import { systemClientEnvironment, type RegistryOptions } from '../../client/index.ts';
+import { registrySettings } from '../../client/values/settings.ts';
+import { NodeLogger, type LogLevel } from '../../node/index.ts';
+import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
+import { checkRealTimers } from '../../system/index.ts';
+import type { HoldfastNode } from '../registry-node.ts';
+import { systemThreadClock, type ProgramEnvironment } from './environment.ts';
+import { sendHello } from './handshake.ts';
+import { ThreadNode } from './thread-node.ts';
+import { SERVE, WorkerLink } from './worker-link.ts';
+
+/** A node on a thread of its own. All its other options go to `Holdfast.serveThread`. */
+export interface ThreadOptions {
+  /** A new Worker whose file calls `Holdfast.serveThread`. */
+  readonly thread: Worker;
+  /** Options for the node's `registry`. */
+  readonly registry?: RegistryOptions;
+  /** Receives the lines of the node's log. Absent: warnings and errors go to standard error. */
+  readonly log?: (level: LogLevel, line: string) => void;
+  /** Aborts a start that is still waiting. */
+  readonly signal?: AbortSignal;
+}
+
+/** The Workers that were already given to `Holdfast.start`. Each may be used only once. */
+const used = new WeakSet<Worker>();
+
+export async function startThreadNode(options: ThreadOptions): Promise<HoldfastNode> {
+  const { thread, log, signal } = options;
+  checkRealTimers();
+  const settings = registrySettings(options.registry ?? {});
+  // Pass every line: the node's own logger has already filtered by level.
+  const lines = new NodeLogger({ ...(log && { log }), logLevel: 'debug' });
+  const environment = environmentWith(thread);
+  const link = new WorkerLink(environment, lines, log !== undefined);
+  const node = new ThreadNode(environment, link, await link.start(signal), settings);
+  if (signal?.aborted === true) await node.stop();
+  checkNotAborted(signal);
+  return node;
+}
+
+/** @throws HoldfastError `invalid-argument` unless the Worker is new */
+function environmentWith(worker: Worker): ProgramEnvironment {
+  if (!(worker instanceof Worker) || worker.threadId < 0 || used.has(worker)) {
+    const rule = "a new Worker is expected, like new Worker(new URL('node.js', import.meta.url))";
+    throw new HoldfastError('invalid-argument', `thread: ${rule}. ${SERVE}`);
+  }
+  used.add(worker);
+  return {
+    ...systemThreadClock,
+    client: systemClientEnvironment,
+    connect: connectWith,
+    worker,
+    openPorts: () => new MessageChannel(),
+    sendHello: (hello) => sendHello(worker, hello),
+  };
+}
