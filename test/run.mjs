@@ -112,6 +112,7 @@ const LONG = [
   'test/jepsen-lite/simulation-etcd-watch.test.ts',
   'test/jepsen-lite/simulation-extremes.test.ts',
   'test/jepsen-lite/simulation-hash-trees.test.ts',
+  'test/jepsen-lite/simulation-holds.test.ts',
   'test/jepsen-lite/simulation-jobs.test.ts',
   'test/jepsen-lite/simulation-levels.test.ts',
   'test/jepsen-lite/simulation-machines.test.ts',

@@ -7,7 +7,9 @@ import type { FaultTargets } from './fault-targets.ts';
 const LEADING = 0.7;
 /** The share of changes for which all nodes but the leader, which is cut off, restart at once. */
 const AT_ONCE = 0.3;
-const FACTORS = [1, 1, 3, 6, 10] as const;
+/** The largest factor by which a change multiplies a setting. */
+export const MAX_TIMEOUT_FACTOR = 10;
+const FACTORS = [1, 1, 3, 6, MAX_TIMEOUT_FACTOR] as const;
 
 /** Draws one round of setting changes after another, until the fault phase ends. */
 export function drawSettingChanges(

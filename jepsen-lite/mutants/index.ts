@@ -5,6 +5,7 @@ import { electionMutants } from './election-mutants.ts';
 import { etcdMutants } from './etcd-mutants.ts';
 import { extremeMutants } from './extreme-mutants.ts';
 import { faultMutants } from './fault-mutants.ts';
+import { holdMutants } from './hold-mutants.ts';
 import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
@@ -28,6 +29,7 @@ const numbered = [
   ...etcdMutants,
   ...extremeMutants,
   ...jobMutants,
+  ...holdMutants,
   ...replicaMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 

@@ -1,7 +1,8 @@
 /** Formats a run's coverage counters and settings for the report. */
+import { HOLD_SITUATIONS } from '../checkers/callers/situations.ts';
 import { SITUATIONS } from '../simulation/sometimes.ts';
 
-const SITUATION_TEXTS: Readonly<Record<string, string>> = SITUATIONS;
+const SITUATION_TEXTS: Readonly<Record<string, string>> = { ...SITUATIONS, ...HOLD_SITUATIONS };
 /** The significant digits shown for a numeric setting. */
 const DIGITS = 4;
 

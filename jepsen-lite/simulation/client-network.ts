@@ -1,11 +1,17 @@
 /** The clients of a run, their connections, and the faults that hit them. */
 import type { Channel, Response } from '../../src/protocol/index.ts';
+import type { RegistryOptions } from '../../src/client/index.ts';
 import type { EndpointEvents } from '../../src/client/link/link.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { GUEST } from '../../src/registry/index.ts';
 import type { ClientCutFault } from '../faults/fault.ts';
 import { ClientConnection, type ConnectionHost } from './client-connection.ts';
-import { simulatedRegistry } from './client.ts';
+import {
+  linkedRegistry,
+  simulatedRegistry,
+  type ClientParts,
+  type LinkedRegistry,
+} from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
 import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
@@ -13,7 +19,7 @@ import { randomByTime } from './random.ts';
 import type { ResponseFault } from './response-faults.ts';
 import { RetrySafety } from './retry-safety.ts';
 
-interface SimulatedClient {
+export interface SimulatedClient {
   readonly incarnation: SimulatedProcess;
   readonly registry: RegistryClient;
   readonly connections: Set<ClientConnection>;
@@ -28,7 +34,16 @@ interface SimulatedClient {
    * if `asProgram`.
    */
   readonly openTo: (id: string, events: EndpointEvents, asProgram: boolean) => Channel;
+  /** Connects another process on this client's machine, whose network faults it shares. */
+  readonly connect: (process: SimulatedProcess, options: RegistryOptions) => ProcessClient;
 }
+
+interface ProcessClient extends LinkedRegistry {
+  /** Closes its connections, as the end of its process does. */
+  readonly disconnect: () => void;
+}
+
+type OpenFrom = (address: string, events: EndpointEvents, process?: SimulatedProcess) => Channel;
 
 export class ClientNetwork {
   readonly #cluster: SimulatedCluster;
@@ -63,7 +78,6 @@ export class ClientNetwork {
 
   #create(name: string, nodes: readonly string[]): SimulatedClient {
     const cluster = this.#cluster;
-    const { electionTimeoutMs = 1_000 } = cluster.configuration.settings;
     const { seed, world } = cluster;
     const random = randomByTime(seed, name, () => world.now);
     const clock = new Clock(world, 1_000_000 * random());
@@ -81,30 +95,25 @@ export class ClientNetwork {
       faultOf: (response: Response) => this.#faultOf(response),
       ...(hasLate && { lateCommands: () => new LateCommands(cluster, again, retrySafety) }),
     };
-    const open = (address: string, events: EndpointEvents): Channel => {
+    const open: OpenFrom = (address, events, process = incarnation) => {
       const connection = new ClientConnection(
         { ...host, ...retries, login: client.login },
-        incarnation,
+        process,
         address,
         events,
       );
       if (client.silentUntilMs > cluster.world.now) connection.silence(client.silentUntilMs);
       return connection;
     };
-    const registry = simulatedRegistry({
-      incarnation,
-      endpoints: nodes.map((id) => cluster.at(id).address),
-      open,
-      options: cluster.configuration.client,
-      connectTimeoutMs: electionTimeoutMs,
-      silenceMs: 2 * electionTimeoutMs,
-    });
+    const options = cluster.configuration.client;
+    const registry = simulatedRegistry({ ...this.#linkTo(nodes), incarnation, open, options });
     const client: SimulatedClient = {
       incarnation,
       registry,
       connections,
       silentUntilMs: 0,
       login: undefined,
+      connect: (process, own) => this.#connect(process, own, open),
       openTo: (id, events, asProgram) => {
         const login = asProgram ? undefined : GUEST;
         const { address } = cluster.at(id);
@@ -117,6 +126,28 @@ export class ClientNetwork {
       },
     };
     return client;
+  }
+
+  #linkTo(nodes: readonly string[]): Omit<ClientParts, 'incarnation' | 'open' | 'options'> {
+    const { electionTimeoutMs = 1_000 } = this.#cluster.configuration.settings;
+    return {
+      endpoints: nodes.map((id) => this.#cluster.at(id).address),
+      connectTimeoutMs: electionTimeoutMs,
+      silenceMs: 2 * electionTimeoutMs,
+    };
+  }
+
+  #connect(incarnation: SimulatedProcess, options: RegistryOptions, from: OpenFrom): ProcessClient {
+    const channels: Channel[] = [];
+    const open = (address: string, events: EndpointEvents): Channel => {
+      channels.push(from(address, events, incarnation));
+      return channels.at(-1)!;
+    };
+    const link = this.#linkTo([...this.#cluster.initialMembers.keys()]);
+    return {
+      ...linkedRegistry({ ...link, incarnation, open, options }),
+      disconnect: () => channels.forEach((channel) => channel.close()),
+    };
   }
 
   #faultOf(response: Response): ResponseFault | undefined {

@@ -21,6 +21,16 @@ export interface ClientParts {
 
 /** Creates a registry client like the one that `connect` returns, over simulated connections. */
 export function simulatedRegistry(parts: ClientParts): RegistryClient {
+  return linkedRegistry(parts).registry;
+}
+
+export interface LinkedRegistry {
+  readonly registry: RegistryClient;
+  readonly link: RetryingLink;
+}
+
+/** Like `simulatedRegistry`, and also returns the client's link. */
+export function linkedRegistry(parts: ClientParts): LinkedRegistry {
   const { incarnation, endpoints, open, connectTimeoutMs, silenceMs } = parts;
   const settings = registrySettings(parts.options);
   const link = new RetryingLink({
@@ -38,5 +48,5 @@ export function simulatedRegistry(parts: ClientParts): RegistryClient {
     connectTimeoutMs,
     silenceMs,
   });
-  return new RegistryClient(link, incarnation, settings, members);
+  return { registry: new RegistryClient(link, incarnation, settings, members), link };
 }

@@ -123,9 +123,10 @@ const OUTCOMES = { names: ['outcomes'], share: 0.08, dice: 'workloads of outcome
 const EXTREMES = 'extremes';
 
 /**
- * A workload that runs only on request. Drawing it would change the workloads of existing seeds.
+ * Workloads that run only on request. Drawing them would change the workloads of existing seeds.
+ * They never run with older nodes.
  */
-const ETCD_WATCH = 'etcd-watch';
+const ON_REQUEST = ['etcd-watch', 'holds'];
 
 /**
  * A workload from the general draw. Its older nodes run the first release that has state machines.
@@ -145,7 +146,7 @@ const LONG_LOG_ENTRIES = 100_000;
  */
 function drawable(): string[] {
   const groups = [LATER, MACHINES, RIGHTS, ETCD, OUTCOMES];
-  const apart = new Set([LEVELS, ETCD_WATCH, ...groups.flatMap(({ names }) => names)]);
+  const apart = new Set([LEVELS, ...ON_REQUEST, ...groups.flatMap(({ names }) => names)]);
   const others = Object.keys(workloads).filter((name) => !apart.has(name));
   return others.filter((name) => workloads[name]!().mustFail === undefined);
 }
@@ -208,7 +209,9 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
   // Older releases lack machines and permissions, so half of the runs that use them have no older
   // node.
   const releases = new RandomSource(randomFor(seed, 'releases with machines'));
-  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ETCD_WATCH].includes(workload);
+  const needsNewest = [...ETCD.names, ...OUTCOMES.names, EXTREMES, ...ON_REQUEST].includes(
+    workload,
+  );
   const isNew = isOwn || needsNewest || ((hasMachines || hasRights) && releases.chance(0.5));
   drawn.settings = withExtras(settings, extras);
   if (hasMachines || hasRights || needsNewest) {

@@ -59,6 +59,11 @@ export class SimulatedNode {
   readonly raft: RaftNode;
   readonly application: Application;
   isStarted = false;
+  /** The term that it leads, as `leaderships()` would yield it. */
+  ledTerm: number | undefined = undefined;
+  /** The callbacks of the program that runs in this node's process, if any. */
+  onLeadership: ((term: number | undefined) => void) | undefined = undefined;
+  onEnd: ((isMachineOff: boolean) => void) | undefined = undefined;
   readonly #transport: SimulatedTransport;
   readonly #service: Service | undefined;
   readonly #leaderships: Leaderships;
@@ -117,7 +122,11 @@ export class SimulatedNode {
         parts.leaderChanged();
         this.#service?.leaderChanged();
       },
-      onLeadership: (term) => this.#leaderships.changed(term),
+      onLeadership: (term) => {
+        this.ledTerm = term;
+        this.#leaderships.changed(term);
+        this.onLeadership?.(term);
+      },
       onFatal: parts.failed,
     });
   }
@@ -160,6 +169,7 @@ export class SimulatedNode {
   /** Ends the process. With `silently`, its peers are not notified. */
   end(silently: boolean): void {
     this.incarnation.end();
+    this.onEnd?.(silently);
     this.#service?.end();
     this.#transport.end(silently);
   }

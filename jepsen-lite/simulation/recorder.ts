@@ -3,6 +3,7 @@ import type { NamedMachine, Registry } from '../../src/client/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
 import { EtcdClient, type EtcdCalls } from '../etcd/calls.ts';
 import { ClientRecord, OperationRecorder } from '../workloads/client-record.ts';
+import type { ProgramContext, Programs } from '../workloads/holds/programs.ts';
 import type { NodeConnections } from '../workloads/single-nodes.ts';
 import type {
   OperationResult,
@@ -94,10 +95,12 @@ export interface ContextParts {
   readonly stopped: () => boolean;
   readonly actAs: (login: number) => void;
   readonly connections: NodeConnections;
+  readonly programs: Programs;
 }
 
-export class RecordingContext implements LoginContext {
+export class RecordingContext implements LoginContext, ProgramContext {
   readonly connections: NodeConnections;
+  readonly programs: Programs;
   readonly registry: Registry;
   /** Calls to the nodes themselves, if they do not replicate the registry. */
   readonly calls: NodeCalls;
@@ -116,6 +119,7 @@ export class RecordingContext implements LoginContext {
     this.registry = parts.registry;
     this.calls = parts.calls;
     this.connections = parts.connections;
+    this.programs = parts.programs;
     this.node = parts.node;
     const { calls, node, initialMembers, timeoutMs } = parts;
     this.etcd = new EtcdClient(() => initialMembers, initialMembers.indexOf(node), {

@@ -16,6 +16,7 @@ import { Healing } from './healing.ts';
 import { Neighbour } from './neighbour.ts';
 import { NodeCalls } from './node-calls.ts';
 import { Operator } from './operator.ts';
+import { ProgramLauncher } from './programs/launcher.ts';
 import { randomByTime } from './random.ts';
 import { RestartTrial } from './restart-trial.ts';
 import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.ts';
@@ -80,6 +81,7 @@ class SimulationRun {
   readonly #clients: ClientNetwork;
   readonly #operator: Operator;
   readonly #injector: FaultInjector;
+  readonly #programs: ProgramLauncher;
   readonly #neighbour: Neighbour | undefined;
   readonly #recorder: Recorder;
   readonly #phases: Phase[] = [];
@@ -107,6 +109,7 @@ class SimulationRun {
     }
     this.#clients = new ClientNetwork(this.#cluster);
     this.#operator = new Operator(this.#cluster, this.#clients);
+    this.#programs = new ProgramLauncher(this.#cluster, this.#operator);
     const { members } = this.#operator;
     // Only the registry can have a neighbouring cluster: the neighbour runs the registry, and its
     // hosts move to this cluster.
@@ -141,7 +144,9 @@ class SimulationRun {
       if (hasBootstrapFaults) void this.#beginWithSetup();
       else for (let client = 0; client < clients; client++) this.#begin(client);
       this.#injector.begin(this.#schedule.faults);
+      this.#programs.areActive = true;
       await this.#cluster.world.runUntil(this.#cluster.world.now + faultsMs, this.#isOver);
+      this.#programs.areActive = false;
       this.#injector.end();
     });
     await this.#phase('liveness', () => healing.healCore());
@@ -256,6 +261,7 @@ class SimulationRun {
       actAs: (login) => {
         client.login = login;
       },
+      programs: this.#programs.of(client),
       connections: {
         ids: names,
         environment: incarnation,
@@ -322,6 +328,7 @@ class SimulationRun {
     const { world, violations, sometimes, trace, hosts, messages } = this.#cluster;
     const { seed, configuration } = this.#schedule;
     const { name, promise } = this.#workload;
+    const history = this.#recorder.history();
     const besides = this.#neighbour?.cluster.hosts.values() ?? [];
     return {
       version: RUN_RECORD_VERSION,
@@ -332,10 +339,10 @@ class SimulationRun {
       replay: `npx jepsen-lite replay --seed ${seed}`,
       phases: this.#phases,
       faults: this.#injector.records().toSorted((a, b) => a.fromMs - b.fromMs),
-      history: this.#recorder.history(),
+      history,
       nodes: [...hosts.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
       messages: messages.sample(),
-      sometimes: sometimes.counts(),
+      sometimes: { ...sometimes.counts(), ...this.#workload.situations?.(history) },
       results,
       ...(violations.first !== undefined && { violation: violations.first }),
       notTested: NOT_TESTED,

@@ -8,6 +8,7 @@ import { extremesWorkload } from './extremes.ts';
 import { levelsWorkload } from './levels.ts';
 import { etcdLockWorkload } from './etcd-lock.ts';
 import { etcdWatchWorkload } from './etcd-watch.ts';
+import { holdsWorkload } from './holds.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
 import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
@@ -62,4 +63,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   extremes: extremesWorkload,
   outcomes: outcomesWorkload,
   'machine-jobs': machineJobsWorkload,
+  holds: holdsWorkload,
 };

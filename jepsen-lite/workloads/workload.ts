@@ -7,6 +7,7 @@ import type { RegistryClient } from '../../src/client/registry-client.ts';
 import type { Machines } from '../../src/server/lifecycle/machine-options.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import type { EtcdCalls } from '../etcd/calls.ts';
+import type { Operation } from '../history/operation.ts';
 import type { CreateApplication } from '../simulation/application.ts';
 import type { NodeProgram } from '../simulation/node-program.ts';
 import type { NodeConnections } from './single-nodes.ts';
@@ -122,6 +123,8 @@ export interface Workload {
    * The number of successful writes, if the workload can count them better than the history shows.
    */
   readonly writes?: number | undefined;
+  /** Counts the situations that only this workload reaches; in simulation only. */
+  situations?(history: readonly Operation[]): Readonly<Record<string, number>>;
   /** Called once, before the clients start and before any fault. */
   setup?(context: WorkloadContext): Promise<void>;
   /** The calls of each client until `context.stopped()`; `client` counts from 0. */

@@ -58,6 +58,13 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/auth/password-cache.ts': 'randomBytes performance.now',
     'src/wire/password-proof.ts': 'randomBytes',
   },
+  'simulated programs with a stop or a Worker handle no effects': {
+    'src/embed/local-machines.ts': 'setTimeout systemTimers',
+    'src/embed/thread/handler-watch.ts': 'systemTimers machineClock systemTimers',
+  },
+  'it dates lines of the log, which no simulated code reads': {
+    'src/node/runtime/node-logger.ts': 'dateNow',
+  },
   'it serves real sockets, threads or files only': {
     'src/client/backup/backup-file.ts': 'randomUUID',
     'src/connections/paced-requests.ts': 'setImmediate machineClock machineClock',
@@ -66,6 +73,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/server/connections/socket-client.ts': 'setImmediate',
     'src/server/requests/query-backpressure.ts': 'machineClock machineClock',
     'src/transport/tcp/peer-verifier.ts': 'dateNow',
+    'src/transport/tcp/renewable-tls.ts': 'dateNow dateNow dateNow dateNow',
     'src/wire/certificate-trust.ts': 'dateNow dateNow dateNow setTimeout randomBytes',
     'src/wire/failure-text.ts': 'dateNow',
     'src/wire/join-token.ts': 'dateNow',

@@ -1,0 +1,33 @@
+/** Bugs between the cluster's grant of a lock and the user's function. */
+import type { Mutant } from './mutant.ts';
+
+const bugs: readonly Mutant[] = [
+  {
+    id: 'hold-nested',
+    breaks: 'the end of a nested hold releases the lock',
+    file: 'src/client/locks/hold.js',
+    text: 'this.#claim.isShared()',
+    replacement: 'false',
+  },
+  {
+    id: 'hold-unfenced',
+    breaks: 'the former holder of a lock changes its key',
+    file: 'src/client/locks/fences.js',
+    text: 'if (isOfSession)',
+    replacement: 'if (false)',
+  },
+  {
+    id: 'write-order',
+    breaks: 'the writes of a client take effect as they arrive',
+    file: 'src/client/calls/registry-calls.js',
+    text: "supports(this.link.level ?? 0, 'orderedWrites')",
+    replacement: 'false',
+  },
+];
+
+export const holdMutants: readonly Mutant[] = bugs.map((bug) => ({
+  ...bug,
+  workload: 'holds',
+  nodes: 3,
+  extras: [],
+}));

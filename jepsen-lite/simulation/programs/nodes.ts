@@ -1,0 +1,124 @@
+/**
+ * What `Holdfast.start` returns, around a simulated node. The clients, `Leaderships` and a
+ * replica's `stop` are the real code. The node itself keeps running until the program exits.
+ */
+import { HoldfastError } from '../../../src/base/index.ts';
+import { embeddedRegistry } from '../../../src/client/embedded.ts';
+import type { Registry } from '../../../src/client/index.ts';
+import type { RegistrySettings } from '../../../src/client/values/settings.ts';
+import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
+import { Leaderships } from '../../../src/embed/leaderships.ts';
+import { LocalMachines } from '../../../src/embed/local-machines.ts';
+import type { HoldfastNode } from '../../../src/embed/registry-node.ts';
+import type { LogLevel, NodeStatus } from '../../../src/node/index.ts';
+import type { OpenChannel } from '../../../src/protocol/index.ts';
+import { CLUSTER_NAME } from '../application.ts';
+import type { SimulatedNode } from '../node.ts';
+import type { ProgramThread } from './thread.ts';
+
+/** The members of a `HoldfastNode` that programs and the code of a Worker use. */
+export type HostedNode = Pick<
+  HoldfastNode,
+  'id' | 'address' | 'registry' | 'stopped' | 'status' | 'leaderships' | 'stop'
+>;
+
+export interface HostedParts {
+  readonly node: SimulatedNode;
+  /** The thread that the node shares with its own client. */
+  readonly thread: ProgramThread;
+  readonly settings: RegistrySettings;
+  readonly connect: ClientNodeEnvironment['connect'];
+}
+
+/** Opens in-process channels to the node. Their events may settle promises. */
+export function channelsTo({ node, thread: { world } }: HostedParts): OpenChannel {
+  return (events) =>
+    node.openChannel!({
+      response: (response) => {
+        world.wakeFully();
+        events.response(response);
+      },
+      closed: (reason) => {
+        world.wakeFully();
+        events.closed(reason);
+      },
+    });
+}
+
+function leadershipsOf({ node, thread }: HostedParts): Leaderships {
+  const leaderships = new Leaderships(node.id);
+  node.onLeadership = (term) => {
+    thread.world.wakeFully();
+    leaderships.changed(term);
+  };
+  leaderships.changed(node.ledTerm);
+  return leaderships;
+}
+
+/** A node with fixed peers. Like the real one, it closes its own client when it stops. */
+export function embeddedNode(parts: HostedParts): HostedNode {
+  const { node, thread, settings } = parts;
+  const leaderships = leadershipsOf(parts);
+  const registry: Registry = embeddedRegistry({
+    openChannel: channelsTo(parts),
+    nodeId: node.id,
+    clusterName: CLUSTER_NAME,
+    environment: thread,
+    settings,
+    tls: undefined,
+  }).registry;
+  let onStopped!: (why: undefined) => void;
+  return {
+    id: node.id,
+    address: node.address,
+    registry,
+    stopped: new Promise((resolve) => (onStopped = resolve)),
+    status: () => node.raft.status(),
+    leaderships: (options) => leaderships.read(options),
+    stop: async () => {
+      await registry.close();
+      leaderships.end();
+      onStopped(undefined);
+    },
+  };
+}
+
+/** A replica that is a member for good. Its registry is a network client. */
+export class MemberReplica extends ClientNode {
+  readonly stopped: Promise<undefined>;
+  readonly certificateExpiresAt = undefined;
+  logLevel: LogLevel = 'info';
+  readonly #node: SimulatedNode;
+  #onStopped!: (why: undefined) => void;
+
+  constructor(parts: HostedParts) {
+    const { node, thread, connect, settings } = parts;
+    const { id, address } = node;
+    const leaderships = leadershipsOf(parts);
+    const machines = new LocalMachines(notSimulated, leaderships, notSimulated);
+    const environment = { client: thread, connect };
+    super({ environment, id, address, leaderships, machines, handOverMs: 0 });
+    this.#node = node;
+    this.stopped = new Promise((resolve) => (this.#onStopped = resolve));
+    const cluster = { clusterName: CLUSTER_NAME, clusterId: '', tls: undefined };
+    this.connect(() => this.members(), { ...cluster, registry: settings });
+  }
+
+  status(): NodeStatus {
+    return this.#node.raft.status();
+  }
+
+  protected leave(): void {
+    this.#onStopped(undefined);
+  }
+
+  readonly metrics: () => never = notSimulated;
+  readonly log: () => never = notSimulated;
+  readonly waitForLeader: () => never = notSimulated;
+  readonly saveSnapshot: () => never = notSimulated;
+  readonly renewCertificates: () => never = notSimulated;
+}
+
+function notSimulated(): never {
+  throw new HoldfastError('internal', 'a simulated program cannot make this call');
+}

@@ -1,0 +1,42 @@
+/** A thread that runs a user's code. */
+import type { TimerSource } from '../../../src/system/index.ts';
+import { SimulatedProcess } from '../process-clock.ts';
+import type { World } from '../world.ts';
+
+/**
+ * A thread with an exact clock. It can be paused and ended by itself, and it also waits whenever
+ * the process that it follows does. All promise callbacks run after each of its events, so none
+ * runs in the middle of a later pause.
+ */
+export class ProgramThread extends SimulatedProcess {
+  readonly world: World;
+  readonly timers: TimerSource = {
+    setTimer: (delayMs, callback) => this.setTimer(delayMs, callback),
+    setDeadline: (delayMs, callback) => this.setTimer(delayMs, callback),
+    defer: (callback) => this.defer(callback),
+  };
+  readonly #follows: () => SimulatedProcess | undefined;
+
+  /** @param follows returns the process whose pauses this thread shares now, if any */
+  constructor(
+    world: World,
+    name: string,
+    random: () => number,
+    follows: () => SimulatedProcess | undefined,
+  ) {
+    super(world, name, { random });
+    this.world = world;
+    this.#follows = follows;
+  }
+
+  override run(callback: () => void): void {
+    const runHere = (): void =>
+      super.run(() => {
+        this.world.wakeFully();
+        callback();
+      });
+    const followed = this.#follows();
+    if (followed === undefined) runHere();
+    else followed.run(runHere);
+  }
+}

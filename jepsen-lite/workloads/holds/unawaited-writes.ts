@@ -1,0 +1,36 @@
+/** Bursts of writes to one key that a program does not await, some across a change of leader. */
+import { op } from '../../../src/client/index.ts';
+import { below } from '../random-choice.ts';
+import type { RunningProgram } from './running-program.ts';
+
+const MAX_REST_MS = 1_500;
+const MAX_BURST = 10;
+const MAX_GAP_MS = 5;
+/** The share of bursts during which leadership is transferred. */
+const TRANSFERS = 0.1;
+
+export async function writeUnawaited(running: RunningProgram): Promise<void> {
+  const { context, program } = running;
+  const { registry, name } = program;
+  const key = `status/${name}`;
+  let calls = 0;
+  const write = async (): Promise<{ output: number; revision: number }> => {
+    const number = ++calls;
+    const value = String(number);
+    const revision =
+      context.random() < 0.8
+        ? (await registry.put(key, value)).modRevision
+        : (await registry.txn().then(op.put(key, value)).commit()).revision;
+    return { output: number, revision };
+  };
+  while (running.isWorking) {
+    const size = 2 + below(context, MAX_BURST - 1);
+    const transferAt = context.random() < TRANSFERS ? below(context, size / 2) : -1;
+    for (let i = 0; i < size && running.isWorking; i++) {
+      running.inBackground(context.invoke('unawaited', { key, value: name }, write, (one) => one));
+      if (i === transferAt && context.programs.transfer()) running.note('transfer', {});
+      if (context.random() < 0.8) await program.pause(context.random() * MAX_GAP_MS);
+    }
+    await program.pause(context.random() * MAX_REST_MS);
+  }
+}
