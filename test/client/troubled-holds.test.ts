@@ -76,7 +76,7 @@ test('[LOCK-171] the unlock of each of several puts leaves the hold around them'
   assert.deepEqual([await time.until(tokensOf(registry)), signal!.aborted], [[token], false]);
 });
 
-test('[LOCK-171] after the loss of their session, the last function releases the lock', async () => {
+test('[LOCK-171] after a session is lost, its last function releases the lock', async () => {
   const { time, cluster, registry, another } = harness();
   const outer = await time.until(running(registry, 'k', { ttl: '6s' }));
   const inner = await time.until(running(registry, 'k', { session: outer.session }));
@@ -108,6 +108,28 @@ test('[LOCK-181] unlock by token leaves the key of acquire fenced', async () => 
   const { session, token } = await time.until(registry.acquire('k'));
   await time.until(registry.unlock('k', { session, token }));
   assert.equal((await time.until(failure(registry.put('k', '', { session })))).code, 'not-held');
+});
+
+test('[LOCK-178] a put with lock takes a broken lock again only after a rejection', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const put = (value: string) => registry.put('k', value, { lock: true });
+  const { lock } = await time.until(put('first'));
+  assert.deepEqual((await time.until(put('second'))).lock, lock);
+  await time.until(another().breakLock('k', lock!.token, 'test'));
+  assert.equal((await time.until(failure(put('stale')))).code, 'not-held');
+  assert.equal((await time.until(registry.get('k')))?.text(), 'second');
+  assert.ok((await time.until(put('again'))).lock!.token > lock!.token);
+});
+
+test('[LOCK-173] close withdraws the value of a campaign whose lock it releases', async () => {
+  for (const keepAlive of [true, false]) {
+    const { time, registry, another } = harness();
+    const session = await time.until(registry.openSession({ keepAlive }));
+    await time.until(registry.election('k').campaign('me', { session }));
+    await time.until(registry.close());
+    assert.equal((await time.until(another().get('k')))?.text(), keepAlive ? undefined : 'me');
+  }
 });
 
 test('[LOCK-185] a hold in a session of another client ends before that session', async () => {

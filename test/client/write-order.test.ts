@@ -205,6 +205,41 @@ test('[API-972] an abandoned write that met a limit does not fail later ones', a
   await time.until(registry.put('k', ''));
 });
 
+test('[API-972] a write gets a number that another client of its session frees', async () => {
+  const { time, registry, another } = await ordered();
+  const [other, session] = [another(), await time.until(registry.openSession())];
+  const puts = Array.from({ length: 4_096 }, () => registry.put('k', '', { session }));
+  await time.until(Promise.all([...puts, other.put('other', '', { session })]));
+});
+
+test('[API-974] writes wait behind one that has met the rate limit', async () => {
+  const one = await ordered();
+  const { time, cluster, registry } = one;
+  nextProposals(one, { type: 'refused', code: 'overloaded', fields: { retryAfterMs: 500 } });
+  const first = registry.put('k', '1');
+  await time.advance(100);
+  const [second, applied] = [registry.put('k', '2'), cluster.applied.length];
+  await time.advance(300);
+  assert.equal(cluster.applied.length, applied);
+  const records = await time.until(Promise.all([first, second]));
+  assertAscending(records.map(({ modRevision }) => modRevision));
+});
+
+test('[API-972] writes with too little time left do not cancel the tombstones', async () => {
+  const one = await ordered();
+  const { time, cluster, registry } = one;
+  const opening = Array.from({ length: 20 }, () => registry.openSession());
+  const sessions = await time.until(Promise.all(opening));
+  nextProposals(one, { type: 'lost' });
+  const lost = sessions.map((session) => failure(registry.put('k', '', { session, timeout: 50 })));
+  await time.until(Promise.all(lost));
+  cluster.latencyMs = () => 20;
+  await time.until(failure(registry.put('k', 'hurried', { timeout: 10 })));
+  await time.advance(50);
+  // There is time for one round trip only.
+  await time.until(registry.put('k', 'last', { timeout: 60 }));
+});
+
 test('[API-972] a write that fails does not keep later ones from succeeding', async () => {
   const one = await ordered();
   const { time, registry } = one;

@@ -106,6 +106,14 @@ cases.set('[REPLICA-59] other listeners neither block the start nor get messages
   assert.deepEqual(messages, []);
 });
 
+cases.set('[REPLICA-70] the signal ends a start during which the Worker sticks', async () => {
+  const thread = nodeWorker({ id: 'a', listen: '127.0.0.1:0', sticksAtOpen: true });
+  const abort = new AbortController();
+  thread.once('message', () => abort.abort());
+  const starting = Holdfast.start({ thread, signal: abort.signal, log() {} });
+  await assert.rejects(starting, { code: 'aborted' });
+});
+
 describe('a Worker that fails', { concurrency: 2 }, () => {
   for (const [name, run] of cases) test(name, run);
 });

@@ -129,7 +129,11 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
   prepare(after: Numbered | undefined): boolean {
     const { sequencer } = this.#session;
     const sequence = this.#prepared?.sequence ?? (sequencer === undefined ? 0 : sequencer.next());
-    if (sequence === undefined) return false;
+    if (sequence === undefined) {
+      // Another client that uses the same session may free the number.
+      void sequencer!.untilCapacity().then(() => this.#queue.advance());
+      return false;
+    }
     try {
       this.#prepared = this.#calls.encode(this.#proposal.command, this.#session, sequence, after);
     } catch (error) {
@@ -168,8 +172,6 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
 
   /** Sends the write again if the registry rejected it only for the moment of its arrival. */
   #retries({ code, fields }: HoldfastError): boolean {
-    const { environment } = this.#calls;
-    const { deadlineMs, signal } = this.#proposal.deadline;
     if (fields?.reason === 'out-of-order') {
       if (code === 'sequence-too-old') {
         // No attempt with this number was executed, and none will be.
@@ -180,19 +182,34 @@ export class ProposalCall<T> implements CallOutcome, QueuedWrite {
       this.#queue.release(this.#place);
       return true;
     }
-    const hasTime = environment.now() + WINDOW_PAUSE_MS < deadlineMs;
-    if (!isWindowFull(code, fields) || !hasTime) return false;
+    if (!isWindowFull(code, fields) || !this.#canWait(WINDOW_PAUSE_MS)) return false;
     if (this.ordered === undefined) {
       // The results of later writes may fill the window. Only a new number can acknowledge them.
       if (this.#isInDoubt) return false;
       this.#releaseNumber();
     }
-    this.#queue.hold(this.#place);
-    void pause(WINDOW_PAUSE_MS, environment, signal).then(() => this.#queue.release(this.#place));
+    this.#sendAfter(WINDOW_PAUSE_MS);
     return true;
   }
 
+  #canWait(waitMs: number): boolean {
+    return this.#calls.environment.now() + waitMs < this.deadline.deadlineMs;
+  }
+
+  #sendAfter(waitMs: number): void {
+    this.#queue.hold(this.#place);
+    const paused = pause(waitMs, this.#calls.environment, this.deadline.signal);
+    void paused.then(() => this.#queue.release(this.#place));
+  }
+
   failed(reason: unknown): void {
+    if (reason instanceof HoldfastError && this.ordered !== undefined) {
+      const waitMs = reason.fields?.retryAfterMs;
+      if (waitMs !== undefined && this.#canWait(waitMs)) {
+        this.#isInDoubt ||= reason.outcome === 'unknown';
+        return this.#sendAfter(waitMs);
+      }
+    }
     const { command, deadline } = this.#proposal;
     const isEnd = reason instanceof HoldfastError && reason.code === 'session-expired';
     const mayBeOther = isEnd && dependsOnOtherSession(command);

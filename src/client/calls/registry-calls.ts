@@ -179,7 +179,7 @@ export class RegistryCalls {
   }
 
   #newQueue(): WriteQueue {
-    return new WriteQueue(this.environment, (one, deadline) => this.#sendTombstone(one, deadline));
+    return new WriteQueue(this.environment, (one) => this.#sendTombstone(one));
   }
 
   /** Encodes an attempt of a command, which the registry executes only after the write `after`. */
@@ -224,7 +224,8 @@ export class RegistryCalls {
   }
 
   /** Resolves once an abandoned write has taken effect, or never will. */
-  async #sendTombstone({ session, sequence }: Numbered, deadline: CallDeadline): Promise<void> {
+  async #sendTombstone({ session, sequence }: Numbered): Promise<void> {
+    const deadline = this.deadline(undefined);
     const tombstone = this.encode(NO_OP, session, sequence, undefined);
     const { response } = await this.link.call(this.#callWith(tombstone, deadline, false));
     if (response.type !== 'ok') throw unexpectedResult(response.type);
@@ -244,14 +245,21 @@ export class RegistryCalls {
     repeatable: boolean,
     outcome: CallOutcome,
   ): void {
-    this.link.begin(this.#callWith(prepared, deadline, repeatable), outcome);
+    const isOrdered = prepared.isOrdered && prepared.sequence > 0;
+    this.link.begin(this.#callWith(prepared, deadline, repeatable, isOrdered), outcome);
   }
 
-  #callWith(prepared: Prepared, deadline: CallDeadline, repeatable: boolean): LinkCall {
+  #callWith(
+    prepared: Prepared,
+    deadline: CallDeadline,
+    repeatable: boolean,
+    isOrdered = false,
+  ): LinkCall {
     return {
       request: { type: 'propose', command: prepared.bytes },
       repeatable: repeatable || prepared.sequence > 0,
       joins: prepared.sequence > 0 && isBatchable(prepared.command),
+      isOrdered,
       timeoutMs: this.#leftMs(deadline),
       signal: deadline.signal,
     };
@@ -290,7 +298,6 @@ export class RegistryCalls {
   /** Releases a command's sequence number: no further attempt will use it. */
   settle(prepared: Prepared): void {
     if (prepared.sequence > 0) prepared.session.sequencer?.settle(prepared.sequence);
-    this.#writes.advance();
   }
 
   query(

@@ -54,7 +54,7 @@ export class Place {
 }
 
 /** Sends a no-op under the number of an abandoned write, which then can no longer take effect. */
-type SendTombstone = (abandoned: Numbered, deadline: CallDeadline) => Promise<void>;
+type SendTombstone = (abandoned: Numbered) => Promise<void>;
 
 /**
  * The unfinished writes of a client, in the order of their calls. They are sent without waiting for
@@ -79,6 +79,9 @@ export class WriteQueue {
   /** Limits `#inFlight` once a write has come back twice, and grows with each finished write. */
   #maxInFlight = Infinity;
   #isAdvancing = false;
+  /** The abandoned writes whose tombstones have a result. */
+  readonly #decided = new WeakSet<Numbered>();
+  #isCancelling = false;
 
   constructor(environment: ClientEnvironment, sendTombstone: SendTombstone) {
     this.#environment = environment;
@@ -157,7 +160,8 @@ export class WriteQueue {
     }
     if (!hasSucceeded && (inDoubt !== undefined || place.abandoned.length > 0)) {
       const all = [...place.abandoned, ...(inDoubt === undefined ? NONE : [inDoubt])];
-      next.abandoned = lastOfEachSession([...all, ...next.abandoned]);
+      const open = all.filter((one) => !this.#decided.has(one));
+      next.abandoned = lastOfEachSession([...open, ...next.abandoned]);
       if (next.round === this.#round) this.#newRound();
     }
     this.#maxInFlight = this.#end.next === this.#end ? Infinity : this.#maxInFlight + 1;
@@ -194,13 +198,10 @@ export class WriteQueue {
       write.giveUp(notSentInTime());
       return;
     }
-    if (place.abandoned.length > 0) {
-      const abandoned = place.abandoned.find((one) => !write.supersedes(one));
-      if (abandoned !== undefined) {
-        // A tombstone would make the registry reject the earlier writes of its session.
-        if (place.previous === this.#end) void this.#cancel(abandoned, place, write);
-        return;
-      }
+    if (place.abandoned.length > 0 && this.#undecided(place).length > 0) {
+      // A tombstone would make the registry reject the earlier writes of its session.
+      if (place.previous === this.#end && !this.#isCancelling) void this.#cancel(place);
+      return;
     }
     if (!write.prepare(this.#predecessor?.write!.ordered)) return;
     place.stopWaiting?.();
@@ -213,18 +214,32 @@ export class WriteQueue {
     if (write.ordered !== undefined && place.round === this.#round) this.#predecessor = place;
   }
 
-  /** Makes sure that `abandoned` takes no effect after `write`, which is the first in the queue. */
-  async #cancel(abandoned: Numbered, place: Place, write: QueuedWrite): Promise<void> {
-    place.stopWaiting?.();
-    place.state = 'held';
-    try {
-      await this.#sendTombstone(abandoned, write.deadline);
-    } catch (error) {
-      write.giveUp(error instanceof HoldfastError ? copyOf(error, 'not-applied') : error);
-      return;
-    }
-    place.abandoned = place.abandoned.filter((one) => one !== abandoned);
-    this.release(place);
+  /** Returns the abandoned writes that could still take effect after the write of a ready place. */
+  #undecided({ abandoned, write }: Place): readonly Numbered[] {
+    return abandoned.filter((one) => !this.#decided.has(one) && !write!.supersedes(one));
+  }
+
+  /**
+   * Sends the tombstones for the first place, all at once. They outlast its write, which may have
+   * too little time left for a round trip.
+   */
+  async #cancel(place: Place): Promise<void> {
+    this.#isCancelling = true;
+    let failure: unknown;
+    const cancel = async (one: Numbered): Promise<void> => {
+      try {
+        await this.#sendTombstone(one);
+        this.#decided.add(one);
+      } catch (error) {
+        failure = error instanceof HoldfastError ? copyOf(error, 'not-applied') : error;
+      }
+    };
+    await Promise.all(this.#undecided(place).map(cancel));
+    this.#isCancelling = false;
+    const isTimeout = failure instanceof HoldfastError && failure.code === 'timeout';
+    if (failure !== undefined && !isTimeout && place.state === 'ready')
+      place.write!.giveUp(failure);
+    this.advance();
   }
 
   /** Returns the last place up to `from` whose write is ordered. */

@@ -9,6 +9,7 @@ export class Sequencer {
   #last = 0;
   #acknowledged = 0;
   readonly #settledBeyond = new Set<number>();
+  #waiting: (() => void)[] = [];
 
   constructor(window: number) {
     this.#window = window;
@@ -25,6 +26,11 @@ export class Sequencer {
     return ++this.#last;
   }
 
+  /** Resolves when `acknowledged` has advanced, so that `next` may have a free sequence number. */
+  untilCapacity(): Promise<void> {
+    return new Promise((resolve) => this.#waiting.push(resolve));
+  }
+
   /** Marks a write as finished: its result will not be requested again. */
   settle(sequence: number): void {
     if (sequence !== this.#acknowledged + 1) {
@@ -35,5 +41,9 @@ export class Sequencer {
     if (this.#settledBeyond.size > 0) {
       while (this.#settledBeyond.delete(this.#acknowledged + 1)) this.#acknowledged++;
     }
+    if (this.#waiting.length === 0) return;
+    const waiting = this.#waiting;
+    this.#waiting = [];
+    for (const resume of waiting) resume();
   }
 }

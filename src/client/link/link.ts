@@ -36,6 +36,8 @@ export interface LinkCall {
    * Whether the write may be batched with other writes into one request. Each keeps its own result.
    */
   readonly joins?: boolean;
+  /** Whether the caller waits out a rate limit itself, because later writes must wait too. */
+  readonly isOrdered?: boolean;
   readonly timeoutMs: number;
   readonly signal?: StopSignal | undefined;
 }

@@ -148,6 +148,7 @@ export class PendingCall implements Exchange, Expiring {
     this.failures++;
     this.lastRejection = error;
     const waitMs = error.fields?.retryAfterMs;
+    if (waitMs !== undefined && this.call.isOrdered === true) return this.fail(error);
     if (waitMs !== undefined && this.#host.now() + waitMs < this.deadlineMs) {
       this.#host.again(this, true, waitMs);
       return;

@@ -148,12 +148,13 @@ export class WriteBatcher {
       return requestFor(left);
     };
     const timeoutMs = Math.max(...batch.map(({ call }) => call.timeoutMs));
+    const isOrdered = batch.every(({ call }) => call.isOrdered === true);
     const sentAtMs = this.#now();
     const uncounted = batch.length - 1;
     this.#uncounted += uncounted;
     const done = (): void => void (this.#uncounted -= uncounted);
     const call = this.#send(
-      { request, renewed, repeatable: true, timeoutMs },
+      { request, renewed, repeatable: true, isOrdered, timeoutMs },
       {
         onResponse: (result) => {
           done();

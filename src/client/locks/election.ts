@@ -243,13 +243,14 @@ class LeadershipHandle implements Leadership {
     this.#locks.leaderships.delete(this);
     this.#controller.abort(loss);
     this.#lock.endWatch();
-    // Do not close an expired session: that would release the lock without its lock-delay. A client
-    // that closes releases its locks itself, once its running functions have ended.
-    if (loss.code === 'session-expired' || loss.code === 'closed') return;
+    // Do not close an expired session: that would release the lock without its lock-delay.
+    if (loss.code === 'session-expired') return;
+    if (loss.code === 'closed' && !this.#lock.isRenewed) return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.
     if (!this.#lock.closesSession) void this.#locks.persistently(() => this.#withdraw());
-    void this.#lock[Symbol.asyncDispose]();
+    // A client that closes releases its locks itself, once its running functions have ended.
+    if (loss.code !== 'closed') void this.#lock[Symbol.asyncDispose]();
   }
 
   /** Deletes the proclaimed value, unless another leader has proclaimed one since. */

@@ -44,6 +44,8 @@ export class Fence implements QueueEntryRef {
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
   removal: HoldfastError | undefined = undefined;
+  /** Whether the rejection of a write has reported the loss. */
+  wasReported = false;
   readonly #opened: ClientSession | undefined;
 
   constructor({ name, session, token }: QueueEntryRef, acting: ActingSession, isChecked: boolean) {
@@ -103,6 +105,7 @@ export class Fences {
     const same = others.find(({ token }) => token === entry.token);
     if (same !== undefined) {
       same.removal = undefined;
+      same.wasReported = false;
       return same;
     }
     const fence = new Fence(entry, acting, this.#isChecked);
@@ -148,11 +151,17 @@ export class Fences {
   ofKey<Command extends KeyCommand>(command: Command, ref: SessionRef | undefined): Command {
     const fence = this.#count === 0 ? undefined : this.#find(command.key, ref);
     if (fence === undefined) return command;
-    // A put with `lock` is the way in which the caller of an earlier one locks the key again.
-    if (command.type === 'put' && command.lock && fence.handles + fence.functions === 0) {
-      return command;
-    }
+    // A put with `lock` is the way in which the caller of an earlier one locks the key again. A put
+    // has no signal, so a rejection must have reported the loss first.
+    const locksAgain = command.type === 'put' && command.lock && fence.wasReported;
+    if (locksAgain && fence.handles + fence.functions === 0) return command;
     return this.#carries(fence) ? { ...command, fence: fence.token } : command;
+  }
+
+  /** Records that the cluster has rejected a write because of its fence. */
+  rejected({ key, fence: token }: KeyCommand): void {
+    const fence = this.#byName.get(key)?.find((one) => one.token === token);
+    if (fence !== undefined) fence.wasReported = true;
   }
 
   /** Like `ofKey`, for all keys that a branch of the transaction may change. */
@@ -208,6 +217,7 @@ export class Fences {
   #carries(fence: Fence): boolean {
     const { loss } = fence;
     if (loss === undefined) return fence.isChecked || this.#isChecked;
+    fence.wasReported = true;
     const text = `lock '${textOf(fence.name)}' is lost, so its former holder cannot change its key`;
     const remedy = 'unlock it or return from withLock, take it again, and read the key again';
     const code = loss.code === 'session-expired' ? loss.code : 'not-held';

@@ -83,6 +83,11 @@ export class Hold implements Lock {
     return this.#lockSession?.hasOneUser === true;
   }
 
+  /** Whether this client renews the hold's session, and so releases the lock when it closes. */
+  get isRenewed(): boolean {
+    return this.#acting instanceof ClientSession && this.#acting.keepsAlive;
+  }
+
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;
@@ -239,7 +244,7 @@ export class Hold implements Lock {
 }
 
 /** Whether an error means that the session's queue entry is gone, and so needs no release. */
-function isOver(error: unknown): boolean {
+export function isOver(error: unknown): boolean {
   return isGone(error) || (error instanceof HoldfastError && error.code === 'not-held');
 }
 

@@ -23,7 +23,7 @@ import { wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import type { Fences } from './fences.ts';
-import { Hold } from './hold.ts';
+import { Hold, isOver } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
@@ -163,6 +163,7 @@ export class LockCalls {
       return applied;
     } catch (error) {
       claim.leave();
+      if (isOver(error)) this.fences.rejected(command);
       throw error;
     }
   }

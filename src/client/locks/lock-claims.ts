@@ -16,7 +16,7 @@ export interface Claim {
    */
   holds(): void;
   /**
-   * Whether another caller holds or waits for the queue entry, or may be about to. Also answers for
+   * Whether another caller holds or waits for the queue entry, or may be about to. Also works for
    * a claim that was dropped, since a later caller may have got the same entry.
    */
   isShared(): boolean;

@@ -9,8 +9,8 @@ import { timeLeft } from './renewals.ts';
 
 /** The shortest pause between two reads, unless the deadline is nearer. */
 const MIN_PAUSE_MS = 20;
-/** The errors of a node that is too old to tell the time left, or may not tell this user. */
-const NOT_TOLD: ReadonlySet<string> = new Set(['invalid-command', 'wrong-version', 'denied']);
+/** The errors of a node that is too old to report the time left, or denies the query. */
+const NOT_REPORTED: ReadonlySet<string> = new Set(['invalid-command', 'wrong-version', 'denied']);
 
 /**
  * Asks the leader how long the session has left, and again whenever half of that has passed. The
@@ -27,7 +27,7 @@ export class ForeignDeadline {
     this.#session = session;
   }
 
-  /** Resolves to undefined if the cluster does not tell the time. */
+  /** Resolves to undefined if the cluster does not report the time. */
   static async read(
     calls: RegistryCalls,
     session: SessionId,
@@ -37,7 +37,7 @@ export class ForeignDeadline {
     try {
       await deadline.#read(call);
     } catch (error) {
-      if (!(error instanceof HoldfastError && NOT_TOLD.has(error.code))) throw error;
+      if (!(error instanceof HoldfastError && NOT_REPORTED.has(error.code))) throw error;
     }
     return deadline.#deadlineMs === Infinity ? undefined : deadline;
   }

@@ -248,6 +248,7 @@ const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
     'lock',
     'persist',
     'previous',
+    'progress',
     'prune',
     'quick',
     'trapExits',

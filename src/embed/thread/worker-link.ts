@@ -22,6 +22,8 @@ import { LeadershipReader } from './shared-leadership.ts';
 const READ_MS = 250;
 const CHANGE_MS = 10_000;
 const SERVING_MS = 10_000;
+/** How long a node whose start was aborted may take to close its store. */
+const ABORT_MS = 10_000;
 export const SERVE = 'The file of the Worker must call Holdfast.serveThread';
 
 type Change = 'setLogLevel' | 'renewCertificates';
@@ -69,9 +71,10 @@ export class WorkerLink {
   }
 
   async start(signal: AbortSignal | undefined): Promise<StartedNode> {
+    let cancelTermination: (() => void) | undefined;
     const abort = (): void => {
       if (this.#isServing) this.calls.notify('abortStart');
-      else void this.#worker.terminate();
+      cancelTermination = this.#terminateAfter(this.#isServing ? ABORT_MS : 0);
     };
     const cancel = this.#timers.setTimer(SERVING_MS, () => {
       if (!this.#isServing) this.#log.write('warn', `the thread serves no node yet. ${SERVE}`);
@@ -88,6 +91,7 @@ export class WorkerLink {
       throw startError(why, signal);
     } finally {
       cancel();
+      cancelTermination?.();
       this.#endHandshake();
       removeAbortListener(signal, abort);
     }
@@ -116,14 +120,18 @@ export class WorkerLink {
   stop(handOverMs: number, limitMs: number): void {
     if (this.isClosed) return;
     this.calls.notify('stop', handOverMs);
-    const cancel = this.#timers.setTimer(Math.min(limitMs, MAX_TIMER_MS), () => {
+    void this.calls.closed.then(this.#terminateAfter(limitMs));
+  }
+
+  /** Returns a function that cancels the termination. */
+  #terminateAfter(limitMs: number): () => void {
+    return this.#timers.setTimer(Math.min(limitMs, MAX_TIMER_MS), () => {
       const text = `the thread of the node did not stop within ${limitMs} ms, and was terminated`;
       // A Worker that is stuck in a native call does not exit, so nothing waits for that.
       this.#worker.unref();
       void this.#worker.terminate();
       this.#end(new HoldfastError('timeout', text));
     });
-    void this.calls.closed.then(cancel);
   }
 
   #end(why: HoldfastError): void {

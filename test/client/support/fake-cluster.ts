@@ -36,7 +36,7 @@ export type Fate =
   | { readonly type: 'held' }
   /** The request is applied, but the responding node does not know that. */
   | { readonly type: 'doubted' }
-  | { readonly type: 'refused'; readonly code: string };
+  | { readonly type: 'refused'; readonly code: string; readonly fields?: ErrorResponse['fields'] };
 
 /** A cluster as clients see it: several nodes, one registry, and any fault. */
 export class FakeCluster {
@@ -285,7 +285,7 @@ export class FakeChannel implements Channel {
         this.#reject(request, 'timeout', 'unknown');
         return;
       case 'refused':
-        this.#reject(request, fate.code, 'not-applied');
+        this.#reject(request, fate.code, 'not-applied', fate.fields);
         return;
       default:
         unreachable(fate);
@@ -343,7 +343,12 @@ export class FakeChannel implements Channel {
     }
   }
 
-  #reject(request: Request, code: string, outcome: ErrorResponse['outcome']): void {
+  #reject(
+    request: Request,
+    code: string,
+    outcome: ErrorResponse['outcome'],
+    fields?: ErrorResponse['fields'],
+  ): void {
     const { leader, time, latencyMs } = this.#cluster;
     const { id } = request as { id: number };
     const response = {
@@ -353,6 +358,7 @@ export class FakeChannel implements Channel {
       message: `refused: ${code}`,
       outcome,
       leader,
+      ...(fields && { fields }),
     } as const;
     time.setTimer(latencyMs(), () => this.#respond(response));
   }

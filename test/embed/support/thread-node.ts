@@ -4,12 +4,18 @@ import { parentPort, workerData, type MessagePort } from 'node:worker_threads';
 import { FileLogStore, Holdfast, MemoryLogStore } from '../../../src/index.ts';
 import { block, counter, type Fault } from './thread-parts.ts';
 
-const { path, listensFirst, ...options } = workerData.options;
+const { path, listensFirst, sticksAtOpen, ...options } = workerData.options;
 if (listensFirst === true) {
   parentPort!.once('message', () => undefined);
   await sleep(200);
 }
 const store = path === undefined ? new MemoryLogStore() : new FileLogStore({ path });
+if (sticksAtOpen === true) {
+  store.open = () => {
+    parentPort!.postMessage('opening');
+    return new Promise(() => block(Infinity));
+  };
+}
 Holdfast.serveThread({ store, machines: { counter }, ...options });
 
 const faults: MessagePort = workerData.faults;
