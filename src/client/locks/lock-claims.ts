@@ -156,6 +156,14 @@ export class LockClaims {
     return released;
   }
 
+  #forgetIfUnused(name: ByteString, session: SessionId, entry: ClaimedEntry): void {
+    const queueEntries = this.#entries.get(name);
+    if (queueEntries?.get(session) !== entry || entry.claims.size > 0) return;
+    if (entry.leaving !== undefined) return;
+    queueEntries.delete(session);
+    if (queueEntries.size === 0) this.#entries.delete(name);
+  }
+
   #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
     const own: Claimant = {
       token: undefined,
@@ -165,13 +173,7 @@ export class LockClaims {
       released: undefined,
     };
     entry.claims.add(own);
-    const forget = (): void => {
-      const queueEntries = this.#entries.get(name);
-      if (queueEntries?.get(session) !== entry || entry.claims.size > 0) return;
-      if (entry.leaving !== undefined) return;
-      queueEntries.delete(session);
-      if (queueEntries.size === 0) this.#entries.delete(name);
-    };
+    const forget = (): void => this.#forgetIfUnused(name, session, entry);
     const closeWhile = (work: Promise<unknown>): void => {
       const before = entry.leaving;
       const settled = async (): Promise<void> => {

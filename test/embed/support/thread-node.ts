@@ -12,7 +12,7 @@ if (listensFirst === true) {
 const store = path === undefined ? new MemoryLogStore() : new FileLogStore({ path });
 if (sticksAtOpen === true) {
   store.open = () => {
-    parentPort!.postMessage('opening');
+    parentPort!.postMessage('opening', []);
     return new Promise(() => block(Infinity));
   };
 }
