@@ -12,7 +12,8 @@ export interface NodeLeadership {
   readonly term: number;
   /**
    * Aborts when this node no longer leads, or ends. Another node may lead a moment before that, so
-   * external systems must reject a lower `term` than they have seen.
+   * external systems must reject a lower `term` than they have seen. Unless the node runs in a
+   * Worker, a blocked event loop delays the abort.
    */
   readonly signal: AbortSignal;
 }

@@ -2,11 +2,16 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Registry } from '../../src/client/index.ts';
+import { decodeLeaseQuery } from '../../src/registry/schema/index.ts';
 import type { Fate } from './support/fake-cluster.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
 import { running } from './support/holds.ts';
 
 const SERVED: Fate = { type: 'served' };
+
+function isRenewal(request: Parameters<Harness['cluster']['fateOf']>[0]): boolean {
+  return request.type === 'leaderQuery' && decodeLeaseQuery(request.query).type === 'keepAlive';
+}
 
 async function tokensOf(registry: Registry): Promise<number[]> {
   return (await registry.lockQueue('k')).map(({ token }) => token);
@@ -129,6 +134,48 @@ test('[LOCK-173] close withdraws the value of a campaign whose lock it releases'
     await time.until(registry.election('k').campaign('me', { session }));
     await time.until(registry.close());
     assert.equal((await time.until(another().get('k')))?.text(), keepAlive ? undefined : 'me');
+  }
+});
+
+test('[LOCK-184] a failed resign does not keep a later campaign from releasing', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  const session = await time.until(registry.openSession());
+  const first = await time.until(registry.election('k').campaign('one', { session }));
+  await failing(one, { type: 'lost' }, () => first.resign({ timeout: 100 }));
+  const second = await time.until(registry.election('k').campaign('two', { session }));
+  await time.until(second.resign());
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
+test("[LOCK-185] a hold lost in another client's session is released after its delay", async () => {
+  for (const kind of ['withLock', 'campaign']) {
+    for (const lockDelay of [0, 20_000]) {
+      const { time, cluster, registry, another } = harness({ requestTimeout: 500 });
+      cluster.raise();
+      const owner = another();
+      const { id: session } = await time.until(owner.openSession({ ttl: '3s' }));
+      const options = { session, ...(lockDelay > 0 && { lockDelay }) };
+      const held = await time.until<{ signal: AbortSignal | undefined; end?(): Promise<unknown> }>(
+        kind === 'withLock'
+          ? running(registry, 'k', options)
+          : registry.election('k').campaign('me', options),
+      );
+      // Renewals arrive, and no other request does.
+      cluster.fateOf = (request) => (isRenewal(request) ? SERVED : { type: 'lost' });
+      await time.advance(3_000);
+      assert.equal(held.signal!.aborted, true);
+      if (kind === 'withLock') await time.until(failure(held.end!()));
+      await time.advance(1_000);
+      cluster.fateOf = () => SERVED;
+      await time.advance(10_000);
+      const which = `${kind}, ${lockDelay} ms`;
+      assert.equal((await time.until(tokensOf(owner))).length, lockDelay > 0 ? 1 : 0, which);
+      await time.advance(lockDelay);
+      assert.deepEqual(await time.until(tokensOf(owner)), [], which);
+      assert.equal(await time.until(owner.get('k')), undefined, which);
+      assert.notEqual(await time.until(owner.session(session)), undefined, which);
+    }
   }
 });
 

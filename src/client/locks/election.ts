@@ -185,6 +185,7 @@ class LeadershipHandle implements Leadership {
   resign(options: CallOptions = {}): Promise<void> {
     this.#resigned ??= this.#resign(options).catch((error: unknown) => {
       this.#resigned = undefined;
+      this.#lock.releaseFailed();
       throw error;
     });
     return this.#resigned;
@@ -244,7 +245,7 @@ class LeadershipHandle implements Leadership {
     this.#controller.abort(loss);
     this.#lock.endWatch();
     // Do not close an expired session: that would release the lock without its lock-delay.
-    if (loss.code === 'session-expired') return;
+    if (loss.code === 'session-expired' && !this.#lock.isOverdue) return;
     if (loss.code === 'closed' && !this.#lock.isRenewed) return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.

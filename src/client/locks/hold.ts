@@ -22,7 +22,7 @@ export interface HoldHost {
   readonly work: PendingWork;
   readonly fences: Fences;
   unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
-  releaseInBackground(entry: QueueEntry, claim: Claim): void;
+  releaseInBackground(entry: QueueEntry, claim: Claim, afterMs?: number): void;
   watchForLoss(
     entry: HeldEntry,
     acting: ActingSession,
@@ -88,6 +88,14 @@ export class Hold implements Lock {
     return this.#acting instanceof ClientSession && this.#acting.keepsAlive;
   }
 
+  /**
+   * Whether the hold was lost by its deadline in a session of another client. That session may stay
+   * open, so the lock still needs a release.
+   */
+  get isOverdue(): boolean {
+    return this.entry.deadline?.hasPassed === true;
+  }
+
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;
@@ -108,6 +116,11 @@ export class Hold implements Lock {
   endFence(): void {
     if (this.#isFenced) this.#host.fences.leave(this.fence, 'handles');
     this.#isFenced = false;
+  }
+
+  /** Records that the caller tried to end the hold, so that later holds may release the lock. */
+  releaseFailed(): void {
+    this.#claim.releaseFailed();
   }
 
   /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
@@ -136,7 +149,7 @@ export class Hold implements Lock {
         this.#host.watchForLoss(this.entry, acting, (error) => {
           if (isOver(error)) {
             this.fence.removal = error;
-            this.#claim.gone();
+            if (!this.isOverdue) this.#claim.gone();
           }
           lost(error);
         }),
@@ -170,7 +183,7 @@ export class Hold implements Lock {
       await this.#release(options);
     } catch (error) {
       this.#released = undefined;
-      this.#claim.releaseFailed();
+      this.releaseFailed();
       const mayBeReleased = this.#mayBeReleased;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
       if (isOver(error)) {
@@ -185,8 +198,11 @@ export class Hold implements Lock {
   }
 
   async #release(options: CallOptions | undefined): Promise<void> {
+    const delayLeftMs = this.entry.deadline?.delayLeftMs(this.entry.delayMs ?? 0) ?? 0;
     if (this.closesSession) {
       await this.#lockSession!.session.close(options);
+    } else if (delayLeftMs > 0 && this.#loss?.signal.aborted === true) {
+      return this.#host.releaseInBackground(this.entry, this.#claim, delayLeftMs);
     } else if (this.#claim.isShared() || this.fence.functions > 0) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
       // After a loss no claim is left, and the last function that returns releases it.

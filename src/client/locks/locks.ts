@@ -17,7 +17,7 @@ import {
   untilLost,
 } from './lock-waiting.ts';
 import { PendingWork } from '../time/pending-work.ts';
-import { sharedController, type StopSignal, WaitEnd } from '../time/waiting.ts';
+import { pause, sharedController, type StopSignal, WaitEnd } from '../time/waiting.ts';
 import { commitThrough } from '../transactions/commit.ts';
 import { transaction } from '../transactions/transaction.ts';
 import type { CallOptions } from '../api/common.ts';
@@ -96,7 +96,8 @@ export class Locks implements HoldHost {
             ? undefined
             : await ForeignDeadline.read(this.#calls, acting.session, this.deadlineOf(request));
         claim.holds();
-        return new Hold(this, acting, claim, { ...queued, revision, deadline });
+        const { delayMs } = request.terms;
+        return new Hold(this, acting, claim, { ...queued, revision, deadline, delayMs });
       } catch (error) {
         if (isGone(error)) acting.gone();
         this.releaseInBackground(queued, claim);
@@ -245,8 +246,12 @@ export class Locks implements HoldHost {
   }
 
   /** Removes a queue entry in the background, with retries until the cluster has done so. */
-  releaseInBackground(place: QueueEntryRef, claim: Claim): void {
-    claim.leaveAfter(() => this.persistently(() => this.#leave(place)));
+  releaseInBackground(place: QueueEntryRef, claim: Claim, afterMs = 0): void {
+    claim.leaveAfter(async () => {
+      const { signal } = this.#closed;
+      if (afterMs > 0) await pause(afterMs, this.#calls.environment, signal);
+      if (!signal.aborted) await this.persistently(() => this.#leave(place));
+    });
   }
 
   /** Like `releaseInBackground`, but does not wait for the entry's other callers. */

@@ -42,6 +42,17 @@ export class ForeignDeadline {
     return deadline.#deadlineMs === Infinity ? undefined : deadline;
   }
 
+  /** Whether the deadline has passed. The other client may still keep the session open. */
+  get hasPassed(): boolean {
+    return this.#calls.environment.now() >= this.#deadlineMs;
+  }
+
+  /** How long a lock with this lock-delay must stay unreleased; 0 before the deadline. */
+  delayLeftMs(delayMs: number): number {
+    const leftMs = this.#deadlineMs + delayMs - this.#calls.environment.now();
+    return this.hasPassed ? Math.max(0, leftMs) : 0;
+  }
+
   /** Ends `watch` with `session-expired` once the deadline has passed. */
   async follow(watch: WaitEnd): Promise<void> {
     const { environment } = this.#calls;
@@ -58,7 +69,7 @@ export class ForeignDeadline {
 
   /** Ends the watch if the deadline has passed, even before its timer fires. */
   check(): void {
-    if (this.#calls.environment.now() < this.#deadlineMs) return;
+    if (!this.hasPassed) return;
     const text = `session ${this.#session} may have ended: this client saw no renewal in time`;
     this.#watch?.end(new HoldfastError('session-expired', text));
   }

@@ -1,12 +1,7 @@
 import type { ClientEnvironment } from './environment.ts';
 
-/**
- * Maximum number of lost sessions that `leaveToCluster` remembers, so that their locks are not
- * released before the lock-delay. Older sessions have long expired on the cluster.
- */
-const MAX_LEFT = 1_024;
-/** Maximum number of ids that `isGivenUp` remembers. The oldest is forgotten first. */
-const MAX_GIVEN_UP = 65_536;
+/** Maximum number of ended sessions in each set of ids. The oldest is forgotten first. */
+const MAX_ENDED = 65_536;
 
 /** Something that ends at a deadline unless it is renewed, such as a session. */
 export interface Lease {
@@ -56,7 +51,7 @@ export class SessionClock<L extends Lease = Lease> {
   /** Removes a lease that has ended here. It counts as given up until `endedOnCluster`. */
   forget(lease: L): void {
     this.#leases.delete(lease.id);
-    addWithin(MAX_GIVEN_UP, this.#givenUp, lease.id);
+    remember(this.#givenUp, lease.id);
     if (this.#leases.size > 0) return;
     this.#ignoreWaking?.();
     this.#ignoreWaking = undefined;
@@ -82,7 +77,7 @@ export class SessionClock<L extends Lease = Lease> {
    * the holder's requests may still be in flight.
    */
   leaveToCluster(id: number): void {
-    addWithin(MAX_LEFT, this.#left, id);
+    remember(this.#left, id);
   }
 
   /**
@@ -126,10 +121,9 @@ export class SessionClock<L extends Lease = Lease> {
   };
 }
 
-/** Adds an id to a set of at most `max` ids, from which the oldest is removed. */
-function addWithin(max: number, ids: Set<number>, id: number): void {
+function remember(ids: Set<number>, id: number): void {
   ids.add(id);
-  if (ids.size <= max) return;
+  if (ids.size <= MAX_ENDED) return;
   const [oldest] = ids;
   ids.delete(oldest!);
 }
