@@ -140,8 +140,8 @@ export const serviceMutants: readonly Mutant[] = [
     id: '41',
     breaks: 'a client that stops waiting for a lock stays in the queue',
     file: 'src/client/locks/locks.js',
-    text: 'claim.leaveAfter(() => this.persistently(() => this.#leave(place)));',
-    replacement: 'claim.leaveAfter(() => Promise.resolve());',
+    text: 'await this.persistently(() => this.#leave(place));',
+    replacement: ';',
     workload: 'lock',
   },
   {

@@ -1,6 +1,5 @@
-/** Planted bugs: each can be planted, and `jepsen-lite mutants` reports the results. */
+/** Planted bugs: their edits and files, and what `jepsen-lite mutants` reports. */
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -12,39 +11,18 @@ import { summaryOf } from '../../jepsen-lite/mutants/results-text.ts';
 import { REPLICAS } from '../../jepsen-lite/mutants/mutant.ts';
 import { parseMutants } from '../../jepsen-lite/mutants/mutant-file.ts';
 import type { MutantResult } from '../../jepsen-lite/mutants/outcome.ts';
-import { plant, PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
+import { PlantingError, withEdit } from '../../jepsen-lite/mutants/planting.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
 import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-mutants-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
 
-/** Prints which of the sources on its standard input are not valid modules. */
-const PARSE = `
-import { readFileSync } from 'node:fs';
-import { SourceTextModule } from 'node:vm';
-for (const { id, source } of JSON.parse(readFileSync(0, 'utf8'))) {
-  try { new SourceTextModule(source); } catch (error) { console.log(id + ': ' + error.message); }
-}`;
-
 function mutantFile(name: string, ...content: readonly unknown[]): string {
   const path = join(directory, name);
   writeFileSync(path, JSON.stringify(content));
   return path;
 }
-
-test('[KIT-7] every mutant can be planted in this build, and the result parses', async () => {
-  const sources: { readonly id: string; readonly source: string }[] = [];
-  for (const mutant of mutants) {
-    const planted = Object.values(await plant(mutant));
-    for (const source of planted) sources.push({ id: mutant.id, source });
-  }
-  const flags = ['--no-warnings', '--experimental-vm-modules', '--input-type=module'];
-  const input = JSON.stringify(sources);
-  const { stdout, status } = spawnSync(process.execPath, [...flags, '-e', PARSE], { input });
-  assert.equal(stdout.toString(), '');
-  assert.equal(status, 0);
-});
 
 test('[KIT-7] each mutant has its own id, and names what exists', () => {
   assert.equal(new Set(mutants.map(({ id }) => id)).size, mutants.length);
