@@ -25,7 +25,7 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
     holds: () => undefined,
     isShared: () => false,
     onForcedRelease: () => undefined,
-    releaseFailed: () => undefined,
+    stopCounting: () => undefined,
     leave: () => undefined,
     gone: () => void left++,
     releasing: (release: Promise<void>) => void release.catch(() => undefined),

@@ -34,6 +34,19 @@ test('[LOCK-184] a hold whose unlock failed does not keep a later one from relea
   assert.deepEqual(await time.until(tokensOf(registry)), []);
 });
 
+test('[LOCK-184] a hold whose signal has aborted does not keep the lock', async () => {
+  const { time, cluster, registry } = harness();
+  const first = await time.until(registry.lock('k'));
+  cluster.fateOf = () => ({ type: 'refused', code: 'denied' });
+  void first.signal;
+  await time.advance(3_000);
+  assert.equal(first.signal.reason?.code, 'denied');
+  cluster.fateOf = () => SERVED;
+  const second = await time.until(registry.lock('k'));
+  await time.until(second.unlock());
+  assert.deepEqual(await time.until(tokensOf(registry)), []);
+});
+
 test('[LOCK-184] the end of an aborted hold does not release a later one', async () => {
   const one = harness();
   const { time, registry } = one;

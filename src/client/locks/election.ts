@@ -185,7 +185,7 @@ class LeadershipHandle implements Leadership {
   resign(options: CallOptions = {}): Promise<void> {
     this.#resigned ??= this.#resign(options).catch((error: unknown) => {
       this.#resigned = undefined;
-      this.#lock.releaseFailed();
+      this.#lock.stopCounting();
       throw error;
     });
     return this.#resigned;

@@ -43,6 +43,7 @@ export class Hold implements Lock {
   readonly #claim: Claim;
   /** Whether this hold counts in its fence, which it does until its caller first ends it. */
   #isFenced = true;
+  #hasFunction = false;
   /** The lock session that this hold keeps open, until the hold has ended. */
   #lockSession: LockSession | undefined = undefined;
   /**
@@ -118,9 +119,9 @@ export class Hold implements Lock {
     this.#isFenced = false;
   }
 
-  /** Records that the caller tried to end the hold, so that later holds may release the lock. */
-  releaseFailed(): void {
-    this.#claim.releaseFailed();
+  /** Lets other holds release the lock: this one has aborted, or its caller tried to end it. */
+  stopCounting(): void {
+    this.#claim.stopCounting();
   }
 
   /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
@@ -151,6 +152,8 @@ export class Hold implements Lock {
             this.fence.removal = error;
             if (!this.isOverdue) this.#claim.gone();
           }
+          // The caller of a handle may never unlock it. A function's hold ends with its return.
+          if (!this.#hasFunction) this.stopCounting();
           lost(error);
         }),
       () => this.#checkDeadline(),
@@ -183,7 +186,7 @@ export class Hold implements Lock {
       await this.#release(options);
     } catch (error) {
       this.#released = undefined;
-      this.releaseFailed();
+      this.stopCounting();
       const mayBeReleased = this.#mayBeReleased;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
       if (isOver(error)) {
@@ -239,6 +242,7 @@ export class Hold implements Lock {
    * the lock at the same time.
    */
   async run<T>(body: (held: HeldLock) => Promise<T>): Promise<T> {
+    this.#hasFunction = true;
     const { name, session, token, signal } = this;
     signal.throwIfAborted();
     let failure: unknown;

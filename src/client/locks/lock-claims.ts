@@ -20,8 +20,8 @@ export interface Claim {
    * a claim that was dropped, since a later caller may have got the same entry.
    */
   isShared(): boolean;
-  /** Records that the caller's release has failed. It no longer keeps others from releasing. */
-  releaseFailed(): void;
+  /** Lets other callers release the entry: this hold has aborted, or its release has failed. */
+  stopCounting(): void;
   /** Calls `lost` if `forceRelease` releases the entry. */
   onForcedRelease(lost: (error: HoldfastError) => void): void;
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
@@ -47,7 +47,7 @@ interface Claimant {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined;
   isHeld: boolean;
-  wantsRelease: boolean;
+  isCounted: boolean;
   lost: ((error: HoldfastError) => void) | undefined;
   /** The entries that `forceRelease` has released since the claim began, with the reasons. */
   released: Map<FencingToken, () => HoldfastError> | undefined;
@@ -168,7 +168,7 @@ export class LockClaims {
     const own: Claimant = {
       token: undefined,
       isHeld: false,
-      wantsRelease: false,
+      isCounted: true,
       lost: undefined,
       released: undefined,
     };
@@ -205,8 +205,8 @@ export class LockClaims {
         own.isHeld = true;
       },
       isShared: () => isShared(own, this.#entries.get(name)?.get(session)?.claims ?? []),
-      releaseFailed: () => {
-        own.wantsRelease = true;
+      stopCounting: () => {
+        own.isCounted = false;
       },
       onForcedRelease: (lost) => {
         own.lost = lost;
@@ -241,7 +241,7 @@ function isSameEntry(one: Pick<Claimant, 'token'>, other: Claimant): boolean {
 
 function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
   for (const other of claims) {
-    if (other !== own && !other.wantsRelease && isSameEntry(other, own)) return true;
+    if (other !== own && other.isCounted && isSameEntry(other, own)) return true;
   }
   return false;
 }
@@ -253,7 +253,7 @@ function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
 function isShared(own: Pick<Claimant, 'token'>, claims: Iterable<Claimant>): boolean {
   const { token } = own;
   for (const other of claims) {
-    if (other === own || other.wantsRelease) continue;
+    if (other === own || !other.isCounted) continue;
     if (token === undefined || other.token === undefined || token === other.token) return true;
   }
   return false;
