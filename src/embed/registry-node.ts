@@ -206,6 +206,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #server: RunningServer;
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
+  readonly #leaderships: Leaderships;
   readonly #etcd: EtcdApiServer | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
 
@@ -223,6 +224,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.address = server.address;
     this.#server = server;
     this.#parts = parts;
+    this.#leaderships = around.leaderships;
     this.#machines = new LocalMachines(
       () => server.registry.view,
       around.leaderships,
@@ -269,6 +271,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     // Await only if needed: any `await` delays closing the registry, which would then accept calls
     // made right after `stop`.
     if (finishing !== undefined) await finishing;
+    this.#leaderships.end();
     await this.registry.close();
     await recordDigests(this.#server);
     await this.#server.node.saveForRestart(this.#skipSnapshot);

@@ -1,7 +1,7 @@
 import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'node:test';
-import type { NodeLeadership } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore, type NodeLeadership } from '../../src/index.ts';
 import { startCluster } from './support/cluster.ts';
 import { startMachines, Texts } from './support/machines.ts';
 
@@ -57,4 +57,16 @@ test('[OWN-2] leaderships ends with the node, its signal, and the loop that read
     [true],
   );
   assert.equal((await leader.leaderships().next()).done, true);
+});
+
+test('[LOCK-173] stop ends a leadership before it closes the registry', async () => {
+  const node = await Holdfast.start({
+    id: 'a',
+    listen: '127.0.0.1:0',
+    store: new MemoryLogStore(),
+  });
+  const { value: leadership } = await node.leaderships().next();
+  const stopping = node.stop();
+  assert.equal(leadership.signal.aborted, true);
+  await stopping;
 });
