@@ -115,7 +115,8 @@ class Model {
     if (this.#dice.chance(0.2)) {
       const outcome = this.#dice.pick(['unknown', 'not-applied'] as const);
       result = { type: 'error', code: 'not-leader', message: '', outcome, leader: undefined };
-      this.#expect(outcome === 'unknown' ? outcome : 'retried', isMeant);
+      if (outcome === 'unknown') this.#expectNoResponse(isMeant);
+      else this.#expect('retried', isMeant);
     } else {
       const slot = this.#dice.below(3);
       const [response, end] = this.#dice.pick(RESULTS);
@@ -153,12 +154,17 @@ class Model {
   }
 
   #lose(peer: NodeId): void {
-    this.#expect('unknown', ({ request }) => request.to === peer);
+    this.#expectNoResponse(({ request }) => request.to === peer);
     this.#sender.lost(peer);
+  }
+
+  #expectNoResponse(isHit: (call: Call) => boolean): void {
+    this.#expect('retried', (call) => isHit(call) && call.request.kind === 'leaderQuery');
+    this.#expect('unknown', isHit);
   }
 }
 
-test('[NODE-12] [NODE-13] a forwarded call ends once, and is retried only if that is safe', () => {
+test('[NODE-12] [NODE-13] [NODE-14] a forwarded call ends once, and is retried if safe', () => {
   for (let seed = 1; seed <= 10; seed++) {
     const model = new Model(seed);
     for (let step = 0; step < 200; step++) model.step();

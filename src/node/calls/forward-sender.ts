@@ -241,24 +241,25 @@ export class ForwardSender {
     if (retried.length > 0) this.#options.retry(outstanding.kind, retried);
   }
 
-  /**
-   * Handles a leader's rejection of a whole request: retries its calls if none was accepted, and
-   * otherwise fails them with the outcome `unknown`.
-   */
+  /** Handles a leader's rejection of a whole request. */
   #rejected(
     outstanding: Outstanding,
     { outcome }: Extract<ForwardResponse['result'], { type: 'error' }>,
   ): void {
-    const { kind, to, waiters } = outstanding;
-    if (outcome === 'not-applied') {
-      this.#options.retry(
-        kind,
-        waiters.filter((waiter) => waiter !== undefined),
-      );
-    } else {
-      const text = `the leader ${to} was restarted before its answer came`;
-      this.#settleAll(outstanding, failure('connection-lost', text, { outcome }));
-    }
+    if (outcome === 'not-applied') this.#retry(outstanding);
+    else this.#retryOrFail(outstanding, `the leader ${outstanding.to} was restarted`);
+  }
+
+  /** Retries queries, which change nothing, and fails other calls with the outcome `unknown`. */
+  #retryOrFail(outstanding: Outstanding, why: string): void {
+    if (outstanding.kind === 'leaderQuery') return this.#retry(outstanding);
+    const text = `${why} before its answer came`;
+    this.#settleAll(outstanding, failure('connection-lost', text, { outcome: 'unknown' }));
+  }
+
+  #retry({ kind, waiters }: Outstanding): void {
+    const waiting = waiters.filter((waiter) => waiter !== undefined);
+    this.#options.retry(kind, waiting);
   }
 
   /**
@@ -275,14 +276,12 @@ export class ForwardSender {
     }
   }
 
-  /** Fails the calls forwarded to a peer whose connection broke. Their outcome is unknown. */
+  /** Ends the requests to a peer whose connection broke. */
   lost(peer: NodeId): void {
-    const message = `the connection to the leader ${peer} broke before its answer came`;
-    const result = failure('connection-lost', message, { outcome: 'unknown' });
     for (const [requestId, outstanding] of this.#outstanding) {
       if (outstanding.to !== peer) continue;
       this.#remove(requestId, outstanding);
-      this.#settleAll(outstanding, result);
+      this.#retryOrFail(outstanding, `the connection to the leader ${peer} broke`);
     }
   }
 
