@@ -39,8 +39,13 @@ export async function whileLocked<T>(
   }
 }
 
+/** Whether a file in a data directory belongs to this lock. */
+export function isLockFile(name: string): boolean {
+  return name.startsWith(NAME);
+}
+
 /** Removes the files of a lock from a directory that was moved while it was locked. */
 export async function removeLockFiles(moved: string): Promise<void> {
-  const names = readdirSync(moved).filter((name) => name.startsWith(NAME));
+  const names = readdirSync(moved).filter(isLockFile);
   for (const name of names) await rm(join(moved, name), { force: true });
 }

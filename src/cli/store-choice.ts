@@ -70,7 +70,16 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
     const { MemoryLogStore } = await import('../log-store/index.ts');
     return new MemoryLogStore();
   }
-  const other = storeKindsIn(directory).find((found) => found !== kind);
+  const kinds = storeKindsIn(directory);
+  if (kinds.length > 1) {
+    const found = `'${directory}' holds the data of a ${kinds.join(' store and of a ')} store`;
+    const remedy = 'run it again, with the kind to keep as --to';
+    throw new HoldfastError(
+      'data-directory',
+      `${found}, since change-store was cut off: ${remedy}`,
+    );
+  }
+  const other = kinds.find((found) => found !== kind);
   if (other !== undefined) {
     throw new HoldfastError(
       'data-directory',
@@ -78,7 +87,7 @@ export async function createStore(kind: StoreKind, directory: string): Promise<L
         'or give another directory with --data',
     );
   }
-  if (storeKindsIn(directory).length === 0 && existsSync(join(directory, STORE_MARKER))) {
+  if (kinds.length === 0 && existsSync(join(directory, STORE_MARKER))) {
     const names = `${STORE_NAMES.file} (FileLogStore) or ${STORE_NAMES.level} (LevelLogStore)`;
     throw new HoldfastError(
       'data-directory',

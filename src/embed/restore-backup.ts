@@ -3,7 +3,7 @@ import { createHash, randomUUID } from 'node:crypto';
 import { z } from 'zod';
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { BackupSource } from '../client/index.ts';
-import { leadOf, writeSeed, type NodeId, type Seed } from '../node/index.ts';
+import { leadOf, writeSeed, type NodeId, type Seed, type SeedOptions } from '../node/index.ts';
 import { addressSchema, describeIssues, nodeIdSchema, plainRules } from '../protocol/index.ts';
 import type { ServerOptions } from '../server/index.ts';
 import { loadSource, type EtcdImport, type RestoreSource } from './restore-source.ts';
@@ -17,7 +17,7 @@ const DEFAULT_BUMP = 1_000_000_000;
 export interface RestoreOptions {
   /** A backup, or a snapshot of etcd 3.4 to 3.6: the name of its file, or its bytes. */
   readonly file: BackupSource;
-  /** The store of this node: without data, and closed. It is closed again afterwards. */
+  /** The store of this node: closed, and empty or incomplete. It is closed again afterwards. */
   readonly store: ServerOptions['store'];
   /** The id of the node that will use this store. */
   readonly id: string;
@@ -120,7 +120,7 @@ const schema = z
  * const node = await Holdfast.start({ id: 'a', listen: peers.a, peers, store });
  */
 export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> {
-  return restore(options, leadOf);
+  return restore(options, 'restore');
 }
 
 /**
@@ -129,10 +129,13 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> 
  * since the backup was taken.
  */
 export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
-  return restore(options, () => undefined);
+  return restore(options, 'bootstrap');
 }
 
-async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise<RestoredBackup> {
+async function restore(
+  options: RestoreOptions,
+  operation: NonNullable<SeedOptions['operation']>,
+): Promise<RestoredBackup> {
   checkKnownOptions('restoreBackup', options, NAMES);
   const { file, store, passwords } = options;
   const parsed = schema.safeParse(options, plainRules);
@@ -146,6 +149,7 @@ async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise
     throw invalid(`bumpRevision: the log index ${source.index} raised by it is above 2^53 - 1`);
   }
   const state = raised(image, source.index, bumpRevision);
+  const highest = Math.max(index, state.summary.revision);
   const seed: Seed = {
     digest: digestOf(index, ancestors, state.chunks()),
     ancestors,
@@ -154,9 +158,9 @@ async function restore(options: RestoreOptions, leadFor: typeof leadOf): Promise
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
-    lead: leadFor(Math.max(index, state.summary.revision), source.savedAt),
+    lead: operation === 'restore' ? leadOf(highest, source.savedAt) : undefined,
   };
-  await writeSeed(store, seed, asAsync(state.chunks()), { newStoreId: randomUUID() });
+  await writeSeed(store, seed, asAsync(state.chunks()), { newStoreId: randomUUID(), operation });
   return {
     digest: seed.digest,
     clusterName: seed.clusterName,

@@ -10,6 +10,7 @@ import type {
   SnapshotReader,
   WriteBatch,
 } from './contract.ts';
+import { BACKENDS } from './driver-access.ts';
 import { closedStore, invalidArgument, writeFailure } from './errors.ts';
 import { conflictWithSnapshot, LogSummary } from './log-summary.ts';
 import type { StoredSnapshot } from './record-codec.ts';
@@ -54,6 +55,7 @@ export class BackedLogStore implements LogStore {
   constructor(backend: LogBackend) {
     this.kind = backend.kind;
     this.#backend = backend;
+    BACKENDS.set(this, backend);
   }
 
   open(options: OpenOptions): Promise<RecoveredLog> {
@@ -73,7 +75,8 @@ export class BackedLogStore implements LogStore {
   async #openBackend(options: OpenOptions): Promise<RecoveredLog> {
     const summary = new LogSummary();
     try {
-      const stored = await this.#backend.open(options.newStoreId, (entry) => summary.add(entry));
+      const visit = (entry: Entry): void => summary.add(entry);
+      const stored = await this.#backend.open(options.newStoreId, visit, options.newMetadata);
       const recovered = await this.#recover(stored, summary);
       this.#phase = 'open';
       return recovered;

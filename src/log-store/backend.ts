@@ -48,9 +48,13 @@ export interface LogBackend extends OwnershipCheck {
   /**
    * Opens the storage for this process alone, creates or checks its content, verifies every record,
    * and passes each entry to `visit`, oldest first and without gaps. After an error, `close` is
-   * called.
+   * called. `newStoreId` and `newMetadata` are those of `OpenOptions`.
    */
-  open(newStoreId: string, visit: (entry: Entry) => void): StoredState | Promise<StoredState>;
+  open(
+    newStoreId: string,
+    visit: (entry: Entry) => void,
+    newMetadata?: Metadata,
+  ): StoredState | Promise<StoredState>;
   commit(change: LogChange): void | Promise<void>;
   /**
    * Reads and verifies the entries `from` to `through`, which are in the log: at least one, and

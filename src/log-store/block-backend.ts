@@ -8,6 +8,7 @@ import type { BlockChange, BlockMedium, RecordName, StoredRecord } from './block
 import { REPORTED_AS } from './block-verify.ts';
 import { RECORD_OVERHEAD_BYTES, RecordReader } from './entry-codec.ts';
 import { unusablePlace } from './directory.ts';
+import { DRIVER_SETTERS } from './driver-access.ts';
 import { corruptData, readingRecord, writeFailure } from './errors.ts';
 import {
   CHUNK_BYTES,
@@ -36,9 +37,13 @@ const IDS_LEFT_OUT = 2;
 /** A `LogBackend` on top of a `BlockMedium`. It encodes entries in blocks, with checksums. */
 export class BlockBackend implements LogBackend {
   readonly kind: string;
-  readonly #medium: BlockMedium;
+  #medium: BlockMedium;
   #log: BlockLog;
   #metadata: Metadata | undefined;
+  /** The plain identity record, while the stored one still holds the metadata of a new store. */
+  #plainIdentity: StoredRecord | undefined;
+  /** Whether the record `metadata` is durable, so that the one in the identity is not needed. */
+  #hasStoredMetadata = false;
   #hasSnapshot = false;
   /** Whether the stored `head` record, which states where the log ends, lags behind the log. */
   #isHeadStale = false;
@@ -52,6 +57,7 @@ export class BlockBackend implements LogBackend {
     this.kind = medium.kind;
     this.#medium = medium;
     this.#log = this.#emptyLog();
+    DRIVER_SETTERS.set(this, (replacement) => void (this.#medium = replacement(this.#medium)));
   }
 
   #emptyLog(): BlockLog {
@@ -63,10 +69,16 @@ export class BlockBackend implements LogBackend {
     return new BlockLog(readBlock, this.#medium.mostCleared);
   }
 
-  async open(newStoreId: string, visit: (entry: Entry) => void): Promise<StoredState> {
-    const repaired = await this.#medium.open(encodeIdentity(newStoreId));
-    const storeId = this.#decoded('identity', decodeIdentity);
-    if (storeId === undefined) throw corruptData('identity', 'it is missing');
+  async open(
+    newStoreId: string,
+    visit: (entry: Entry) => void,
+    newMetadata?: Metadata,
+  ): Promise<StoredState> {
+    const repaired = await this.#medium.open(encodeIdentity(newStoreId, newMetadata));
+    const identity = this.#decoded('identity', decodeIdentity);
+    if (identity === undefined) throw corruptData('identity', 'it is missing');
+    const { storeId } = identity;
+    this.#plainIdentity = identity.metadata && { name: 'identity', bytes: encodeIdentity(storeId) };
     const metadata = this.#decoded('metadata', decodeMetadata);
     const snapshot = this.#decoded('snapshot', decodeStoredSnapshot);
     this.#log = this.#emptyLog();
@@ -85,6 +97,7 @@ export class BlockBackend implements LogBackend {
       else this.#recoverBlock(first, bytes, visitAll);
     });
     this.#metadata = metadata;
+    this.#hasStoredMetadata = metadata !== undefined;
     this.#hasSnapshot = snapshot !== undefined;
     this.#checkHead(head);
     if (mark !== undefined) this.#checkMark(mark, termAtMark, snapshot?.meta.index ?? 0);
@@ -93,7 +106,7 @@ export class BlockBackend implements LogBackend {
     if (snapshot !== undefined) await this.#verifySnapshot(snapshot);
     const nextSnapshotId = await this.#removeStaged(snapshot?.id);
     await this.#settle(head);
-    return { storeId, metadata, snapshot, nextSnapshotId, repaired };
+    return { storeId, metadata: metadata ?? identity.metadata, snapshot, nextSnapshotId, repaired };
   }
 
   /**
@@ -274,6 +287,7 @@ export class BlockBackend implements LogBackend {
     this.#mark?.lower(held, change.truncateFrom !== undefined);
     const over = (): void => {
       this.#isHeadStale = defersHead;
+      this.#hasStoredMetadata ||= change.metadata !== undefined;
       this.#log.settle(plan);
       this.#mark?.write(held);
     };
@@ -367,9 +381,25 @@ export class BlockBackend implements LogBackend {
 
   async close(): Promise<void> {
     if (this.#isHeadStale) await this.#tryToWriteHead();
+    await this.#tryToWritePlainIdentity();
     this.#mark?.close();
     this.#mark = undefined;
     await this.#medium.close();
+  }
+
+  /**
+   * Lets releases up to 0.4.0 open a store that was created with metadata. Ignores a failure, since
+   * a driver need not replace an identity: the stored one stays valid.
+   */
+  async #tryToWritePlainIdentity(): Promise<void> {
+    const identity = this.#hasStoredMetadata ? this.#plainIdentity : undefined;
+    this.#hasStoredMetadata = false;
+    if (identity === undefined) return;
+    try {
+      await this.#write({ records: [identity], removed: [], added: [] });
+    } catch {
+      // The next `close` tries again.
+    }
   }
 
   async #writeHead(): Promise<void> {

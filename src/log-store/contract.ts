@@ -16,6 +16,12 @@ import type { OwnershipCheck } from './ownership-check.ts';
 export interface OpenOptions {
   /** The id for a new store; an existing store keeps its own. */
   readonly newStoreId: string;
+  /**
+   * The term and the vote of a new store, to be stored atomically with its id. A copy or a restore
+   * marks its target as incomplete with them. A store may ignore this option: the mark is then its
+   * first write, and a crash just before that write leaves an empty store without a mark.
+   */
+  readonly newMetadata?: Metadata | undefined;
 }
 
 /** What `open` has found and repaired. */

@@ -3,7 +3,7 @@
  * holds one store under a name that shows its kind. A program may give such a directory as `path`.
  */
 import { existsSync } from 'node:fs';
-import { join } from 'node:path';
+import { basename, dirname, join, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import { checkPath } from '../system/typed-path.ts';
 
@@ -29,10 +29,38 @@ export function storeKindsIn(directory: string): DurableKind[] {
   return kinds.filter((kind) => existsSync(join(directory, STORE_NAMES[kind])));
 }
 
+const BESIDE_SQLITE = /^holdfast\.db-(wal|shm|journal|acknowledged|probe|owner.*|snapshot-.+)$/;
+
+/** Whether a name in a data directory belongs to the store of this kind. */
+export function isPartOfStore(name: string, kind: DurableKind): boolean {
+  return name === STORE_NAMES[kind] || (kind === 'sqlite' && BESIDE_SQLITE.test(name));
+}
+
+/** Where `recover` builds the new data directory, and where it keeps the old one. */
+export function recoveryPaths(directory: string): { staging: string; kept: string } {
+  const data = resolve(directory);
+  return { staging: `${data}.recovering`, kept: `${data}.before-recovery` };
+}
+
+/** Whether `recover` has moved the old data directory away, and the new one is not in its place. */
+export function isRecoveryCutOff(directory: string): boolean {
+  const { staging, kept } = recoveryPaths(directory);
+  return existsSync(staging) && existsSync(kept) && storeKindsIn(directory).length === 0;
+}
+
+/** Throws `data-directory` after an interrupted recovery: a node would start without data. */
+export function checkNoCutOffRecovery(directory: string): void {
+  if (!isRecoveryCutOff(directory)) return;
+  const found = `${directory} is incomplete, since holdfast recover was cut off`;
+  const remedy = `run it again; the old data are in ${recoveryPaths(directory).kept}`;
+  throw new HoldfastError('data-directory', `${found}: ${remedy}`);
+}
+
 /** Returns the store inside `path` if that is a data directory of this kind, else `path` itself. */
 export function storePath(path: string, kind: DurableKind): string {
   checkPath(CLASS_NAMES[kind], path);
   if (existsSync(join(path, STORE_MARKER))) return path;
+  checkNoCutOffRecovery(basename(path) === STORE_NAMES[kind] ? dirname(path) : path);
   const inside = join(path, STORE_NAMES[kind]);
   return existsSync(kind === 'sqlite' ? inside : join(inside, STORE_MARKER)) ? inside : path;
 }

@@ -19,7 +19,9 @@ export { lockPath, type PathLock } from './lock/path-lock.ts';
 export { lockDirectory, type DirectoryLock } from './lock/directory-lock.ts';
 export { corruptData, driverFailure, isFull, writeFailure } from './errors.ts';
 export { BackedLogStore, mayKeepChunks } from './backed-log-store.ts';
-export { copyLogStore } from './copy-store.ts';
+export { copyLogStore } from './fill/copy-store.ts';
+export { fillStore } from './fill/fill-store.ts';
+export { checkComplete, FORMER_RESTORE_MARK, isBlank, markedBy } from './fill/incomplete.ts';
 export { WRITTEN } from './write-queue.ts';
 export {
   decodeRecord,

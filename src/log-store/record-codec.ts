@@ -13,6 +13,8 @@ import { decodeMembership, encodeMembership } from '../raft/index.ts';
 import type { LogIndex, Metadata, NodeId, SnapshotMeta, Term } from '../raft/index.ts';
 
 const VERSION = 1;
+/** The version of an identity record that also holds the metadata of a new store. */
+const IDENTITY_WITH_METADATA = 2;
 const CHECKSUM_BYTES = 4;
 const KIND = { identity: 1, metadata: 2, snapshotMeta: 3, storedSnapshot: 4, chunk: 5, head: 6 };
 type Kind = keyof typeof KIND;
@@ -25,8 +27,9 @@ function seal(
   kind: Kind,
   write: (writer: ByteWriter) => unknown,
   memory: Uint8Array = new Uint8Array(64),
+  version = VERSION,
 ): Uint8Array {
-  const writer = new ByteWriter(memory.length, memory).u32(0).u8(KIND[kind]).u8(VERSION);
+  const writer = new ByteWriter(memory.length, memory).u32(0).u8(KIND[kind]).u8(version);
   write(writer);
   const bytes = writer.finish();
   const view = new DataView(bytes.buffer, bytes.byteOffset, bytes.byteLength);
@@ -34,7 +37,11 @@ function seal(
   return bytes;
 }
 
-function unseal<T>(kind: Kind, bytes: Uint8Array, read: (reader: ByteReader) => T): T {
+function unseal<T>(
+  kind: Kind,
+  bytes: Uint8Array,
+  read: (reader: ByteReader, version: number) => T,
+): T {
   const reader = new ByteReader(bytes);
   if (reader.u32() !== crc32(bytes.subarray(CHECKSUM_BYTES))) {
     throw new MalformedBytesError(`${kind} record fails its checksum`);
@@ -44,34 +51,56 @@ function unseal<T>(kind: Kind, bytes: Uint8Array, read: (reader: ByteReader) => 
     throw new MalformedBytesError(`record of kind ${foundKind} where ${kind} should be`);
   }
   const version = reader.u8();
-  if (version > VERSION) throw new NewerFormatError(`${kind} record of version`, version, VERSION);
-  if (version !== VERSION) throw new MalformedBytesError(`${kind} record of version ${version}`);
-  const value = read(reader);
+  const newest = kind === 'identity' ? IDENTITY_WITH_METADATA : VERSION;
+  if (version > newest) throw new NewerFormatError(`${kind} record of version`, version, newest);
+  if (version < VERSION) throw new MalformedBytesError(`${kind} record of version ${version}`);
+  const value = read(reader, version);
   reader.end();
   return value;
 }
 
-export function encodeIdentity(storeId: string): Uint8Array {
-  return seal('identity', (writer) => writer.text(storeId));
+/**
+ * The first record of a store, which a driver writes atomically when it creates the store. It has
+ * `metadata` only from a creation with `newMetadata` until the store is closed with other metadata.
+ * Releases up to 0.4.0 do not open such a store.
+ */
+interface Identity {
+  readonly storeId: string;
+  readonly metadata: Metadata | undefined;
+}
+
+export function encodeIdentity(storeId: string, metadata?: Metadata): Uint8Array {
+  if (metadata === undefined) return seal('identity', (writer) => writer.text(storeId));
+  const write = (writer: ByteWriter): void => writeMetadata(writer.text(storeId), metadata);
+  return seal('identity', write, undefined, IDENTITY_WITH_METADATA);
 }
 
 /** @throws MalformedBytesError when the bytes are damaged, like every decoder here. */
-export function decodeIdentity(bytes: Uint8Array): string {
-  return unseal('identity', bytes, (reader) => reader.text());
+export function decodeIdentity(bytes: Uint8Array): Identity {
+  return unseal('identity', bytes, (reader, version) => ({
+    storeId: reader.text(),
+    metadata: version === IDENTITY_WITH_METADATA ? readMetadata(reader) : undefined,
+  }));
+}
+
+function writeMetadata(writer: ByteWriter, metadata: Metadata): void {
+  writer.varint(metadata.term).boolean(metadata.votedFor !== undefined);
+  if (metadata.votedFor !== undefined) writer.text(metadata.votedFor);
+}
+
+function readMetadata(reader: ByteReader): Metadata {
+  return {
+    term: reader.varint() as Term,
+    votedFor: reader.boolean() ? (reader.text() as NodeId) : undefined,
+  };
 }
 
 export function encodeMetadata(metadata: Metadata): Uint8Array {
-  return seal('metadata', (writer) => {
-    writer.varint(metadata.term).boolean(metadata.votedFor !== undefined);
-    if (metadata.votedFor !== undefined) writer.text(metadata.votedFor);
-  });
+  return seal('metadata', (writer) => writeMetadata(writer, metadata));
 }
 
 export function decodeMetadata(bytes: Uint8Array): Metadata {
-  return unseal('metadata', bytes, (reader) => ({
-    term: reader.varint() as Term,
-    votedFor: reader.boolean() ? (reader.text() as NodeId) : undefined,
-  }));
+  return unseal('metadata', bytes, readMetadata);
 }
 
 function writeSnapshotMeta(writer: ByteWriter, meta: SnapshotMeta): void {

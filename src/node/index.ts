@@ -9,11 +9,11 @@ export { NodeLogger } from './runtime/node-logger.ts';
 export { createNode } from './node.ts';
 export {
   EMPTY_SEED_INDEX,
-  isBlank,
   isSeed,
   leadOf,
   writeSeed,
   type Seed,
+  type SeedOptions,
 } from './bootstrap/seed.ts';
 export { CallTiming, type CallStages } from './runtime/call-timing.ts';
 export type { ClusterView, LeaderSide } from './runtime/leader-side.ts';

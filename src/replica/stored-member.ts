@@ -1,10 +1,15 @@
 /** What the store of a replica holds at its start. */
 import { createHash } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
-import type { LogStore, RecoveredLog } from '../log-store/index.ts';
+import {
+  checkComplete,
+  isBlank,
+  markedBy,
+  type LogStore,
+  type RecoveredLog,
+} from '../log-store/index.ts';
 import {
   EMPTY_SEED_INDEX,
-  isBlank,
   isSeed,
   writeSeed,
   type Environment,
@@ -28,7 +33,8 @@ export interface StoredMember {
 /**
  * Reads the store and closes it. The remains of an interrupted bootstrap or join are deleted:
  * another cluster may exist by now.
- * @throws HoldfastError `configuration-mismatch` for a store with a restored backup
+ * @throws HoldfastError `configuration-mismatch` for a store with a restored backup;
+ * `corrupt-data` for an incomplete copy
  */
 export async function readStoredMember(
   store: LogStore,
@@ -37,6 +43,8 @@ export async function readStoredMember(
   const recovered = await store.open({ newStoreId: environment.newId() });
   await store.close();
   for (const line of recovered.repaired) environment.log('warn', line);
+  const operation = markedBy(recovered.metadata);
+  if (operation === 'copy') checkComplete(recovered);
   const memberships = membershipsOf(recovered);
   const newest = memberships.at(-1);
   if (newest !== undefined && !isSeed(newest)) {
@@ -45,7 +53,8 @@ export async function readStoredMember(
     const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
     return { clusterId: newest.clusterId, id: own?.[0] };
   }
-  if (Object.values(newest?.members ?? {}).some(({ address }) => address !== OWN_SEED_ADDRESS)) {
+  const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
+  if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
     const remedy = 'empty it, and give the backup to all replicas as the option `restore`';
     const text = `this store holds a restored backup, which is for fixed peers: ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
@@ -79,5 +88,5 @@ export function writeEmptySeed(
     index: EMPTY_SEED_INDEX,
     time: 0,
   };
-  return writeSeed(store, seed, state, { newStoreId: environment.newId() });
+  return writeSeed(store, seed, state, { newStoreId: environment.newId(), operation: 'bootstrap' });
 }

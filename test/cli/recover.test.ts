@@ -1,6 +1,6 @@
 /** recover: one surviving data directory becomes a new cluster. */
 import assert from 'node:assert/strict';
-import { existsSync } from 'node:fs';
+import { existsSync, readdirSync, statSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -15,7 +15,8 @@ import {
 } from '../../src/index.ts';
 import { encodeMembership, initialMembership } from '../../src/raft/index.ts';
 import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
-import { restoreAtomically } from '../../src/cli/commands/snapshot.ts';
+import { whileLocked } from '../../src/cli/data-lock.ts';
+import { restoreAndReplace } from '../../src/cli/restore-directory.ts';
 import { runCli, startCli, type RunningCli } from './run-cli.ts';
 
 let directory = '';
@@ -102,6 +103,31 @@ async function survivor(id: string, terms: readonly number[], clusterId = 'one')
   return data;
 }
 
+test('[CLI-206] recover does not undo a recovery that is still running', async () => {
+  const data = await survivor('a', [1, 1], 'running');
+  const kept = `${data}.before-recovery`;
+  await mkdir(`${data}.recovering`);
+  await whileLocked(data, async () => {
+    await rename(data, kept);
+    const second = await runCli(['recover', '--data', data]);
+    assert.match(second.stderr, /data-in-use/);
+    assert.deepEqual([existsSync(kept), existsSync(data)], [true, false]);
+  });
+});
+
+test('[CLI-206] a restore into a damaged directory does not blame the backup', async () => {
+  const data = await survivor('a', [1, 1], 'damaged');
+  assert.equal((await runCli(['recover', '--data', data])).code, 0);
+  const store = join(data, 'holdfast-log');
+  const paths = readdirSync(store).map((name) => join(store, name));
+  const [log] = paths.toSorted((a, b) => statSync(b).size - statSync(a).size);
+  await writeFile(log!, 'damaged '.repeat(99));
+  assert.match((await runCli(['recover', '--data', data])).stderr, /corrupt-data/);
+  const node = ['--id', 'a', '--peers', 'a=127.0.0.1:1', '--data', data];
+  const { stderr } = await runCli(['snapshot', 'restore', `${data}.rescued.hfb`, ...node]);
+  assert.match(stderr, /is not an empty directory/);
+});
+
 test('[CLI-206] recover says that a node was started meanwhile, and keeps its data', async () => {
   const data = await survivor('a', [1, 1], 'raced');
   const rescued = await runCli(['recover', '--data', data]);
@@ -109,8 +135,8 @@ test('[CLI-206] recover says that a node was started meanwhile, and keeps its da
   const kept = `${data}.before-recovery`;
   const replace = (supervisor: () => Promise<unknown>): Promise<unknown> => {
     const options = { id: 'a', peers: 'a=127.0.0.1:1', data, store: 'file' };
-    const clearTarget = (): Promise<unknown> => rename(data, kept).then(supervisor);
-    return restoreAtomically(`${data}.rescued.hfb`, options, clearTarget, kept);
+    const moveAway = (): Promise<unknown> => rename(data, kept).then(supervisor);
+    return restoreAndReplace(`${data}.rescued.hfb`, options, moveAway);
   };
   const startsNode = async (): Promise<void> => {
     await mkdir(data);

@@ -1,10 +1,10 @@
 /** The command change-store: moves the data of a stopped node to another kind of store. */
-import { randomUUID } from 'node:crypto';
-import { mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError } from '../../base/index.ts';
+import { isPartOfStore } from '../../log-store/data-directory.ts';
 import { syncDirectory } from '../../log-store/directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
 import { globalFormat } from '../context.ts';
@@ -22,6 +22,8 @@ import {
 
 /** The folder in the data directory to which the old store is moved before it is deleted. */
 const FORMER = 'former-store';
+/** The folder in the data directory in which the new store is filled. */
+const CHANGING = 'changing-store';
 
 interface ChangeStoreFlags {
   readonly data: string;
@@ -38,8 +40,8 @@ export function addChangeStoreCommand(program: Command): void {
       'after',
       `
 The node stays the same member of its cluster. Afterwards start it with --store and the new kind, or
-without --store. The old store is removed at the end. If the command is interrupted, repeat it:
-until then the node does not start.
+without --store. The old store is removed once the new one has been compared with it. If the command
+is interrupted, repeat it: no node starts on a part of the data.
 ${examples('holdfast change-store --data data/a --to file')}`,
     )
     .configureHelp({ showGlobalOptions: false })
@@ -72,9 +74,7 @@ async function changeLocked(
   to: DurableKind,
   stillLocked: StillLocked,
 ): Promise<DurableKind> {
-  // Remove the partly deleted old store that an interrupted run may have left. That is safe, since
-  // a run deletes the old store only once the new one is complete.
-  await rm(join(data, FORMER), { recursive: true, force: true });
+  await removeRemains(data);
   const kinds = storeKindsIn(data);
   const from = kinds.find((kind) => kind !== to);
   if (from === undefined) throw nothingToMove(`'${shown}' holds a ${to} store already`);
@@ -87,18 +87,12 @@ async function changeLocked(
 }
 
 /**
- * Checks that both stores have the same store id, term, vote and last log index. Two complete
- * stores remain if an earlier run was interrupted before it removed the old one. A node does not
- * start on such a directory.
+ * Checks that the new store is a copy of the old one. Both remain if an earlier run was interrupted
+ * before it removed the old one. A node does not start on such a directory.
  */
 async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<void> {
-  const contents: string[] = [];
-  for (const store of [old, next]) {
-    const { storeId, metadata, lastIndex } = await store.open({ newStoreId: randomUUID() });
-    contents.push(JSON.stringify([storeId, metadata.term, metadata.votedFor, lastIndex]));
-    await store.close();
-  }
-  if (contents[0] === contents[1]) return;
+  const { copyWhileOpen } = await import('../../log-store/fill/copy-store.ts');
+  if (await copyWhileOpen(old, next)) return;
   const text = `'${shown}' holds a ${old.kind} and a ${next.kind} store with different data`;
   throw new HoldfastError('data-directory', `${text}: move one of them away`);
 }
@@ -113,11 +107,10 @@ async function copyStore(
   data: string,
   stillLocked: StillLocked,
 ): Promise<void> {
-  const { copyWhileOpen } = await import('../../log-store/copy-store.ts');
-  const temporary = join(data, 'changing-store');
-  await rm(temporary, { recursive: true, force: true });
+  const { copyWhileOpen } = await import('../../log-store/fill/copy-store.ts');
+  const temporary = join(data, CHANGING);
   try {
-    await copyWhileOpen(old, await createStore(to, temporary), async () => {
+    await copyWhileOpen(old, await createStore(to, temporary), () => {
       // Move the file that identifies the kind of store last, so that a partly moved store is never
       // taken for a complete one.
       const names = readdirSync(temporary).filter((name) => name !== STORE_NAMES[to]);
@@ -129,7 +122,7 @@ async function copyStore(
       syncDirectory(data);
     });
   } finally {
-    await rm(temporary, { recursive: true, force: true });
+    await removeRemains(data);
   }
 }
 
@@ -142,7 +135,20 @@ async function discard(kind: DurableKind, data: string): Promise<void> {
   mkdirSync(temporary, { mode: 0o700 });
   renameSync(join(data, STORE_NAMES[kind]), join(temporary, STORE_NAMES[kind]));
   syncDirectory(data);
-  const others = readdirSync(data).filter((name) => name.startsWith(`${STORE_NAMES[kind]}-`));
-  for (const name of others) await rm(join(data, name), { force: true });
-  await rm(temporary, { recursive: true, force: true });
+  await removeRemains(data);
+}
+
+/**
+ * Deletes the folders of this run or of an interrupted one. That is safe: the old store is moved to
+ * its folder only once the new one is in place. An SQLite database in either folder may have left
+ * its other files in the data directory. They go first, since the database identifies them.
+ */
+async function removeRemains(data: string): Promise<void> {
+  for (const folder of [join(data, FORMER), join(data, CHANGING)]) {
+    if (existsSync(join(folder, STORE_NAMES.sqlite)) && !storeKindsIn(data).includes('sqlite')) {
+      const names = readdirSync(data).filter((name) => isPartOfStore(name, 'sqlite'));
+      for (const name of names) await rm(join(data, name), { force: true });
+    }
+    await rm(folder, { recursive: true, force: true });
+  }
 }

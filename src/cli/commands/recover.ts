@@ -4,15 +4,16 @@ import { rename } from 'node:fs/promises';
 import { resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError, WrongProgramError } from '../../base/index.ts';
+import { isRecoveryCutOff, recoveryPaths } from '../../log-store/data-directory.ts';
 import { globalFormat } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines } from '../machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
+import { restoreAndReplace, undoCutOffRecovery } from '../restore-directory.ts';
 import { createStore, durableKind, storeKindsIn } from '../store-choice.ts';
 import { furthest, survey, type Survivor } from '../survivors.ts';
-import { restoreAtomically } from './snapshot.ts';
 
 interface RecoverFlags {
   readonly data: readonly string[];
@@ -59,6 +60,7 @@ on several machines, copy them to one, or compare what is printed on each.
 With --abandon the command creates a new cluster from that directory: with a new id, so that nodes
 of the old one cannot join, and without sessions and locks. The old directory is kept as
 DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
+If the command is interrupted, repeat it.
 ${examples(
   'holdfast recover --data data/a data/b',
   'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
@@ -68,6 +70,7 @@ ${examples(
     .configureHelp({ showGlobalOptions: false })
     .action(async (flags: RecoverFlags, command: Command) => {
       const format = globalFormat(command);
+      for (const data of flags.data.filter(isRecoveryCutOff)) await undo(data);
       if (flags.abandon === undefined) {
         show(await survivorsOf(flags), format);
         return;
@@ -87,6 +90,12 @@ ${examples(
         }
       }
     });
+}
+
+/** A recovery that still runs looks the same, but has the old directory locked. */
+async function undo(data: string): Promise<void> {
+  await whileLocked(recoveryPaths(data).kept, async () => {});
+  await undoCutOffRecovery(data);
 }
 
 async function survivorsOf(flags: RecoverFlags): Promise<Survivor[]> {
@@ -168,16 +177,16 @@ async function replaceData(
   stillLocked: StillLocked,
 ): Promise<string> {
   const data = resolve(shown);
-  const kept = `${data}.before-recovery`;
+  const { kept } = recoveryPaths(data);
   if (existsSync(kept)) {
     throw new HoldfastError('data-directory', `${kept} is there already: move it away first`);
   }
   const peers = flags.peers ?? `${node}=${address}`;
   const store = durableKind(flags.store, data);
-  const clearTarget = async (): Promise<void> => {
+  const moveAway = async (): Promise<void> => {
     stillLocked();
     await rename(data, kept);
   };
-  await restoreAtomically(file, { id: node, peers, data: shown, store }, clearTarget, kept);
+  await restoreAndReplace(file, { id: node, peers, data: shown, store }, moveAway);
   return kept;
 }

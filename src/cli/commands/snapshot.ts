@@ -1,34 +1,17 @@
 /** The command snapshot: saves and checks backups, and restores them as a new cluster. */
-import { randomUUID } from 'node:crypto';
-import { existsSync, readdirSync } from 'node:fs';
-import { rename, rm, rmdir } from 'node:fs/promises';
-import { basename, dirname, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { HoldfastError, MIB } from '../../base/index.ts';
+import { MIB } from '../../base/index.ts';
 import type { BackupReport, BackupSource, EtcdImport, RestoredBackup } from '../../index.ts';
-import { syncDirectory } from '../../log-store/directory.ts';
-import { globalFormat, numberOption, withClient } from '../context.ts';
+import { globalFormat, withClient } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printResult, printText, table, writeOut } from '../output.ts';
-import { readPasswordList } from '../password-list.ts';
-import { parsePeers } from '../peers.ts';
 import { startProgress } from '../progress.ts';
+import { restoreInto, type RestoreFlags } from '../restore-directory.ts';
 import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
-import { createStore, durableKind, type StoreKind } from '../store-choice.ts';
 
 interface SaveFlags {
   readonly force?: boolean;
   readonly local?: boolean;
-}
-
-interface RestoreFlags {
-  readonly id: string;
-  readonly peers: string;
-  readonly data: string;
-  readonly store?: string;
-  readonly bumpRevision?: string;
-  readonly cluster?: string;
-  readonly passwords?: string;
 }
 
 function addSave(snapshot: Command): void {
@@ -187,7 +170,8 @@ function addRestore(snapshot: Command): void {
 Run this once for every node, with the same file and options; then start them all with the same
 --peers. "-" reads the backup from stdin. The new cluster has a new id, so no node of the old one
 can join it. Keys keep the TTL they had left at the time of the backup. Sessions are not restored,
-so locks, their queues and ephemeral keys are gone.
+so locks, their queues and ephemeral keys are gone. If the command is interrupted, repeat it: no
+node starts on a part of the data.
 
 Revisions and fencing tokens are raised far above any that the old cluster can have issued after the
 backup, so that none is ever issued twice.
@@ -204,7 +188,7 @@ ${examples(
     .configureHelp({ showGlobalOptions: false })
     .action(async (file: string, flags: RestoreFlags, command: Command) => {
       const format = globalFormat(command);
-      const restored = await restoreInto(file, flags);
+      const restored = await restoreInto(sourceOf(file), flags);
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
     });
 }
@@ -225,98 +209,6 @@ function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImpo
   if (lostPasswords.length === 0) return line;
   const names = lostPasswords.map((name) => JSON.stringify(name)).join(', ');
   return `${line}; these users need a new password (holdfast user password): ${names}`;
-}
-
-async function restoreInto(file: string, flags: RestoreFlags): Promise<RestoredBackup> {
-  const data = resolve(flags.data);
-  checkUnused(data, flags.data);
-  return await restoreAtomically(file, flags, async () => {
-    checkUnused(data, flags.data);
-    if (existsSync(data)) await rmdir(data);
-  });
-}
-
-/**
- * Restores into a temporary directory beside the data directory, and renames it at the end, after
- * `clearTarget`. So a killed restore leaves no directory that a node could start from.
- *
- * @param kept where `clearTarget` moves the old directory, which is moved back if the restore fails
- * @throws HoldfastError `data-directory` if a node created another store there meanwhile
- */
-export async function restoreAtomically(
-  file: string,
-  flags: RestoreFlags,
-  clearTarget: () => Promise<unknown>,
-  kept?: string,
-): Promise<RestoredBackup> {
-  const kind = durableKind(flags.store, flags.data);
-  const peers = parsePeers(flags.peers);
-  const data = resolve(flags.data);
-  const staging = `${data}.restoring-${randomUUID().slice(0, 8)}`;
-  try {
-    const restored = await restoreToStaging(file, flags, peers, kind, staging);
-    await clearTarget();
-    await rename(staging, data);
-    syncDirectory(dirname(data));
-    return restored;
-  } catch (error) {
-    await rm(staging, { recursive: true, force: true });
-    const isKept = kept !== undefined && existsSync(kept);
-    if (hasNewContent(error)) throw startedMeanwhile(data, isKept ? kept : undefined);
-    if (isKept) await rename(kept, data);
-    throw error;
-  }
-}
-
-function hasNewContent(error: unknown): boolean {
-  return error instanceof Error && 'code' in error && CONTENT_CODES.has(error.code);
-}
-
-const CONTENT_CODES: ReadonlySet<unknown> = new Set(['ENOTEMPTY', 'EEXIST']);
-
-/**
- * Returns the error for a node that recreated the data directory during the restore. That happens
- * when a supervisor keeps restarting the node.
- */
-function startedMeanwhile(data: string, kept: string | undefined): HoldfastError {
-  const back = kept === undefined ? '' : `, move ${kept} back to its place`;
-  const remedy = `stop the node and its supervisor, delete ${data}${back}, and try again`;
-  return new HoldfastError('data-directory', `a node was started on ${data} meanwhile: ${remedy}`);
-}
-
-async function restoreToStaging(
-  file: string,
-  flags: RestoreFlags,
-  peers: Record<string, string>,
-  kind: StoreKind,
-  staging: string,
-): Promise<RestoredBackup> {
-  const { id, cluster, bumpRevision, passwords } = flags;
-  const { restoreBackup } = await import('../../index.ts');
-  return await restoreBackup({
-    file: sourceOf(file),
-    store: await createStore(kind, staging),
-    id,
-    peers,
-    ...(passwords === undefined ? {} : { passwords: await readPasswordList(passwords) }),
-    ...(cluster === undefined ? {} : { clusterName: cluster }),
-    ...(bumpRevision === undefined
-      ? {}
-      : { bumpRevision: numberOption('--bump-revision', bumpRevision) }),
-  });
-}
-
-function checkUnused(data: string, shown: string): void {
-  if (!existsSync(data)) return;
-  let entries: readonly string[];
-  try {
-    entries = readdirSync(data);
-  } catch {
-    entries = [basename(data)];
-  }
-  if (entries.length === 0) return;
-  const text = `'${shown}' is not an empty directory: a restore begins a new one, give another`;
-  throw new HoldfastError('data-directory', text);
 }
 
 export function addSnapshotCommands(program: Command): void {

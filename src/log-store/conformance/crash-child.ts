@@ -78,4 +78,5 @@ switch (task.type) {
     await hold(task, createStore);
     break;
 }
-if (task.type !== 'hold' && !task.closeAtEnd) process.kill(process.pid, 'SIGKILL');
+if (task.closeAtEnd) process.exit(0);
+if (task.type !== 'hold') process.kill(process.pid, 'SIGKILL');

@@ -2,6 +2,7 @@
  * Checks what a store holds after its process was killed, and that only one process can open it.
  */
 import assert from 'node:assert/strict';
+import { messageOf } from '../../base/index.ts';
 import { Child } from './child.ts';
 import { crashScript } from './crash-script.ts';
 import type { Script } from './crash-script.ts';
@@ -21,7 +22,10 @@ async function operationsHeld(
   acknowledged: number,
   begun: number,
 ): Promise<number> {
-  const { store, recovered } = await rig.recover(directory);
+  const { store, recovered } = await rig.recover(directory).catch((error: unknown) => {
+    const moment = `killed after ${acknowledged} operations, of ${begun} begun`;
+    throw new Error(`${moment}: the store does not open: ${messageOf(error)}`, { cause: error });
+  });
   const faults: unknown[] = [];
   for (let held = begun; held >= acknowledged; held--) {
     try {
@@ -47,7 +51,7 @@ async function survivesKills(
   seed: number,
   rounds: number,
 ): Promise<void> {
-  const directory = rig.directory();
+  const directory = rig.shared();
   const script = crashScript(seed, rounds - 1);
   let held = 0;
   while (held < rounds) {
@@ -69,19 +73,19 @@ async function survivesKills(
 }
 
 async function rejectsTheSecond(rig: Rig, options: DurableStoreOptions): Promise<void> {
-  const directory = rig.directory();
+  const directory = rig.shared();
   const child = new Child(options, { type: 'hold', directory });
   try {
     assert.equal(await child.line(), 'open');
-    await assertRejects('data-in-use', rig.open(directory));
+    await assertRejects('data-in-use', rig.open(directory), '`open` while another process has it');
     const store = rig.create(directory);
-    await assertRejects('data-in-use', store.destroy());
+    await assertRejects('data-in-use', store.destroy(), '`destroy` while another process has it');
   } finally {
     await child.kill();
   }
   const first = await rig.open(directory);
   await assertRejects('data-in-use', first.open({ newStoreId: 'x' }));
-  await assertRejects('data-in-use', rig.open(directory));
+  await assertRejects('data-in-use', rig.open(directory), '`open` while another object has it');
   await first.storeEntries(entries(1, 1));
   await first.close();
   await assertLog(await rig.open(directory), entries(1, 1));

@@ -96,7 +96,7 @@ async function detailsAfterDamage(
 ): Promise<CorruptionDetails> {
   const directory = rig.directory();
   await fill(rig, directory);
-  await (options.damage ?? flipEverywhere)(directory, bytesOf(needle));
+  await (options.damage ?? flipEverywhere)(rig.shared(directory), bytesOf(needle));
   // Open the store twice, to check that a failed `open` does not remove the damage.
   await assertRejects('corrupt-data', rig.open(directory));
   const { cause } = await assertRejects('corrupt-data', rig.open(directory));
@@ -139,7 +139,7 @@ async function keepsItsFraming(rig: Rig): Promise<void> {
   }
   const name = relative(original, file);
   for (const offset of offsets) {
-    const directory = rig.directory();
+    const directory = rig.shared();
     cpSync(original, directory, { recursive: true, verbatimSymlinks: true });
     const bytes = readFileSync(file);
     bytes[offset]! ^= 0x10;

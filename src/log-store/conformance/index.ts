@@ -11,15 +11,18 @@
  * testLogStore({ test, create: createStore, module });
  */
 import { optionNames, checkKnownOptions } from '../../base/index.ts';
+import { invalidArgument } from '../errors.ts';
 import { defineBoundaries } from './boundaries.ts';
 import { defineCrashes } from './crashes.ts';
 import { defineDamage } from './damage.ts';
 import { defineModelCases } from './model-cases.ts';
 import type { ConformanceOptions, DurableStoreOptions } from './options.ts';
 import { defineRecorded } from './recorded/cases.ts';
+import { defineReuse } from './reuse.ts';
 import { Rig } from './rig.ts';
 import type { Define } from './rig.ts';
 import { defineSnapshots } from './snapshots.ts';
+import { defineSpace } from './space.ts';
 import { defineMethods } from './methods.ts';
 
 const NAMES = optionNames<DurableStoreOptions>({
@@ -31,6 +34,7 @@ const NAMES = optionNames<DurableStoreOptions>({
   exportName: true,
   damage: true,
   systemCalls: true,
+  freesSpaceWithinBytes: true,
 });
 
 /** Reports what a case could not test: as a diagnostic under node:test, otherwise as a warning. */
@@ -42,17 +46,25 @@ function report(context: unknown, text: string): void {
 
 /**
  * Registers every case with `options.test`. A case fails by rejecting. Its directories are created
- * in the system's temporary directory and removed afterwards.
+ * in the system's temporary directory and removed afterwards. If the store is built on a
+ * `BlockMedium`, each call of that driver is compared with a model, and a failure names the method.
  */
 export function testLogStore(options: ConformanceOptions): void {
   checkKnownOptions('testLogStore', options, NAMES);
+  const { freesSpaceWithinBytes: limit } = options as DurableStoreOptions;
+  if (limit !== undefined && !(Number.isSafeInteger(limit) && limit > 0)) {
+    throw invalidArgument('testLogStore: freesSpaceWithinBytes must be a whole number above 0');
+  }
   const long = options.long ?? process.env['HOLDFAST_CONFORMANCE_LONG'] !== undefined;
   const define: Define = (name, run) => {
     // A rest parameter keeps the arity at 0: Jest and Mocha treat a first parameter as a callback.
     options.test(name, async (...[context]: unknown[]) => {
       const rig = new Rig(options);
       try {
-        await run(rig);
+        await run(rig).catch((error: unknown) => {
+          throw rig.findings.explained(error);
+        });
+        rig.findings.assertNone();
         for (const gap of rig.gaps) report(context, `not tested: ${gap}`);
       } finally {
         await rig.dispose();
@@ -63,11 +75,13 @@ export function testLogStore(options: ConformanceOptions): void {
   defineBoundaries(define);
   defineSnapshots(define);
   defineModelCases(define, long);
+  defineReuse(define);
   // Report what the options skip as the name of an empty case, since every runner prints names.
   const leaveOut = (what: string): void => define(`not tested: ${what}`, async () => {});
   if (options.durable === false) {
-    return leaveOut('kills, power cuts, disk faults and damage, because of durable: false');
+    return leaveOut('kills, power cuts, disk faults, damage and space, because of durable: false');
   }
+  defineSpace(define, limit);
   defineDamage(define, options);
   defineCrashes(define, options, long);
   if (options.systemCalls !== false) return defineRecorded(define, options, long);

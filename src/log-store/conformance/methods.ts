@@ -114,7 +114,9 @@ async function destroys(rig: Rig, durable: boolean): Promise<void> {
   mkdirSync(join(directory, 'not ours'));
   writeFileSync(join(directory, 'notes.txt'), 'not ours');
   await store.destroy();
-  assert.deepEqual(readdirSync(directory).toSorted(), ['not ours', 'notes.txt']);
+  const left = readdirSync(directory).toSorted();
+  const rule = "`destroy` must delete the store's files, and keep 'not ours' and 'notes.txt'";
+  assert.deepEqual(left, ['not ours', 'notes.txt'], `${rule}, but left [${left.join(', ')}]`);
   const fresh = rig.create(durable ? rig.directory() : directory);
   await fresh.destroy();
   const recovered = await fresh.open({ newStoreId: 'second' });

@@ -40,6 +40,11 @@ export interface DurableStoreOptions extends CommonOptions {
    * not checked, and the name of the last case says so.
    */
   readonly systemCalls?: boolean;
+  /**
+   * How many bytes of snapshots or entries the store may receive, and delete again, before its
+   * files must be less than half that size; 512 MiB by default. The cases end as soon as they are.
+   */
+  readonly freesSpaceWithinBytes?: number;
 }
 
 /**

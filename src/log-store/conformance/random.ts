@@ -1,4 +1,6 @@
 /** Repeatable random numbers: the same seed gives the same ones on every machine. */
+import { createCipheriv } from 'node:crypto';
+
 export class Random {
   #state: number;
 
@@ -27,5 +29,11 @@ export class Random {
     const bytes = new Uint8Array(length);
     for (let at = 0; at < length; at++) bytes[at] = this.between(0, 255);
     return bytes;
+  }
+
+  /** Returns bytes that do not compress. A cipher makes them much faster than `bytes`. */
+  noise(length: number): Uint8Array {
+    const cipher = createCipheriv('aes-128-ctr', this.bytes(16), new Uint8Array(16));
+    return new Uint8Array(cipher.update(new Uint8Array(length)));
   }
 }

@@ -3,19 +3,33 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, realpathSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../base/index.ts';
 import type { ErrorCode } from '../../base/index.ts';
 import type { Entry, EntryType, LogIndex, NodeId, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { LogStore, RecoveredLog, SnapshotReader } from '../contract.ts';
+import { wrapDriver } from '../driver-access.ts';
+import { CheckedDriver } from './driver/checked-driver.ts';
+import { DriverModel } from './driver/driver-model.ts';
+import { DriverFailure, Findings } from './driver/findings.ts';
 import type { ConformanceOptions, CreateStore } from './options.ts';
+
+/** A driver that deletes in the background has this many pauses to finish. */
+const DELETION_PAUSES = 20;
+const PAUSE_MS = 50;
 
 /** The directories and stores of one case, which are removed at its end. */
 export class Rig {
   readonly #create: CreateStore;
   readonly #durable: boolean;
   readonly #directories: string[] = [];
-  readonly #stores: LogStore[] = [];
   readonly #volatile = new Map<string, LogStore>();
+  /** The model of the driver in each directory that only this rig's stores have written to. */
+  readonly #models = new Map<string, DriverModel>();
+  /** Every store, with its driver if it has one. */
+  readonly #drivers = new Map<LogStore, CheckedDriver | undefined>();
+
+  readonly findings: Findings = new Findings();
 
   /** Descriptions of the checks that the case had to skip. They are reported if it passes. */
   readonly gaps: string[] = [];
@@ -28,7 +42,17 @@ export class Rig {
   directory(): string {
     const path = realpathSync(mkdtempSync(join(tmpdir(), 'holdfast-conformance-')));
     this.#directories.push(path);
+    this.#models.set(path, new DriverModel());
     return path;
+  }
+
+  /**
+   * Declares that something else changes the files in `directory`, by default a new one. The
+   * drivers of stores that are created there later are not compared with a model.
+   */
+  shared(directory: string = this.directory()): string {
+    this.#models.delete(directory);
+    return directory;
   }
 
   /** A store over `directory`; always the same object when the store is volatile. */
@@ -37,8 +61,28 @@ export class Rig {
     if (known !== undefined) return known;
     const store = this.#create(directory);
     if (!this.#durable) this.#volatile.set(directory, store);
-    this.#stores.push(store);
+    const model = this.#models.get(directory);
+    const driver = wrapDriver(store, (medium) => new CheckedDriver(medium, model, this.findings));
+    this.#drivers.set(store, driver);
     return store;
+  }
+
+  /** Whether the store is built on a `BlockMedium`. */
+  hasDriver(store: LogStore): boolean {
+    return this.#drivers.get(store) !== undefined;
+  }
+
+  /** Fails if the driver has broken the contract, or holds more than the current snapshot. */
+  async assertOnlyCurrentSnapshot(store: LogStore): Promise<void> {
+    // A driver may put off its deletions until the next commit.
+    await store.storeMetadata(store.getMetadata());
+    for (let pauses = 0; ; pauses++) {
+      this.findings.assertNone();
+      const leftover = await this.#drivers.get(store)?.leftover();
+      if (leftover === undefined) return;
+      if (pauses === DELETION_PAUSES) throw new DriverFailure(leftover);
+      await sleep(PAUSE_MS);
+    }
   }
 
   async open(directory: string = this.directory()): Promise<LogStore> {
@@ -52,7 +96,7 @@ export class Rig {
   }
 
   async dispose(): Promise<void> {
-    for (const store of this.#stores) await store.close().catch(() => {});
+    for (const store of this.#drivers.keys()) await store.close().catch(() => {});
     for (const path of this.#directories) rmSync(path, { recursive: true, force: true });
   }
 }
@@ -159,17 +203,19 @@ export async function codeOf(promise: Promise<unknown>): Promise<string> {
 export async function assertRejects(
   code: ErrorCode | readonly ErrorCode[],
   promise: Promise<unknown>,
+  rule?: string,
 ): Promise<HoldfastError> {
   const codes = typeof code === 'string' ? [code] : code;
+  const prefix = rule === undefined ? '' : `${rule}: `;
   try {
     await promise;
   } catch (error) {
     if (!(error instanceof HoldfastError)) throw error;
     assert.ok(
       codes.includes(error.code),
-      `${error.code} (${error.message}) is not ${codes.join()}`,
+      `${prefix}${error.code} (${error.message}) is not ${codes.join()}`,
     );
     return error;
   }
-  throw new assert.AssertionError({ message: `not refused with ${codes.join()}` });
+  throw new assert.AssertionError({ message: `${prefix}not refused with ${codes.join()}` });
 }

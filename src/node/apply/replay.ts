@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import type { LogStore } from '../../log-store/index.ts';
+import { checkComplete, type LogStore } from '../../log-store/index.ts';
 import { decodeMembership, FIRST_MACHINE_VERSION } from '../../raft/index.ts';
 import type { LogIndex, Membership, SnapshotMeta, Term } from '../../raft/index.ts';
 import type { Environment, LogNoteKeeper } from '../runtime/contract.ts';
@@ -36,7 +36,9 @@ export async function replayStore(
   skipEntries: readonly string[] = [],
 ): Promise<ReplayedLog> {
   const newStoreId = environment.newId();
-  const { storeId, snapshot, lastIndex } = await store.open({ newStoreId });
+  const recovered = await store.open({ newStoreId });
+  checkComplete(recovered);
+  const { storeId, snapshot, lastIndex } = recovered;
   let at: SnapshotMeta | undefined;
   let version = FIRST_MACHINE_VERSION;
   if (snapshot !== undefined) {

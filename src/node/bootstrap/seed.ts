@@ -5,14 +5,18 @@
  * stores the same bytes again under the real membership.
  */
 import { HoldfastError } from '../../base/index.ts';
-import type { LogStore, OpenOptions, RecoveredLog } from '../../log-store/index.ts';
+import {
+  fillStore,
+  FORMER_RESTORE_MARK,
+  type LogStore,
+  type RecoveredLog,
+} from '../../log-store/index.ts';
 import type { Environment } from '../runtime/contract.ts';
 import { initialMembership, bootstrapSnapshot, NO_TERM } from '../../raft/index.ts';
-import type { LogIndex, Member, Membership, NodeId, SnapshotMeta } from '../../raft/index.ts';
+import type { LogIndex, Member, Membership, NodeId } from '../../raft/index.ts';
 
-/** The markers that a seed stores in place of a cluster id. No real id looks like them. */
+/** The marker that a seed stores in place of a cluster id. No real id looks like it. */
 const SEED_MARK = 'seed of ';
-const UNFINISHED_MARK = 'unfinished seed';
 
 /**
  * Parses a seed's marker: `digest.ancestor...+lead`. Releases before 0.4.0 know only the digest.
@@ -56,69 +60,53 @@ function seedMembership(mark: string, { id, peers }: Seed, storeId: string): Mem
   return initialMembership(mark, Object.fromEntries(members));
 }
 
+export interface SeedOptions {
+  /** The id for a new store; an existing store keeps its own. */
+  readonly newStoreId: string;
+  /** `restore` by default. A replica repeats an interrupted `bootstrap` by itself. */
+  readonly operation?: 'restore' | 'bootstrap';
+}
+
 /**
- * Writes a seed to a store that is empty or holds an unfinished seed, and closes the store. If the
- * process dies meanwhile, no node starts on that store until it is seeded again.
+ * Writes a seed to a store that is empty or incomplete, and closes the store. If the process dies
+ * meanwhile, no node starts on that store until it is seeded again.
  * @throws HoldfastError `configuration-mismatch` when the store already holds data.
  */
 export async function writeSeed(
   store: LogStore,
   seed: Seed,
   chunks: AsyncIterable<Uint8Array>,
-  open: OpenOptions,
+  { newStoreId, operation = 'restore' }: SeedOptions,
 ): Promise<void> {
-  const { storeId, ...recovered } = await store.open(open);
-  try {
-    if (!isBlank(recovered) && !isUnfinishedSeed(recovered.snapshot)) {
-      const text = 'a seed is for a store without data; this one has some: give an empty one';
-      throw new HoldfastError('configuration-mismatch', text);
-    }
-    const lead = seed.lead === undefined ? '' : `+${seed.lead}`;
-    const origin = [seed.digest, ...seed.ancestors].join('.') + lead;
-    const mark = `${SEED_MARK}${origin} ${seed.clusterName}`;
-    const unfinished = seedMembership(UNFINISHED_MARK, seed, storeId);
-    await store.saveSnapshot(bootstrapSnapshot(unfinished), noChunks());
-    const { index, time } = seed;
-    const whole = bootstrapSnapshot(seedMembership(mark, seed, storeId));
-    await store.saveSnapshot({ ...whole, index, time }, chunks);
-  } finally {
-    await store.close();
-  }
-}
-
-async function* noChunks(): AsyncGenerator<Uint8Array> {
-  // An unfinished seed has no state; `UNFINISHED_MARK` in its membership says so.
-}
-
-/** Whether nothing but its id was ever written to a store. */
-export function isBlank(
-  recovered: Pick<RecoveredLog, 'snapshot' | 'lastIndex' | 'metadata'>,
-): boolean {
-  const { snapshot, lastIndex, metadata } = recovered;
-  return snapshot === undefined && lastIndex === 0 && metadata.term === 0;
+  const lead = seed.lead === undefined ? '' : `+${seed.lead}`;
+  const origin = [seed.digest, ...seed.ancestors].join('.') + lead;
+  const mark = `${SEED_MARK}${origin} ${seed.clusterName}`;
+  const { index, time } = seed;
+  const isFilled = await fillStore(store, {
+    operation,
+    storeId: newStoreId,
+    metadata: { term: NO_TERM, votedFor: undefined },
+    content: (storeId) => {
+      const record = bootstrapSnapshot(seedMembership(mark, seed, storeId));
+      return { snapshot: { ...record, index, time }, chunks };
+    },
+  });
+  if (isFilled) return;
+  const remedy = 'give an empty one, or start its node if an earlier restore has completed it';
+  const text = `a seed is for a store without data; this one has some: ${remedy}`;
+  throw new HoldfastError('configuration-mismatch', text);
 }
 
 /** Whether this membership marks a seed, finished or not, rather than a cluster. */
 export function isSeed({ clusterId }: Membership): boolean {
-  return clusterId === UNFINISHED_MARK || clusterId.startsWith(SEED_MARK);
+  return clusterId === FORMER_RESTORE_MARK || clusterId.startsWith(SEED_MARK);
 }
 
-function isUnfinishedSeed(snapshot: SnapshotMeta | undefined): boolean {
-  return snapshot?.term === NO_TERM && snapshot.membership.clusterId === UNFINISHED_MARK;
-}
-
-/**
- * Returns the seed in a store, if there is one.
- * @throws HoldfastError `corrupt-data` when the seeding was interrupted.
- */
+/** Returns the seed in a complete store, if there is one. */
 export function findSeed(recovered: RecoveredLog): Seed | undefined {
   const { snapshot, storeId } = recovered;
   if (snapshot === undefined || snapshot.term !== NO_TERM) return undefined;
   const { clusterId, members } = snapshot.membership;
-  if (isUnfinishedSeed(snapshot)) {
-    const text = 'restoring a backup into this store was cut off: do it again before the start';
-    throw new HoldfastError('corrupt-data', text);
-  }
   if (!clusterId.startsWith(SEED_MARK)) return undefined;
   const [origin = '', ...name] = clusterId.slice(SEED_MARK.length).split(' ');
   const ids = Object.keys(members) as NodeId[];

@@ -4,7 +4,7 @@
  */
 import { HoldfastError } from '../../base/index.ts';
 import type { LogStore } from '../../log-store/index.ts';
-import type { Metadata, NodeId } from '../../raft/index.ts';
+import type { Metadata, NodeId, Term } from '../../raft/index.ts';
 
 /**
  * The code of the peer's rejection. `data-in-use`: another process runs on a copy of the store, and
@@ -32,7 +32,8 @@ const REASONS: Readonly<Record<OutdatedBy, string>> = {
 };
 
 export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<void> {
-  const { term } = store.getMetadata();
+  // In term 0 the second text is the mark of an incomplete copy.
+  const term = Math.max(store.getMetadata().term, 1) as Term;
   await store.storeMetadata({ term, votedFor: MARKS[by] as NodeId });
 }
 

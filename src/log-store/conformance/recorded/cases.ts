@@ -4,10 +4,14 @@
  * a kill or a power cut would have left it. The store must recover from each image.
  */
 import assert from 'node:assert/strict';
-import { rmSync } from 'node:fs';
+import { readFileSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
-import { messageOf } from '../../../base/index.ts';
+import { HoldfastError, messageOf } from '../../../base/index.ts';
+import { wrapDriver } from '../../driver-access.ts';
 import { writeImage } from '../disk/image.ts';
+import { diagnoseCrash } from '../driver/crash-diagnosis.ts';
+import type { Change } from '../driver/driver-model.ts';
+import { DriverFailure } from '../driver/findings.ts';
 import { contentOf, difference } from '../model.ts';
 import type { DurableStoreOptions } from '../options.ts';
 import { assertLog, entries } from '../rig.ts';
@@ -15,7 +19,7 @@ import type { Define, Rig } from '../rig.ts';
 import { CrashPoints, crashText } from './crash-points.ts';
 import type { Crash } from './crash-points.ts';
 import type { FullDiskReport } from './recorded-child.ts';
-import { startChild, traceOf } from './recording.ts';
+import { changesFile, startChild, traceOf } from './recording.ts';
 import type { Task } from './recording.ts';
 import { survivesRestarts } from './restarts.ts';
 import { inBatches, sample } from './sampling.ts';
@@ -31,12 +35,29 @@ const LIMITS = { kill: 70, power: 70, faults: 20, restarts: 12, long: 2000 };
 async function record(rig: Rig, options: DurableStoreOptions, task: Task): Promise<CrashPoints[]> {
   const home = rig.directory();
   const runs = await traceOf(startChild(options, task, home), home);
-  return runs.map((events, number) => new CrashPoints(events, number, task.type === 'playFaults'));
+  return runs.map((events, number) => {
+    const changes = JSON.parse(readFileSync(changesFile(home, number), 'utf8')) as Change[];
+    return new CrashPoints(events, number, task.type === 'playFaults', changes);
+  });
+}
+
+/** Returns the error for a crash that the store did not survive, with its driver's part in it. */
+async function failureOf(rig: Rig, crash: Crash, stage: string, error: unknown): Promise<Error> {
+  const directory = rig.shared();
+  writeImage(crash.image, directory);
+  const driver = wrapDriver(rig.create(directory), (medium) => medium);
+  const diagnosis = driver && (await diagnoseCrash(driver, crash.driver));
+  // The store takes whatever its driver has done wrong for damage.
+  const isDamage = error instanceof HoldfastError && error.code === 'corrupt-data';
+  const effect = diagnosis !== undefined && isDamage ? 'data are missing' : messageOf(error);
+  const text = `${crashText(crash)}: ${stage}${effect}`;
+  if (diagnosis === undefined) return new Error(text, { cause: error });
+  return new DriverFailure(`${diagnosis}\n${text}`, { cause: error });
 }
 
 /** Checks that the store recovers from a disk image. All of `crashes` leave that same image. */
 async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
-  const directory = rig.directory();
+  const directory = rig.shared();
   let crash = crashes.find(({ isAfterCall }) => isAfterCall) ?? crashes[0]!;
   writeImage(crash.image, directory);
   let stage = 'the store does not open: ';
@@ -61,7 +82,7 @@ async function recovers(rig: Rig, crashes: readonly Crash[]): Promise<void> {
     }
     await store.close();
   } catch (error) {
-    throw new Error(`${crashText(crash)}: ${stage}${messageOf(error)}`, { cause: error });
+    throw await failureOf(rig, crash, stage, error);
   }
   rmSync(directory, { recursive: true, force: true });
 }
@@ -108,9 +129,15 @@ async function survivesAFullDisk(rig: Rig, options: DurableStoreOptions): Promis
   if (report.failed.every((code) => code === 'none') && runs[0]!.invisibleNames.size > 0) {
     return reportInvisible(rig, runs, 'a full disk under');
   }
+  const [code] = report.failed;
+  const method = rig.hasDriver(rig.create(rig.directory())) ? 'commit' : 'write';
+  const outcome = code === 'none' ? 'succeeded' : `failed with ${code} (${report.message})`;
+  const rule =
+    "it must throw new HoldfastError('disk-full', text), so that the node waits for space";
+  assert.ok(code === 'disk-full', `\`${method}\` ${outcome} on a full disk: ${rule}`);
   assert.deepEqual(report.failed, ['disk-full', 'disk-full']);
   assert.ok(
-    report.poisoned.every((code) => code.startsWith('disk-')),
+    report.poisoned.every((one) => one.startsWith('disk-')),
     report.poisoned.join(),
   );
   assert.ok([3, 5].includes(report.lastIndex), 'all of a failed write or nothing');

@@ -2,9 +2,10 @@
 import { DiskModel } from '../disk/disk-model.ts';
 import type { Image } from '../disk/image.ts';
 import type { Fault, FileChange, TraceEvent } from '../disk/trace.ts';
+import type { Change, ChangeHistory } from '../driver/driver-model.ts';
 import type { Model } from '../model.ts';
 import { History } from './history.ts';
-import type { Begun, Mark } from './history.ts';
+import type { Begun, TracedMark } from './history.ts';
 
 export interface Crash {
   readonly type: 'kill' | 'power';
@@ -24,6 +25,8 @@ export interface Crash {
   readonly allowed: readonly Model[];
   /** Whether `open` had returned the store's id before the crash. */
   readonly hasId: boolean;
+  /** The changes that the store's driver made in the whole run; none if it has no driver. */
+  readonly driver: ChangeHistory;
 }
 
 const SECTOR_BYTES = 512;
@@ -70,13 +73,21 @@ export class CrashPoints {
   readonly #disk: DiskModel;
   readonly #history: History;
   readonly #onlyAfterCalls: boolean;
+  readonly #changes: readonly Change[];
+  #durable = 0;
   #systemCall: string | undefined;
   #fault: string | undefined;
   #hasId = false;
   #position = 0;
 
   /** @param number the run's position in its trace, which is also the seed of its calls */
-  constructor(events: readonly TraceEvent[], number: number, onlyAfterCalls: boolean) {
+  constructor(
+    events: readonly TraceEvent[],
+    number: number,
+    onlyAfterCalls: boolean,
+    changes: readonly Change[] = [],
+  ) {
+    this.#changes = changes;
     this.events = events;
     this.#disk = new DiskModel(events);
     this.#history = new History(number);
@@ -96,7 +107,7 @@ export class CrashPoints {
   #before(event: TraceEvent): void {
     const call = this.#history.running;
     if (event.type === 'mark') {
-      this.#follow(JSON.parse(event.text) as Mark);
+      this.#follow(JSON.parse(event.text) as TracedMark);
     } else if (event.type === 'fault') {
       this.#fault = `${this.#systemCall} ${FAULT_TEXTS[event.fault]} during ${callText(call)}`;
     } else if (event.type === 'call') {
@@ -111,7 +122,8 @@ export class CrashPoints {
     }
   }
 
-  #follow(mark: Mark): void {
+  #follow(mark: TracedMark): void {
+    this.#durable = mark.durable;
     const history = this.#history;
     const call = mark.type === 'resolved' ? history.calls[mark.number] : history.running;
     history.follow(mark);
@@ -137,7 +149,8 @@ export class CrashPoints {
   ): Omit<Crash, 'type' | 'image'> {
     const allowed = this.#history.allowed();
     const [fault, hasId, position] = [this.#fault, this.#hasId, this.#position];
-    return { position, moment, call, isAfterCall, isPartial: false, fault, allowed, hasId };
+    const driver = { changes: this.#changes, durable: this.#durable };
+    return { position, moment, call, isAfterCall, isPartial: false, fault, allowed, hasId, driver };
   }
 
   #addAll(moment: string, call: Begun | undefined, isAfterCall: boolean): void {

@@ -26,6 +26,9 @@ export type Mark =
   /** The process has found a violation, and ends. */
   | { readonly type: 'violation'; readonly message: string };
 
+/** A mark with the number of its driver's changes that were acknowledged: see `ChangeHistory`. */
+export type TracedMark = Mark & { readonly durable: number };
+
 function after(model: Model, { operation }: Call): Model {
   return operation === 'reopen' ? afterRecovery(model) : applied(model, operation);
 }

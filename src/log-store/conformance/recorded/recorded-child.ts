@@ -5,13 +5,18 @@ import { setTimeout } from 'node:timers/promises';
 import { serialize } from 'node:v8';
 import { messageOf } from '../../../base/index.ts';
 import type { LogStore } from '../../contract.ts';
+import { wrapDriver } from '../../driver-access.ts';
 import type { Fault } from '../disk/trace.ts';
+import { CheckedDriver } from '../driver/checked-driver.ts';
+import { DriverModel } from '../driver/driver-model.ts';
+import { Findings } from '../driver/findings.ts';
 import { contentOf, difference } from '../model.ts';
 import type { Model } from '../model.ts';
 import type { CreateStore } from '../options.ts';
 import { codeOf, entries } from '../rig.ts';
 import { History } from './history.ts';
-import type { Begun, Mark } from './history.ts';
+import type { Begun, Mark, TracedMark } from './history.ts';
+import { changesFile } from './recording.ts';
 import { FAULT_TARGETS, rarePaths, scripts } from './scripts.ts';
 import type { Line } from './scripts.ts';
 import { continueAfterCrash, STORE_ID } from './steps.ts';
@@ -23,6 +28,9 @@ const FAULTS: readonly Fault[] = ['short', 'torn', 'error'];
 class Run {
   readonly store: LogStore;
   readonly #history: History;
+  readonly #model = new DriverModel();
+  readonly #findings = new Findings();
+  readonly #changesFile: string;
   readonly #traceFile = process.env['HOLDFAST_SHIM_TRACE']!;
   readonly #control = openSync(this.#traceFile, 'a');
 
@@ -31,11 +39,14 @@ class Run {
     mkdirSync(directory);
     writeSync(this.#control, `watch ${directory}`);
     this.store = create(directory);
+    wrapDriver(this.store, (medium) => new CheckedDriver(medium, this.#model, this.#findings));
     this.#history = new History(number);
+    this.#changesFile = changesFile(home, number);
   }
 
   mark(mark: Mark): void {
-    writeSync(this.#control, JSON.stringify(mark));
+    const traced: TracedMark = { ...mark, durable: this.#model.durable };
+    writeSync(this.#control, JSON.stringify(traced));
     this.#history.follow(mark);
   }
 
@@ -51,8 +62,11 @@ class Run {
       await this.store.close();
       return true;
     } catch (error) {
-      this.mark({ type: 'violation', message: messageOf(error).slice(0, 500) });
+      const message = messageOf(this.#findings.explained(error)).slice(0, 500);
+      this.mark({ type: 'violation', message });
       return false;
+    } finally {
+      writeFileSync(this.#changesFile, JSON.stringify(this.#model.changes));
     }
   }
 
@@ -200,6 +214,8 @@ export async function restart(create: CreateStore, home: string): Promise<void> 
 
 export interface FullDiskReport {
   readonly failed: readonly string[];
+  /** The message of the first error. */
+  readonly message: string;
   readonly poisoned: readonly string[];
   readonly lastIndex: number;
 }
@@ -216,9 +232,10 @@ export async function fillDisk(create: CreateStore, home: string): Promise<FullD
   // Writing to the trace makes the preloaded library scan for writes that it has not intercepted.
   run.mark({ type: 'opened' });
   run.control('fault full all');
-  const full = codeOf(store.storeEntries(entries(4, 5)));
+  const full = store.storeEntries(entries(4, 5));
   const queued = codeOf(store.storeEntries(entries(6, 6)));
-  const failed = [await full, await queued];
+  const failed = [await codeOf(full), await queued];
+  const message = await full.then(() => '', messageOf);
   run.control('heal');
   const poisoned = [
     await codeOf(store.storeEntries(entries(4, 4))),
@@ -228,5 +245,5 @@ export async function fillDisk(create: CreateStore, home: string): Promise<FullD
   const { lastIndex } = await store.open({ newStoreId: 'again' });
   await store.storeEntries(entries(lastIndex + 1, lastIndex + 1));
   await store.close();
-  return { failed, poisoned, lastIndex };
+  return { failed, message, poisoned, lastIndex };
 }

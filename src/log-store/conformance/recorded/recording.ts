@@ -16,6 +16,11 @@ export function startChild(options: DurableStoreOptions, task: Task, home: strin
   return new Child(options, { ...task, directory: home }, environment);
 }
 
+/** The file in which a recorded process saves the changes that the driver of a store has made. */
+export function changesFile(home: string, number: number): string {
+  return join(home, `changes-${number}`);
+}
+
 /** Waits for the end of the child, and returns the events of each of its stores. */
 export async function traceOf(child: Child, home: string): Promise<TraceEvent[][]> {
   await child.waitForLine('never said');

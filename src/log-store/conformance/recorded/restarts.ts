@@ -81,7 +81,7 @@ function powerCutsAfter(kill: Kill, restarted: readonly TraceEvent[]): PowerCut[
 }
 
 async function keepsContent(rig: Rig, { text, image, file }: PowerCut): Promise<void> {
-  const directory = rig.directory();
+  const directory = rig.shared();
   writeImage(image, directory);
   try {
     const store = await rig.open(directory);

@@ -1,5 +1,4 @@
 /** The calls that a recorded process makes: every method of the contract that changes a store. */
-import { createCipheriv } from 'node:crypto';
 import type { Entry, LogIndex, Metadata, NodeId } from '../../../raft/index.ts';
 import type { LogStore, WriteBatch } from '../../contract.ts';
 import { applied, lastIndexOf, perform, randomOperation, termAt } from '../model.ts';
@@ -75,22 +74,16 @@ function nextTerm(model: Model, votedFor?: string): Metadata {
   return { term: term(highest + 1), votedFor: votedFor as NodeId | undefined };
 }
 
-/** Returns bytes that do not compress. A cipher makes them much faster than `Random`. */
-function noise(random: Random, length: number): Uint8Array {
-  const cipher = createCipheriv('aes-128-ctr', random.bytes(16), new Uint8Array(16));
-  return new Uint8Array(cipher.update(new Uint8Array(length)));
-}
-
 function added(model: Model, random: Random, count: number, bytes = 200): Entry[] {
   return Array.from({ length: count }, (_, i) =>
-    entry(last(model, 1 + i), { term: lastTerm(model), data: noise(random, bytes) }),
+    entry(last(model, 1 + i), { term: lastTerm(model), data: random.noise(bytes) }),
   );
 }
 
 /** Replaces the last two entries by `count` entries of a later term. */
 function replacement(model: Model, random: Random, count: number): WriteBatch {
   const entries = Array.from({ length: count }, (_, i) =>
-    entry(last(model, i - 1), { term: lastTerm(model) + 1, data: noise(random, 200) }),
+    entry(last(model, i - 1), { term: lastTerm(model) + 1, data: random.noise(200) }),
   );
   return { truncateFrom: last(model, -1), entries };
 }
@@ -170,10 +163,10 @@ export const STEPS: Readonly<Record<Step, (model: Model, random: Random) => Call
       ...replacement(model, random, 3),
       compactThrough: covered(model),
     }),
-  snapshot: (model, random) => snapshot(model, nearEnd(model), noise(random, 700)),
+  snapshot: (model, random) => snapshot(model, nearEnd(model), random.noise(700)),
   emptySnapshot: (model) => snapshot(model, last(model), new Uint8Array(0)),
-  largeSnapshot: (model, random) => snapshot(model, nearEnd(model), noise(random, 2 * LARGE_BYTES)),
-  receivedSnapshot: (model, random) => snapshot(model, last(model, 5), noise(random, 700)),
+  largeSnapshot: (model, random) => snapshot(model, nearEnd(model), random.noise(2 * LARGE_BYTES)),
+  receivedSnapshot: (model, random) => snapshot(model, last(model, 5), random.noise(700)),
   reopen: () => REOPEN,
   restart: () => REOPEN,
   random: (model, random) => callOf(randomOperation(random, model, 1500)),

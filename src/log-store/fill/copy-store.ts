@@ -1,0 +1,75 @@
+/** Moves the data of a node from one kind of store to another. */
+import { HoldfastError } from '../../base/index.ts';
+import type { LogStore, RecoveredLog } from '../contract.ts';
+import { fillStore, notAsWritten, whileOpen } from './fill-store.ts';
+import { checkComplete, isBlank, markOf } from './incomplete.ts';
+import { contentIn, readContent, type StoreContent } from './store-content.ts';
+
+/** The `newStoreId` for opening the source. A blank store with this id did not exist before. */
+const NOTHING_STORED = 'nothing was stored';
+
+/**
+ * Copies everything that a node needs from one log store to an empty one: identity, vote, snapshot,
+ * and the entries after it. Both stores must be closed, and are closed afterwards.
+ *
+ * The copy is all or nothing. It resolves once `to` has been opened again and compared with `from`.
+ * If it fails or is killed, no node starts on a part of the data; call it again. It also resolves
+ * if `to` is a complete copy already.
+ *
+ * Only one of the stores may be used from then on, so `destroy` the other: two nodes with the same
+ * identity, or one that goes back to the older store, could break the cluster's guarantees.
+ *
+ * @throws HoldfastError `data-directory` when `from` does not exist, or `to` has other data;
+ * `corrupt-data` when `from` is incomplete itself, or `to` does not return what was written; and
+ * the errors of the stores
+ *
+ * @example
+ * const from = new SqliteLogStore({ path: 'data/a.db' });
+ * await copyLogStore(from, new FileLogStore({ path: 'data/a-files' }));
+ * await from.destroy();
+ */
+export async function copyLogStore(from: LogStore, to: LogStore): Promise<void> {
+  if (await copyWhileOpen(from, to)) return;
+  const text = `the ${to.kind} store to copy into has data already; give an empty one`;
+  throw new HoldfastError('data-directory', text);
+}
+
+/**
+ * Like `copyLogStore`, but resolves to false if `to` has other data. `whenCopied` runs once the
+ * copy is complete and closed, while `from` is still open, so that no other process can use `from`
+ * until it has finished.
+ */
+export async function copyWhileOpen(
+  from: LogStore,
+  to: LogStore,
+  whenCopied?: () => void,
+): Promise<boolean> {
+  const outcome = await whileOpen(from, { newStoreId: NOTHING_STORED }, async (found) => {
+    if (found.storeId === NOTHING_STORED && isBlank(found)) return 'no-source';
+    checkComplete(found, `the ${from.kind} store to copy from`);
+    if (!(await copyInto(from, found, to))) return 'other-data';
+    whenCopied?.();
+    return 'copied';
+  });
+  if (outcome !== 'no-source') return outcome === 'copied';
+  // Delete the empty store that this call created, so that no node starts on it.
+  await from.destroy();
+  const text = `there is no ${from.kind} store to copy from; check its path`;
+  throw new HoldfastError('data-directory', text);
+}
+
+/** Fills `to`, unless it has data. Resolves to whether it is a copy of `from` afterwards. */
+async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore): Promise<boolean> {
+  const { storeId, metadata } = found;
+  const content = (): StoreContent => contentIn(from, found);
+  const isFilled = await fillStore(to, { operation: 'copy', storeId, metadata, content });
+  return await whileOpen(to, { newStoreId: storeId, newMetadata: markOf('copy') }, async (copy) => {
+    const { term, votedFor } = copy.metadata;
+    const isSameMember =
+      copy.storeId === storeId && term === metadata.term && votedFor === metadata.votedFor;
+    // `fillStore` has compared everything but its last write, that of the term and the vote.
+    if (isFilled && !isSameMember) throw notAsWritten(to);
+    if (isFilled || !isSameMember) return isSameMember;
+    return (await readContent(contentIn(to, copy))) === (await readContent(content()));
+  });
+}
