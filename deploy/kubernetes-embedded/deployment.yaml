@@ -18,7 +18,7 @@ spec:
         prometheus.io/scrape: 'true'
         prometheus.io/port: '7401'
     spec:
-      # Must exceed the sum of the `preStop` sleep, your own shutdown, `handOver` (20 s) and `stopTimeoutMs` (10 s).
+      # Must exceed the sum of the `preStop` sleep and the time that the option `shutdown` may take: 29 s by default.
       terminationGracePeriodSeconds: 60
       automountServiceAccountToken: false
       enableServiceLinks: false

@@ -13,6 +13,7 @@ const node = await Holdfast.start({
   create: true,
   store: new MemoryLogStore(),
   log: (level, line) => level === 'error' && console.error(line),
+  shutdown: true,
 });
 
 const server = createServer((request, response) => {
@@ -26,9 +27,10 @@ const server = createServer((request, response) => {
     (error: unknown) => response.writeHead(503).end(String(error)),
   );
 });
+// At SIGTERM the open requests finish, while the replica hands its role over.
+node.onShutdown(() => server.close());
 await once(server.listen(0, '127.0.0.1'), 'listening');
 // The orchestrator sends requests from now on, and may stop an older replica.
 process.send?.(server.address()!);
 
-process.once('SIGTERM', () => server.close(() => void node.stop().then(() => process.exit())));
 process.once('disconnect', () => process.exit());

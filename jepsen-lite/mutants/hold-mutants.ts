@@ -17,6 +17,13 @@ const bugs: readonly Mutant[] = [
     replacement: 'if (false)',
   },
   {
+    id: 'leader-unleased',
+    breaks: 'the signal of a leadership aborts only when the node steps down',
+    file: 'src/node/calls/watched-lease.js',
+    text: 'this.#raft.uncontestedTicks(this.#leftTicks)',
+    replacement: 'Infinity',
+  },
+  {
     id: 'write-order',
     breaks: 'the writes of a client take effect as they arrive',
     file: 'src/client/calls/registry-calls.js',

@@ -81,3 +81,10 @@ function editsBetween(a: string, b: string): number {
   }
   return last[b.length]!;
 }
+
+/** Checks the `signal` option. A common mistake is to pass the controller instead of its signal. */
+export function checkSignal(signal: unknown): void {
+  if (signal === undefined) return;
+  const isSignal = typeof signal === 'object' && signal !== null && 'addEventListener' in signal;
+  if (!isSignal) throw new HoldfastError('invalid-argument', 'signal takes an AbortSignal');
+}

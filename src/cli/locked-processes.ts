@@ -15,6 +15,8 @@ export interface LockedProcesses {
    * since they have their own session.
    */
   readonly terminalSession: string | undefined;
+  /** The processes that the last signal reached. It may have ended the parent that led to them. */
+  readonly known: readonly ProcessId[];
 }
 
 /** The terminal session of this process; '' if the system does not report it. */
@@ -22,33 +24,42 @@ export function ownTerminalSession(): string {
   return statOf('self')?.session ?? '';
 }
 
-interface Process {
+/** A process. Its start time distinguishes it from a later one with the same pid. */
+export interface ProcessId {
   readonly pid: number;
+  readonly startedAt: string | undefined;
+}
+
+interface Process extends ProcessId {
   readonly parent: number;
   readonly isMarked: boolean;
 }
 
 /**
- * The most scans for processes to signal. One scan is not enough, since processes can fork while
- * they are being killed.
+ * The most scans for processes to kill or suspend. One scan is not enough, since processes can fork
+ * meanwhile.
  */
 const MAX_ROUNDS = 100;
 
-export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): void {
+/** Returns the processes that had to be searched for. */
+export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): ProcessId[] {
   const { pid, terminalSession } = target;
-  if (pid !== undefined && terminalSession === undefined) {
-    send(process.platform === 'win32' ? pid : -pid, signal);
-    return;
-  }
-  const signalled = new Set<number>();
+  const isDetached = pid !== undefined && terminalSession === undefined;
+  const signalled = new Map<number, ProcessId>();
+  const scan = (): ProcessId[] =>
+    isDetached ? inOtherGroups(pid) : processesOf(target, [...target.known, ...signalled.values()]);
+  // A signal that can be handled must not reach the processes that its handlers start.
+  const present = signal === 'SIGKILL' || signal === 'SIGSTOP' ? undefined : scan();
+  if (isDetached) send(process.platform === 'win32' ? pid : -pid, signal);
   for (let round = 0; round < MAX_ROUNDS; round++) {
-    const found = processesOf(target).filter((one) => !signalled.has(one));
-    if (found.length === 0) return;
+    const found = (present ?? scan()).filter((one) => !signalled.has(one.pid));
+    if (found.length === 0) break;
     for (const one of found) {
-      signalled.add(one);
-      send(one, signal);
+      signalled.set(one.pid, { pid: one.pid, startedAt: one.startedAt });
+      send(one.pid, signal);
     }
   }
+  return [...signalled.values()];
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {
@@ -59,39 +70,56 @@ function send(pid: number, signal: NodeJS.Signals): void {
   }
 }
 
-function processesOf({ pid: command, mark, terminalSession }: LockedProcesses): number[] {
+/**
+ * The processes in the POSIX session of a detached command that have left its process group, as
+ * `timeout` and a shell with job control make them do. Only Linux reports them.
+ */
+function inOtherGroups(command: number): ProcessId[] {
+  if (process.platform !== 'linux') return [];
+  const id = String(command);
+  return liveProcesses().filter(({ session, group }) => session === id && group !== id);
+}
+
+function processesOf(target: LockedProcesses, known: readonly ProcessId[]): ProcessId[] {
+  const { pid: command, mark, terminalSession } = target;
   const all = process.platform === 'linux' ? fromKernel(mark, terminalSession) : fromPs();
-  const found = new Set(all.filter(({ isMarked }) => isMarked).map(({ pid }) => pid));
-  if (command !== undefined && all.some(({ pid }) => pid === command)) found.add(command);
+  const isRoot = ({ pid, startedAt, isMarked }: Process): boolean =>
+    isMarked ||
+    pid === command ||
+    known.some((one) => one.pid === pid && one.startedAt === startedAt);
+  const found = new Set(all.filter(isRoot).map(({ pid }) => pid));
   for (let size = -1; size !== found.size;) {
     size = found.size;
     for (const { pid, parent } of all) if (found.has(parent)) found.add(pid);
   }
-  found.delete(process.pid);
-  return [...found];
+  return all.filter(({ pid }) => found.has(pid) && pid !== process.pid);
 }
 
 function fromKernel(mark: string, terminalSession: string | undefined): Process[] {
-  const all: Process[] = [];
-  for (const name of readdirSync('/proc')) {
-    const pid = Number(name);
-    if (!Number.isInteger(pid)) continue;
-    const stat = statOf(name);
-    if (stat === undefined || stat.isZombie) continue;
-    if (terminalSession !== undefined && stat.session !== terminalSession) continue;
-    const isMarked = textOf(`/proc/${name}/environ`).includes(mark);
-    all.push({ pid, parent: stat.parent, isMarked });
-  }
-  return all;
+  return liveProcesses()
+    .filter(({ session }) => session === (terminalSession ?? session))
+    .map((one) => ({ ...one, isMarked: textOf(`/proc/${one.pid}/environ`).includes(mark) }));
+}
+
+function liveProcesses(): (Stat & { readonly pid: number })[] {
+  return readdirSync('/proc').flatMap((name) => {
+    const stat = Number.isInteger(Number(name)) ? statOf(name) : undefined;
+    return stat === undefined || stat.isZombie ? [] : [{ ...stat, pid: Number(name) }];
+  });
 }
 
 interface Stat {
   readonly isZombie: boolean;
   readonly parent: number;
+  readonly group: string | undefined;
   readonly session: string;
+  readonly startedAt: string | undefined;
   /** Whether the process is in the terminal's foreground group, which receives Ctrl-C. */
   readonly isForeground: boolean;
 }
+
+/** The position of the start time in `/proc/PID/stat`, counted from the state. */
+const START_TIME_FIELD = 19;
 
 /** A process's status on Linux; undefined on other systems, and after the process has ended. */
 export function statOf(name: string): Stat | undefined {
@@ -100,15 +128,16 @@ export function statOf(name: string): Stat | undefined {
   const [state, parent, group, session, , foreground] = fields;
   if (text === '' || session === undefined) return undefined;
   const isForeground = group === foreground;
-  return { isZombie: state === 'Z', parent: Number(parent), session, isForeground };
+  const [isZombie, startedAt] = [state === 'Z', fields[START_TIME_FIELD]];
+  return { isZombie, parent: Number(parent), group, session, startedAt, isForeground };
 }
 
 function fromPs(): Process[] {
   try {
-    const lines = execFileSync('ps', ['-A', '-o', 'pid=,ppid='], { encoding: 'utf8' }).split('\n');
-    return lines.map((line) => {
-      const [pid, parent] = line.trim().split(/\s+/).map(Number);
-      return { pid: pid ?? 0, parent: parent ?? 0, isMarked: false };
+    const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid=,lstart='], { encoding: 'utf8' });
+    return table.split('\n').map((line) => {
+      const [pid, parent, ...time] = line.trim().split(/\s+/);
+      return { pid: Number(pid), parent: Number(parent), startedAt: time.join(), isMarked: false };
     });
   } catch {
     return [];

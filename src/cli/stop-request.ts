@@ -1,12 +1,8 @@
 /** The signals, and the end of the parent process, that ask `serve` to stop. */
+import { SAME_REQUEST_MS } from '../system/index.ts';
 import { ignoresHangUp } from './nohup.ts';
 
 const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
-/**
- * Signals within this time count as one stop request. A signal to a process group arrives twice if
- * a parent such as npx forwards it.
- */
-const SAME_REQUEST_MS = 250;
 
 export interface StopRequest {
   /** Resolves to the reason to stop: a signal, or the end of the parent process. */

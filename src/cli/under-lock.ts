@@ -102,9 +102,11 @@ export function runUnderLock(
     const onTerminal = hasTerminal();
     const mark = randomUUID();
     const terminalSession = onTerminal ? ownTerminalSession() : undefined;
-    let target: LockedProcesses = { pid: undefined, mark, terminalSession };
+    let target: LockedProcesses = { pid: undefined, mark, terminalSession, known: [] };
     const signalCommand = (signal: NodeJS.Signals): void => {
-      if (target.pid !== undefined) signalAll(target, signal);
+      if (target.pid === undefined) return;
+      target = { ...target, known: signalAll(target, signal) };
+      guard.protect(target);
     };
     // Listen first: the command may already run, and signals may arrive, before spawn returns.
     const stopListening = forwardSignals(held, guard, onTerminal, signalCommand);
@@ -186,9 +188,10 @@ function forwardSignals(
   const handlers = new Map<NodeJS.Signals, (signal: NodeJS.Signals) => void>([
     ['SIGHUP', ignoreSignal],
     ...stopSignals().map((signal) => [signal, forward] as const),
-    ['SIGTSTP', stop],
     ['SIGCONT', resume],
   ]);
+  // A terminal sends Ctrl-Z to the command itself. One that keeps running is killed by the guard.
+  if (!onTerminal) handlers.set('SIGTSTP', stop);
   for (const [signal, handler] of handlers) process.on(signal, handler);
   process.once('exit', kill);
   return () => {

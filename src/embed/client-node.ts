@@ -16,6 +16,7 @@ import type { LeadershipOptions, Leaderships, NodeLeadership } from './leadershi
 import type { LocalDefinition, LocalMachines } from './local-machines.ts';
 import type { HoldfastNode, StopOptions } from './registry-node.ts';
 import { handOverMs } from './replica/options.ts';
+import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable> &
   Pick<NodeBoundClient, 'nodeFailed'>;
@@ -61,6 +62,8 @@ export abstract class ClientNode implements HoldfastNode {
   abstract renewCertificates(tls: CertificateTexts): void;
   /** Stops the node itself, after which `stopped` resolves. */
   protected abstract leave(handOverMs: number): void;
+  /** Asks the cluster to replace a replica, which keeps running until `leave`. */
+  abstract announceLeaving(handOverMs: number): void;
 
   get registry(): Registry {
     return this.client.registry;
@@ -118,6 +121,10 @@ export abstract class ClientNode implements HoldfastNode {
     return this.client.reinstall(id, options);
   }
 
+  get leading(): Leaderships {
+    return this.#parts.leaderships;
+  }
+
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
     return this.#parts.leaderships.read(options);
   }
@@ -132,6 +139,25 @@ export abstract class ClientNode implements HoldfastNode {
     // `stop` was called.
     this.leave(Math.max(0, Math.ceil(untilMs - clock.now())));
     await this.stopped;
+  }
+
+  onShutdown(drain: Drain): void {
+    addDrain(this, drain);
+  }
+
+  /**
+   * Begins the hand-over of a replica, and keeps its client working until `stop`. The time from now
+   * on counts towards `handOver`.
+   */
+  async beginHandOver(): Promise<void> {
+    const { handOverMs: forMs, environment, machines, leaderships } = this.#parts;
+    if (forMs === 0) return;
+    const untilMs = environment.client.now() + forMs;
+    // The hand-over moves the leadership, which would abort the running effects.
+    await machines.stop();
+    leaderships.end();
+    const leftMs = Math.ceil(untilMs - environment.client.now());
+    if (leftMs > 0 && !this.isFinishing) this.announceLeaving(leftMs);
   }
 
   [Symbol.asyncDispose](): Promise<void> {

@@ -21,6 +21,7 @@ import { processMetrics } from './process-metrics.ts';
 import { membersOf, type ServerTls } from '../server/index.ts';
 import { renewable, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
 import type { NodeLeadership, LeadershipOptions, Leaderships } from './leaderships.ts';
+import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export interface WaitOptions {
   /** How long to wait; by default the node's `requestTimeoutMs`. */
@@ -69,9 +70,11 @@ export interface EmbeddedNode extends AsyncDisposable {
   /** Resolves to the leader's id; rejects with `no-leader` if there is none in time. */
   waitForLeader(options?: WaitOptions): Promise<string>;
   /**
-   * Yields once for each term in which this node leads, the current one included, as soon as the
-   * node has applied all earlier committed entries. Use it for work that only one node may do at a
-   * time. Ends when the node ends.
+   * Yields for each term in which this node leads, the current one included, as soon as the node
+   * has applied all earlier committed entries. Use it for work that only one node may do at a time.
+   * The signal aborts when a majority has not confirmed the leadership within the leader's lease,
+   * by default three quarters of the election timeout. If the node still leads, the term is yielded
+   * again. Ends when the node ends.
    *
    * @example
    * for await (const { term, signal } of node.leaderships()) {
@@ -106,6 +109,15 @@ export interface EmbeddedNode extends AsyncDisposable {
    * keeps serving its clients meanwhile.
    */
   stop(): Promise<void>;
+  /**
+   * Adds a function that finishes the work of your service when a signal ends the process. The node
+   * and its locks work until all these functions have ended, or `drainTimeout` has passed.
+   *
+   * @throws HoldfastError `invalid-argument` if the node was started without the option `shutdown`
+   * @example
+   * node.onShutdown(() => server.close());
+   */
+  onShutdown(drain: Drain): void;
 }
 
 export interface NodeContext {
@@ -200,6 +212,10 @@ export abstract class NodeControls implements AsyncDisposable {
     return this.#node.saveSnapshot();
   }
 
+  get leading(): Leaderships {
+    return this.#leaderships;
+  }
+
   leaderships(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
     return this.#leaderships.read(options);
   }
@@ -207,6 +223,10 @@ export abstract class NodeControls implements AsyncDisposable {
   stop(): Promise<void> {
     this.#stopping ??= this.shutDown();
     return this.#stopping;
+  }
+
+  onShutdown(drain: Drain): void {
+    addDrain(this, drain);
   }
 
   get certificateExpiresAt(): number | undefined {

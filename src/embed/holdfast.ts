@@ -14,9 +14,12 @@ import {
 } from './state-machine-node.ts';
 import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
+import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
+import { Participant, type StopTimes } from './shutdown/participant.ts';
+import { startWithShutdown } from './shutdown/process-shutdown.ts';
 import { serveNode } from './thread/serve-thread.ts';
 import { startThreadNode, type ThreadOptions } from './thread/start-thread.ts';
-import type { NodeSettings, StateMachine } from '../node/index.ts';
+import { NodeLogger, type NodeSettings, type StateMachine } from '../node/index.ts';
 
 /** The options of every node. */
 export interface StartOptions extends Omit<
@@ -34,6 +37,12 @@ export interface StartOptions extends Omit<
    * port. Off by default.
    */
   readonly http?: boolean | Partial<HttpOptions>;
+  /**
+   * Takes SIGTERM and SIGINT, from this call on. At a signal your service drains, a replica hands
+   * its role over meanwhile, the node stops, and the process exits. A `start` that still waits is
+   * given up, and never settles. Off by default: the node then touches no signal.
+   */
+  readonly shutdown?: boolean | ShutdownOptions;
 }
 
 /** A node of the locking registry. */
@@ -62,10 +71,12 @@ const NOT_FOR_REPLICAS = ['id', 'peers', 'routes', 'environment', 'stateMachine'
 type NotForReplicas = (typeof NOT_FOR_REPLICAS)[number];
 
 /**
- * The options of a node on its own thread. Pass the option `registry` to `Holdfast.start` instead.
+ * The options of a node on its own thread. Pass `registry` and `shutdown` to `Holdfast.start`
+ * instead.
  */
 export type ServeThreadOptions =
-  Omit<NodeOptions<undefined>, 'registry' | 'stateMachine'> | Omit<ReplicaOptions, 'registry'>;
+  | Omit<NodeOptions<undefined>, 'registry' | 'shutdown' | 'stateMachine'>
+  | Omit<ReplicaOptions, 'registry' | 'shutdown'>;
 
 /** A node with your own state machine. */
 export interface StateMachineNodeOptions extends StartOptions {
@@ -115,6 +126,7 @@ const ofAll = {
   log: true,
   logLevel: true,
   signal: true,
+  shutdown: true,
 } as const;
 const ofStart = { id: true, peers: true, routes: true, environment: true, ...ofAll } as const;
 const ofRegistry = {
@@ -146,6 +158,7 @@ const THREAD_NAMES = optionNames<ThreadOptions>({
   registry: true,
   log: true,
   signal: true,
+  shutdown: true,
 });
 const MACHINE_NAMES = optionNames<StateMachineNodeOptions>({
   ...ofStart,
@@ -180,6 +193,28 @@ function start<Machine extends StateMachine | undefined = undefined>(
 async function start(
   options: AnyOptions | ReplicaOptions | ThreadOptions,
 ): Promise<HoldfastNode | StateMachineNode> {
+  const shutdown = resolveShutdown((options as typeof options | undefined)?.shutdown);
+  if (shutdown === undefined) return startNode(options);
+  const participant = new Participant(shutdown, stopTimesOf(options), new NodeLogger(options));
+  return startWithShutdown(participant, (signal) => {
+    const given = options.signal === undefined ? [] : [options.signal];
+    return startNode({ ...options, signal: AbortSignal.any([signal, ...given]) });
+  });
+}
+
+/** Validates the options. Those of a node in a Worker are unknown until it has started. */
+function stopTimesOf(options: AnyOptions | ReplicaOptions | ThreadOptions): StopTimes {
+  const what = 'Holdfast.start';
+  if (hasThread(options)) return { handOverMs: 0, stopTimeoutMs: undefined };
+  const { handOverMs, node } = isReplica(what, options)
+    ? resolveDiscovery(options)
+    : { handOverMs: 0, node: resolveOptions(namedOptions(what, options)) };
+  return { handOverMs, stopTimeoutMs: node.settings.stopTimeoutMs };
+}
+
+async function startNode(
+  options: AnyOptions | ReplicaOptions | ThreadOptions,
+): Promise<HoldfastNode | StateMachineNode> {
   if (hasThread(options)) return startThreadNode(options);
   if (isReplica('Holdfast.start', options)) return startReplica(options);
   const named = namedOptions('Holdfast.start', options);
@@ -203,8 +238,9 @@ function serveThread(given: ServeThreadOptions): void {
   const what = 'Holdfast.serveThread';
   serveNode(given, async (replaced) => {
     const options: AnyOptions | ReplicaOptions = { ...given, ...replaced };
-    if (options.registry !== undefined) {
-      throw new HoldfastError('invalid-argument', `${what}: give registry to Holdfast.start`);
+    for (const name of ['registry', 'shutdown'] as const) {
+      if (options[name] === undefined) continue;
+      throw new HoldfastError('invalid-argument', `${what}: give ${name} to Holdfast.start`);
     }
     if (isReplica(what, options)) {
       const { handOverMs } = resolveDiscovery(options);
@@ -225,7 +261,8 @@ function hasThread(options: object): options is ThreadOptions {
   if (given['thread'] === undefined) return false;
   const other = Object.keys(given).find((name) => !THREAD_NAMES.has(name));
   if (other === undefined) return true;
-  const rule = 'only registry, log and signal go with it. Give the others to Holdfast.serveThread';
+  const rule =
+    'only registry, log, signal and shutdown go with it. Give the others to Holdfast.serveThread';
   throw new HoldfastError('invalid-argument', `${other} with thread: ${rule}`);
 }
 
@@ -319,6 +356,7 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
     httpBinding(named.http, named.listen);
   }
   registrySettings(options.registry ?? {});
+  resolveShutdown(options.shutdown);
   isEtcdOn(options.etcd);
   reportedEtcdVersion(options.etcdVersion);
   const { address, settings, serviceLimits } = resolved;

@@ -14,9 +14,11 @@ export { restoreBackup, type RestoredBackup, type RestoreOptions } from './resto
 export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
 export type { HttpOptions } from './http-options.ts';
-export type { NodeLeadership, LeadershipOptions } from './leaderships.ts';
+export type { LeadingNode, NodeLeadership, LeadershipOptions } from './leaderships.ts';
 export type { EffectLimits, LocalDefinition, LocalMachine, NodeThread } from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';
 export type { DiscoveryOptions } from './replica/options.ts';
+export type { Drain } from './shutdown/drains.ts';
+export type { ShutdownOptions } from './shutdown/options.ts';
 export type { ThreadOptions } from './thread/start-thread.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';

@@ -1,132 +1,74 @@
 /** Notifies the user's program when this node leads: see `EmbeddedNode.leaderships`. */
-import { setMaxListeners } from 'node:events';
-import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
-import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
+import type { LeaderLease } from '../node/index.ts';
+import { LeadershipFeed, type LeadershipOptions, type NodeLeadership } from './leadership-feed.ts';
 
-/** One term in which a node leads. */
-export interface NodeLeadership {
-  /**
-   * The term that this node leads. A later leadership, of this or any other node, has a higher one,
-   * so it serves as a fencing token.
-   */
-  readonly term: number;
-  /**
-   * Aborts when this node no longer leads, or ends. Another node may lead a moment before that, so
-   * external systems must reject a lower `term` than they have seen. Unless the node runs in a
-   * Worker, a blocked event loop delays the abort.
-   */
-  readonly signal: AbortSignal;
+export type { LeadershipOptions, NodeLeadership };
+
+/** What every node has beside its public members. */
+export interface LeadingNode {
+  readonly leading: Leaderships;
 }
 
-export interface LeadershipOptions {
-  /** Ends the iteration. */
-  readonly signal?: AbortSignal;
-}
+/** The term that the node leads, and what is left of its lease. */
+type OnChange = (term: number | undefined, leftMs: number) => void;
 
-const NAMES = optionNames<LeadershipOptions>({ signal: true });
-
-interface Present {
-  readonly leadership: NodeLeadership;
-  readonly ended: AbortController;
-}
-
-/** The leaderships of one node, for any number of readers. */
+/** The leaderships of one node. Each lasts as long as the node's lease does without a gap. */
 export class Leaderships {
-  readonly #id: string;
-  readonly #readers = new Set<Reader>();
-  #present: Present | undefined;
+  /** Whole terms, for effects. Those run at least once, and an abort would only repeat them. */
+  readonly terms: LeadershipFeed;
+  readonly #leased: LeadershipFeed;
+  #led: { readonly term: number; readonly lease: LeaderLease } | undefined;
+  #onChange: OnChange | undefined;
+  /** Whether the program has ever asked. Until then the node need not keep its lease current. */
+  #isWatched = false;
   #isOver = false;
 
   constructor(id: string) {
-    this.#id = id;
+    this.terms = new LeadershipFeed(id);
+    this.#leased = new LeadershipFeed(id);
   }
 
-  /**
-   * Records the term that the node now leads; undefined if it does not lead. For a node on another
-   * thread, `hasEnded` checks synchronously whether that leadership is over, since a blocked event
-   * loop delays the node's messages.
-   */
-  changed(term: number | undefined, hasEnded?: () => boolean): void {
-    const before = this.#present;
-    this.#present = undefined;
-    if (before !== undefined) {
-      const text = `${this.#id} no longer leads term ${before.leadership.term}`;
-      before.ended.abort(new HoldfastError('not-leader', text));
-    }
-    if (term === undefined || this.#isOver || hasEnded?.() === true) return;
-    const ended = new AbortController();
-    // No listener limit: a program may pass the signal to any number of requests.
-    setMaxListeners(0, ended.signal);
-    if (hasEnded) checkOnRead(ended.signal, () => hasEnded() && this.changed(undefined));
-    this.#present = { leadership: { term, signal: ended.signal }, ended };
-    for (const reader of this.#readers) reader.offer(this.#present.leadership);
-  }
+  /** Records the term that the node now leads; undefined if it does not lead. */
+  readonly changed = (term: number | undefined, lease?: LeaderLease): void => {
+    this.#led?.lease.watch(undefined);
+    const leads = term !== undefined && lease !== undefined && !this.#isOver;
+    this.#led = undefined;
+    this.#update();
+    if (leads) this.#led = { term, lease };
+    if (leads && this.#isWatched) this.#watch();
+    this.terms.changed(this.#led?.term);
+  };
 
   /** Ends all iterations, once the node has stopped. */
   end(): void {
+    this.#isOver = true;
     this.changed(undefined);
-    this.#isOver = true;
-    for (const reader of this.#readers) reader.end();
+    this.#leased.end();
+    this.terms.end();
   }
 
-  read(options: LeadershipOptions = {}): AsyncIterableIterator<NodeLeadership> {
-    checkKnownOptions('options', options, NAMES);
-    const { signal } = options;
-    const end = (): void => reader.end();
-    const reader = new Reader(() => {
-      this.#readers.delete(reader);
-      removeAbortListener(signal, end);
-    });
-    this.#readers.add(reader);
-    if (this.#present !== undefined) reader.offer(this.#present.leadership);
-    if (this.#isOver || signal?.aborted === true) reader.end();
-    else addAbortListener(signal, end);
-    return reader;
-  }
-}
-
-type Result = IteratorResult<NodeLeadership, undefined>;
-
-/** Yields each leadership once. Skips those that ended before `next` was called. */
-class Reader implements AsyncIterableIterator<NodeLeadership> {
-  readonly #closed: () => void;
-  #next: NodeLeadership | undefined;
-  #asking: ((result: Result) => void)[] = [];
-  #isOver = false;
-
-  constructor(closed: () => void) {
-    this.#closed = closed;
+  read(options?: LeadershipOptions): AsyncIterableIterator<NodeLeadership> {
+    if (!this.#isWatched) this.#watch();
+    return this.#leased.read(options);
   }
 
-  [Symbol.asyncIterator](): this {
-    return this;
+  /** Calls `listener` synchronously with each change of the term or the lease. */
+  onChange(listener: OnChange): void {
+    this.#onChange = listener;
+    this.#watch();
   }
 
-  offer(leadership: NodeLeadership): void {
-    const ask = this.#asking.shift();
-    if (ask === undefined) this.#next = leadership;
-    else ask({ done: false, value: leadership });
+  #watch(): void {
+    this.#isWatched = true;
+    this.#led?.lease.watch(this.#update);
+    this.#update();
   }
 
-  end(): void {
-    if (this.#isOver) return;
-    this.#isOver = true;
-    this.#next = undefined;
-    for (const ask of this.#asking) ask({ done: true, value: undefined });
-    this.#asking = [];
-    this.#closed();
-  }
-
-  next(): Promise<Result> {
-    const next = this.#next;
-    this.#next = undefined;
-    if (this.#isOver) return Promise.resolve({ done: true, value: undefined });
-    if (next?.signal.aborted === false) return Promise.resolve({ done: false, value: next });
-    return new Promise((resolve) => this.#asking.push(resolve));
-  }
-
-  return(): Promise<Result> {
-    this.end();
-    return Promise.resolve({ done: true, value: undefined });
-  }
+  readonly #update = (): void => {
+    const led = this.#led;
+    const leftMs = led?.lease.leftMs ?? 0;
+    this.#onChange?.(led?.term, leftMs);
+    if (led === undefined || leftMs <= 0) this.#leased.changed(undefined);
+    else if (!this.#leased.leads) this.#leased.changed(led.term, () => led.lease.leftMs <= 0);
+  };
 }

@@ -13,7 +13,7 @@ export interface LocalMachine {
   readonly guest: () => unknown;
   /** False while the node does not serve the machine, since its results differ from the log's. */
   readonly isServed: () => boolean;
-  /** Yields the node's leaderships, until the node is stopped. */
+  /** Yields the terms that the node leads, until the node is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
    * Registers `finish`, which the node calls and briefly awaits before it stops. Returns a function
@@ -133,7 +133,7 @@ export class LocalMachines {
       leaderships: ({ signal }) => {
         const { signal: stopping } = this.#stopping;
         const ends = signal === undefined ? stopping : AbortSignal.any([signal, stopping]);
-        return this.#leaderships.read({ signal: ends });
+        return this.#leaderships.terms.read({ signal: ends });
       },
       warn: (text) => this.#warn(`machine ${name}: ${text}`),
       timers: systemTimers,

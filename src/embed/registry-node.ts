@@ -97,7 +97,7 @@ export interface Listeners {
 
 /** The callbacks and metrics that a replica passes to each node that it starts. */
 interface ReplicaHooks extends Required<Pick<ServerHooks, 'replica' | 'onStarting'>> {
-  readonly onLeadership: (term: number | undefined) => void;
+  readonly onLeadership: Leaderships['changed'];
   readonly metrics: () => readonly Metric[];
   /** Aborted when a stopping node must not wait for its final snapshot. */
   readonly skipSnapshot: AbortSignal;
@@ -152,7 +152,7 @@ export async function serveRegistry(
     log,
     connections,
     diagnose: diagnoseOf(options, { tls, log }, () => started),
-    onLeadership: (term: number | undefined) => leaderships.changed(term),
+    onLeadership: leaderships.changed,
     onHttp: listener.onHttp,
     onStarting: (node: RaftNode) => listener.starting(node),
     ...ofReplica,
@@ -206,7 +206,6 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #server: RunningServer;
   readonly #parts: EmbeddedParts;
   readonly #machines: LocalMachines;
-  readonly #leaderships: Leaderships;
   readonly #etcd: EtcdApiServer | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
 
@@ -224,7 +223,6 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.address = server.address;
     this.#server = server;
     this.#parts = parts;
-    this.#leaderships = around.leaderships;
     this.#machines = new LocalMachines(
       () => server.registry.view,
       around.leaderships,
@@ -271,7 +269,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     // Await only if needed: any `await` delays closing the registry, which would then accept calls
     // made right after `stop`.
     if (finishing !== undefined) await finishing;
-    this.#leaderships.end();
+    this.leading.end();
     await this.registry.close();
     await recordDigests(this.#server);
     await this.#server.node.saveForRestart(this.#skipSnapshot);

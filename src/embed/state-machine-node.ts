@@ -154,7 +154,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
     const transport = { onHttp, connections, ...(tls && { tls }) };
     const node = assemble(options, resolved, environment, transport, {
       onFatal: (why) => this.#over(why),
-      onLeadership: (term) => leaderships.changed(term),
+      onLeadership: leaderships.changed,
     });
     super(() => node, around);
     this.#node = node;

@@ -1,6 +1,7 @@
 import { HoldfastError } from '../base/index.ts';
 import type {
   LeadershipOptions,
+  LeadingNode,
   NodeLeadership,
   QueryOptions,
   WaitOptions,
@@ -97,7 +98,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
       throw new HoldfastError('invalid-argument', 'effects need a node of Holdfast.start');
     }
     const hosted = this.#hosted();
-    const leaderships = host.leaderships.bind(host);
+    const { terms } = (host as Partial<LeadingNode>).leading ?? {};
+    const leaderships = terms?.read.bind(terms) ?? host.leaderships.bind(host);
     const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
     const parts = { leaderships, source: () => hosted.stored, acknowledge, handler, options };
     await handleOnce(hosted, { ...parts, settings, warn: (text) => process.emitWarning(text) });

@@ -39,6 +39,7 @@ import { SnapshotSender } from './snapshots/snapshot-sender.ts';
 import { StateComparisons } from './comparison/state-comparison.ts';
 import { StateCapacity } from './members/state-capacity.ts';
 import { Transfers } from './calls/transfers.ts';
+import { WatchedLease } from './calls/watched-lease.ts';
 import { unavailableResult } from './members/unavailable.ts';
 import { failure } from './runtime/waiter.ts';
 import type { UnavailableResult } from './runtime/waiter.ts';
@@ -98,6 +99,7 @@ export class Engine {
   readonly autopilot: Autopilot | undefined;
   readonly level: ClusterLevel;
   readonly machines: MachineVersions;
+  readonly lease: WatchedLease;
   readonly leaderSide: LeaderSideRunner;
   readonly calls: LeaderCalls;
   readonly saver: SnapshotSaver;
@@ -159,6 +161,7 @@ export class Engine {
     this.memberUpdater = this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
     this.missingMembers = this.#part(new MissingMembers(runtime, raft, peers, options.address));
     this.suspectHandover = this.#part(this.#createSuspectHandover());
+    this.lease = new WatchedLease(runtime, raft);
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
     this.saver = this.#part(this.#createSaver());
@@ -324,7 +327,7 @@ export class Engine {
     const { options, runtime } = this.context;
     return new LeaderSideRunner(this.raft, {
       side: options.stateMachine.leaderSide,
-      onLeadership: options.onLeadership,
+      onLeadership: (term) => options.onLeadership?.(term, this.lease),
       stamp,
       proposals: this.proposals,
       reads: this.reads,

@@ -90,12 +90,12 @@ export class MainLoop {
    * fires late, the process has stalled.
    */
   get nextIterationAt(): number {
-    const { raft, context, leaderSide } = this.#engine;
+    const { raft, context, leaderSide, lease } = this.#engine;
     const { tickMs } = context.runtime.settings;
     if (this.#hasWaiting()) return this.#tickedAt + tickMs;
     const restMs = Math.min(this.#maxSleepMs(), leaderSide.idleMs);
     const maxTicks = Math.max(1, Math.floor(restMs / tickMs));
-    return this.#tickedAt + Math.min(raft.ticksUntilDue, maxTicks) * tickMs;
+    return this.#tickedAt + Math.min(raft.ticksUntilDue, lease.ticksUntilDue, maxTicks) * tickMs;
   }
 
   #maxSleepMs(): number {
@@ -116,8 +116,10 @@ export class MainLoop {
     this.#advanceTicks(now);
     this.#scheduler.runCompletions();
     this.#drainInbox();
+    this.#engine.lease.regain();
     this.#submitCalls(now);
     this.#handleOutputAndApply();
+    this.#engine.lease.update();
     this.#failCallsIfRemoved();
     this.#engine.calls.forwardReceiver.flush();
     this.#engine.context.options.transport.flush();
@@ -150,6 +152,7 @@ export class MainLoop {
     const due = Math.floor((now - this.#tickedAt) / tickMs);
     if (due <= 0) return;
     this.#tickedAt += due * tickMs;
+    this.#engine.lease.ticked(due, this.#tickedAt);
     const hasStalled = due > this.#maxSleepMs() / tickMs + 1;
     // Cap the ticks made up after a stall: this many already expire every lease and timeout.
     const maxTicks = 2 * Math.ceil(electionTimeoutMs / tickMs);
@@ -291,6 +294,7 @@ export class MainLoop {
   }
 
   #send(message: Message): void {
+    if (message.type === 'timeoutNowRequest') this.#engine.lease.update();
     this.#engine.sender.send(message);
   }
 

@@ -1,12 +1,12 @@
 /** The order in which a node's store, transport, core and main loop come up. */
 import { HoldfastError } from '../base/index.ts';
-import type { RecoveredLog } from '../log-store/index.ts';
+import { checkComplete, isBlank, type RecoveredLog } from '../log-store/index.ts';
 import { FIRST_MACHINE_VERSION, NO_TERM, Raft, type SnapshotMeta } from '../raft/index.ts';
 import { storedAgreement, withoutAgreement } from './bootstrap/bootstrap-agreement.ts';
 import { Bootstrap, type BootstrapOutcome } from './bootstrap/bootstrap.ts';
 import { initializeCluster, withFirstTerm } from './bootstrap/initialize-cluster.ts';
 import { checkConfiguration } from './bootstrap/peer-list-check.ts';
-import { checkSeed, findSeed, isBlank, withoutSeed, type Seed } from './bootstrap/seed.ts';
+import { checkSeed, findSeed, withoutSeed, type Seed } from './bootstrap/seed.ts';
 import { noteAt } from './calls/log-notes.ts';
 import { openStore } from './disk/open-store.ts';
 import { notifyVersions } from './disk/restore.ts';
@@ -46,6 +46,7 @@ export async function startNode(context: StartContext): Promise<RunningNode> {
   progress.throwIfAborted();
   progress.storeId = recovered.storeId;
   for (const line of recovered.repaired) environment.log('warn', line);
+  checkComplete(recovered);
   checkNotOutdated(recovered.metadata);
   const seed = findSeed(recovered);
   if (seed !== undefined) checkSeed(seed, options);

@@ -226,6 +226,11 @@ export class Core {
     return this.campaignAllowed && this.#takesPart((membership) => isVoter(membership, this.id));
   }
 
+  get isOnlyVoter(): boolean {
+    const { voters, outgoing } = this.membership;
+    return voters.length === 1 && voters[0] === this.id && outgoing.length === 0;
+  }
+
   /**
    * Whether `hasPart` holds for the current membership, or for the joint membership before it while
    * the current one may be uncommitted. A node that removes itself can be the only one that can

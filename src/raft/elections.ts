@@ -209,3 +209,15 @@ export function campaignIfDurable(core: Core): void {
   role.campaignWhenDurable = false;
   if (core.mayCampaign) startElection(core, true);
 }
+
+/**
+ * Makes a leader campaign for the next term if a failed transfer has ended its lease. The target
+ * may still get the `timeoutNowRequest`, so only a new term can have a lease again.
+ */
+export function renewTerm(core: Core): void {
+  const { role, log } = core;
+  if (role.type !== 'leader' || !role.leaseVoid || role.transfer !== undefined) return;
+  if (role.retiring || !core.mayCampaign || log.persistedIndex < log.lastIndex) return;
+  becomeFollower(core, core.term, undefined);
+  startElection(core, true);
+}

@@ -3,13 +3,13 @@ import { handleApplyFetch, hasCommitted, releaseApplied, takeCommitted } from '.
 import { advanceCommit } from './commit.ts';
 import { Core } from './core.ts';
 import { receive } from './dispatch.ts';
-import { campaignIfDurable, voteBecameDurable } from './elections.ts';
+import { campaignIfDurable, renewTerm, voteBecameDurable } from './elections.ts';
 import { InvariantChecker } from './invariants.ts';
 import { appendMark, propose } from './leader-log.ts';
 import { giveUpLeadership } from './leading.ts';
 import { changeMembership } from './membership-changes.ts';
 import { notePartialMessage } from './patience.ts';
-import { leaseReadIndex, requestRead } from './reads.ts';
+import { leaseReadIndex, requestRead, uncontestedTicks } from './reads.ts';
 import { flushLeader, handleFollowerFetch, handleUnreachable } from './replication.ts';
 import {
   compact,
@@ -212,6 +212,20 @@ export class Raft {
   /** The index at which a lease read can be served now, or undefined without a lease. */
   leaseReadIndex(): LogIndex | undefined {
     return leaseReadIndex(this.#core);
+  }
+
+  /**
+   * The ticks in which no other node can be elected; 0 unless this node leads.
+   * @param knownTicks what is left of an earlier result in this term
+   */
+  uncontestedTicks(knownTicks: number): number {
+    return uncontestedTicks(this.#core, knownTicks);
+  }
+
+  /** Campaigns for the next term, if this leader has lost its lease to a transfer that failed. */
+  renewTerm(): void {
+    renewTerm(this.#core);
+    this.#checker?.check();
   }
 
   changeMembership(target: MembershipTarget, time: number): MembershipResult {

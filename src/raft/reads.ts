@@ -207,12 +207,30 @@ export function leaseReadIndex(core: Core): LogIndex | undefined {
   const { role } = core;
   if (role.type !== 'leader' || role.transfer !== undefined || role.leaseVoid) return undefined;
   if (!termHasCommitted(core, role)) return undefined;
-  const { voters, outgoing } = core.membership;
-  const sentTick = quorumValue(voters, outgoing, (id) =>
-    id === core.id ? core.tickCount : promiseStartTick(core, role, id),
-  );
+  const sentTick = leaseStartTick(core, role);
   const leaseTicks = minPromiseTicks(core) - core.options.leaseMarginTicks;
   return core.tickCount - sentTick < leaseTicks ? core.commitIndex : undefined;
+}
+
+/**
+ * Returns the ticks in which no other node can be elected: Infinity for the only voter.
+ * @param knownTicks what is left of an earlier result in this term. It still holds while followers
+ * store a new membership, unless that shortens the election timeout.
+ */
+export function uncontestedTicks(core: Core, knownTicks: number): number {
+  const { role } = core;
+  if (role.type !== 'leader' || role.leaseVoid) return 0;
+  if (core.isOnlyVoter) return Infinity;
+  const leaseTicks = minPromiseTicks(core) - core.options.leaseMarginTicks;
+  const leftTicks = leaseStartTick(core, role) + leaseTicks - core.tickCount;
+  return Math.max(0, leftTicks, Math.min(knownTicks, leaseTicks));
+}
+
+function leaseStartTick(core: Core, role: LeaderRole): number {
+  const { voters, outgoing } = core.membership;
+  return quorumValue(voters, outgoing, (id) =>
+    id === core.id ? core.tickCount : promiseStartTick(core, role, id),
+  );
 }
 
 /**

@@ -45,7 +45,7 @@ export function ticksUntilDue(core: Core): number {
   if (role.type === 'leader') return leaderTicksUntilDue(core, role);
   if (role.type === 'follower' && role.forwardedReads.size > 0) return 1;
   // The only voter may campaign before its election timeout: see `isAlone`.
-  if (isOnlyVoter(core)) return 1;
+  if (core.isOnlyVoter) return 1;
   return Math.max(1, core.electionTimeout - core.electionElapsed);
 }
 
@@ -56,13 +56,8 @@ export function ticksUntilDue(core: Core): number {
  */
 function isAlone(core: Core): boolean {
   const { id, role, mayCampaign } = core;
-  if (!isOnlyVoter(core) || !mayCampaign || role.type !== 'follower') return false;
+  if (!core.isOnlyVoter || !mayCampaign || role.type !== 'follower') return false;
   return core.hasLiveLeader ? !core.hasFollowed && core.votedFor === id : true;
-}
-
-function isOnlyVoter({ id, membership }: Core): boolean {
-  const { voters, outgoing } = membership;
-  return voters.length === 1 && voters[0] === id && outgoing.length === 0;
 }
 
 /**

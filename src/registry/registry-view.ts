@@ -11,6 +11,7 @@ import type { RegistryLimits } from './schema/cluster-limits.ts';
 import { parseQueueKey } from './schema/lock-queue-keys.ts';
 import { machineOfEvents } from './schema/reserved-keys.ts';
 import type { KeyRange, LockStanding, QueueEntryRef, RegistryError } from './schema/types.ts';
+import type { LockTable } from './store/lock-table.ts';
 import type { LoginExpiryDates } from './store/login-expiry-dates.ts';
 import type { LimitedUse } from './store/quota-tallies.ts';
 import type { Rights } from './store/rights.ts';
@@ -122,6 +123,11 @@ export class RegistryView {
   /** The open sessions. */
   get sessions(): Pick<SessionTable, 'get' | 'ownedBy' | 'named'> {
     return this.#current.state.store.sessions;
+  }
+
+  /** The queues of all locks. */
+  get locks(): Pick<LockTable, 'scan'> {
+    return this.#current.state.store.locks;
   }
 
   /** An open session's label and metadata. Safe during an unfinished command: they never change. */

@@ -62,6 +62,8 @@ export class Replica {
   #placedAtMs: number;
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
+  /** Between `announceLeaving` and `leave`: the program still needs this replica. */
+  #isDraining = false;
   /** The time since which nothing has prevented a bootstrap; Infinity while something does. */
   #unblockedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
@@ -140,10 +142,22 @@ export class Replica {
   }
 
   /**
+   * Begins the hand-over, but does not end before `leave`. The program's client needs the current
+   * members until then, and the node too if no other replica takes over.
+   */
+  announceLeaving(handOverMs: number): void {
+    if (this.#isOver || this.#leaving !== undefined) return;
+    this.#isDraining = true;
+    this.#leaving = { sinceMs: this.#host.environment.now(), forMs: handOverMs };
+    this.#tick();
+  }
+
+  /**
    * Waits until other replicas have taken over this replica's role, and then ends the replica. It
    * ends after `handOverMs` at the latest.
    */
   leave(handOverMs: number): void {
+    this.#isDraining = false;
     const sinceMs = this.#host.environment.now();
     const untilMs = (this.#leaving?.sinceMs ?? 0) + (this.#leaving?.forMs ?? Infinity);
     if (this.#isOver || sinceMs + handOverMs >= untilMs) return;
@@ -240,7 +254,7 @@ export class Replica {
       // A leaving replica ends once it is removed. It keeps its store, from which the next start on
       // this host learns that a cluster exists.
       const isRemoved = removedAt > 0 && (!this.#slot.hasData || this.#slot.endsBy(removedAt));
-      if (isRemoved) this.#end(undefined, true);
+      if (isRemoved && !this.#isDraining) this.#end(undefined, true);
       return;
     }
     if (lacks !== '') {
@@ -311,6 +325,7 @@ export class Replica {
   }
 
   #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {
+    if (this.#isDraining) return;
     const passedMs = this.#host.environment.now() - sinceMs;
     const { hasData } = this.#slot;
     const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? LEAVE_NOTICE_MS : 0);

@@ -81,6 +81,12 @@ export class MachineClock {
     return awakeMs + this.#asleepMs;
   };
 
+  /** Returns the total time of the suspends that this clock has counted. */
+  readonly asleepMs = (): number => {
+    this.now();
+    return this.#asleepMs;
+  };
+
   #compare(awakeMs: number): void {
     this.#comparedAtMs = awakeMs;
     const before = this.#ahead;

@@ -10,7 +10,7 @@ import { SecuredCluster } from './secured-cluster.ts';
 
 const INITIAL_MEMBERS = ['a', 'b', 'c'];
 /** By default these certificates lead to the rule `id`. */
-const RULES = [undefined, 'address', 'any'];
+const RULES = process.env['TEST_QUICK'] === '1' ? [undefined] : [undefined, 'address', 'any'];
 
 async function bootstrapped(rule: string | undefined, program?: string): Promise<SecuredCluster> {
   const cluster = new SecuredCluster(rule);

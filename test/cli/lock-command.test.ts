@@ -1,11 +1,14 @@
 /** Commands under a lock that are stopped, prompt for input, or lose the lock holder's process. */
 import assert from 'node:assert/strict';
-import { spawn, spawnSync } from 'node:child_process';
+import { execFile, spawn, spawnSync } from 'node:child_process';
 import { once } from 'node:events';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { separateCommand } from '../../src/cli/command-words.ts';
+import { statOf } from '../../src/cli/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
+import { until } from '../embed/support/cluster.ts';
 import { oneNode } from './one-node.ts';
 
 const node = oneNode();
@@ -69,6 +72,21 @@ test('[CLI-185] a command under a lock asks at the terminal', { skip: NO_TERMINA
   assert.equal(code, 0);
   assert.match(printed, /it is <secret>/);
 });
+
+test(
+  '[CLI-777] a job ends although SIGTERM has ended its parent',
+  { skip: NO_TERMINAL },
+  async () => {
+    // The job has no marker, and sends SIGTERM to `holdfast` once it ignores that signal itself.
+    const steps = 'trap \\"\\" TERM HUP; echo job \\$\\$.; kill $PPID; exec sleep 60';
+    const job = `env -i /bin/sh -c "${steps}"`;
+    const lock = `'${process.execPath}' '${MAIN}' lock --endpoints ${node.endpoint} orphan`;
+    const line = `${lock} -- sh -c '${job}; true'`;
+    const { stdout } = await promisify(execFile)('script', ['-qc', line, '/dev/null']);
+    const [, pid] = /job (\d+)\./.exec(stdout) ?? assert.fail(stdout);
+    await until('the job has ended', () => statOf(pid!)?.isZombie !== false);
+  },
+);
 
 test('[CLI-200] a command keeps its arguments, with and without `--`', () => {
   const program = createProgram();

@@ -1,6 +1,11 @@
 /** Locks in every mode, their list, and elections, as users type them. */
 import assert from 'node:assert/strict';
+import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
 import { test } from 'node:test';
+import { statOf } from '../../src/cli/locked-processes.ts';
+import { until } from '../embed/support/cluster.ts';
 import { oneNode } from './one-node.ts';
 
 const { ok, rejected, start } = oneNode();
@@ -123,4 +128,16 @@ test('[LOCK-183] put and delete with --token change a key only for its holder', 
   await rejected(1, /not-held/, 'delete', 'cli/fenced', ...holder);
   await rejected(2, /--token needs --session/, 'delete', 'cli/fenced', '--token', '1');
   assert.equal(await ok('get', 'cli/fenced'), 'mine\n');
+});
+
+const skip = process.platform !== 'linux';
+
+test('[CLI-777] lock kills a job that has left the group of its command', { skip }, async () => {
+  const file = join(mkdtempSync(join(tmpdir(), 'holdfast-job-')), 'pid');
+  const job = 'set -m; sleep 60 >/dev/null 2>&1 & echo $! >"$0"';
+  await ok('lock', 'cli/job', '--', 'bash', '-c', job, file);
+  const pid = readFileSync(file, 'utf8').trim();
+  rmSync(dirname(file), { recursive: true });
+  assert.match(pid, /^\d+$/);
+  await until('the job has ended', () => statOf(pid)?.isZombie !== false);
 });

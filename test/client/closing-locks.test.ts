@@ -148,3 +148,14 @@ test('[API-63] a write that needs a session fails at once after the node has fai
   assert.deepEqual([code, outcome], ['closed', 'not-applied']);
   assert.match(message, /its node stopped: a test/);
 });
+
+test('[LOCK-173] close leaves no lock of acquire whose unlock has failed', async () => {
+  const { time, cluster, registry, another } = harness({ requestTimeout: 500 });
+  const lock = await time.until(registry.acquire('n'));
+  const { fateOf } = cluster;
+  cluster.fateOf = () => ({ type: 'lost' });
+  await time.until(failure(lock.unlock()));
+  cluster.fateOf = fateOf;
+  await time.until(registry.close());
+  assert.deepEqual((await time.until(another().locks())).locks, []);
+});

@@ -4,6 +4,7 @@ import { test } from 'node:test';
 import { HoldfastError } from '../../src/base/index.ts';
 import type { ClientSession } from '../../src/client/sessions/client-session.ts';
 import { Hold, type HoldHost } from '../../src/client/locks/hold.ts';
+import { LockClaims } from '../../src/client/locks/lock-claims.ts';
 import { OwnSession } from '../../src/client/sessions/own-session.ts';
 import { NO_SESSION } from '../../src/client/calls/acting-session.ts';
 import { PendingWork } from '../../src/client/time/pending-work.ts';
@@ -11,7 +12,6 @@ import { VirtualTime } from './support/virtual-time.ts';
 
 test('[LOCK-67] a release that failed can be tried again', async () => {
   const outcomes = [new HoldfastError('timeout', 'nobody answered'), undefined];
-  let left = 0;
   const locks = {
     work: new PendingWork(),
     fences: { granted: () => ({ handles: 0 }), leave: () => undefined },
@@ -20,24 +20,16 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
       return error === undefined ? Promise.resolve() : Promise.reject(error);
     },
   };
-  const claim = {
-    queued: () => undefined,
-    holds: () => undefined,
-    isShared: () => false,
-    onForcedRelease: () => undefined,
-    stopCounting: () => undefined,
-    leave: () => undefined,
-    gone: () => void left++,
-    releasing: (release: Promise<void>) => void release.catch(() => undefined),
-    leaveAfter: () => undefined,
-  };
+  const claims = new LockClaims();
+  const claim = claims.enterNow('n', NO_SESSION.session)!;
+  claim.holds();
   type Place = ConstructorParameters<typeof Hold>[3];
   const place = { name: 'n', session: 1, token: 2, mode: 'exclusive', revision: 2, held: true };
   const lock = new Hold(locks as unknown as HoldHost, NO_SESSION, claim, place as unknown as Place);
   await assert.rejects(lock.unlock(), { code: 'timeout' });
-  assert.equal(left, 0);
+  assert.equal(claims.held().length, 1);
   await lock.unlock();
-  assert.deepEqual([outcomes.length, left], [0, 1]);
+  assert.deepEqual([outcomes.length, claims.held().length], [0, 0]);
 });
 
 test('[SESS-56] a session that opens after the registry was closed is abandoned', async () => {

@@ -207,3 +207,57 @@ test('[LOCK-177] the value stays until the last campaign of a session resigns', 
   await time.until(second.resign());
   assert.equal(await time.until(registry.get(NAME)), undefined);
 });
+
+test('[LOCK-186] a second client in the session of the holder leaves the lock to it', async () => {
+  for (const kind of ['withLock', 'lock', 'campaign']) {
+    for (const hasPut of [false, true]) {
+      const { time, cluster, registry, another } = harness();
+      cluster.raise();
+      const [child, which] = [another(), `${kind}, with a put: ${hasPut}`];
+      const outer = await time.until(HOLDS_WITH_SESSION['campaign']!(registry, NAME));
+      const { session } = outer;
+      const put = hasPut && child.put(NAME, 'me', { session, lock: true, ephemeral: true });
+      const inner = await time.until(HOLDS_IN_SESSION[kind]!(child, NAME, session));
+      await time.until(Promise.all([put, inner.end()]));
+      await time.advance(30_000);
+      assert.equal(await time.until(holderOf(registry)), outer.token, which);
+      assert.equal((await time.until(child.election(NAME).leader()))?.text(), 'me', which);
+      await time.until(outer.end());
+      const own = await time.until(registry.openSession());
+      await time.until((await time.until(HOLDS_IN_SESSION[kind]!(child, NAME, own.id))).end());
+      assert.equal(await time.until(holderOf(registry)), undefined, which);
+    }
+  }
+});
+
+test('[API-960] null is no session', async () => {
+  const { time, registry } = harness();
+  const error = await time.until(failure(registry.lock(NAME, { session: null as never })));
+  assert.equal(error.code, 'invalid-argument');
+});
+
+test('[LOCK-186] the `Session` of another client counts as its id', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const session = await time.until(registry.openSession());
+  const outer = await time.until(registry.lock(NAME, { session }));
+  await time.until(another().withLock(NAME, { session }, async () => {}));
+  await time.advance(30_000);
+  assert.equal(await time.until(holderOf(registry)), outer.token);
+});
+
+test('[LOCK-186] a failed call of a second client leaves a later hold alone', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const { id: session } = await time.until(registry.openSession({ ttl: '10m' }));
+  const first = await time.until(registry.lock(NAME, { session }));
+  cluster.fateOf = ({ type }) => (type === 'propose' ? { type: 'lost' } : { type: 'served' });
+  const error = await time.until(failure(another().lock(NAME, { session, timeout: '100ms' })));
+  assert.equal(error.outcome, 'unknown');
+  await time.advance(10);
+  cluster.fateOf = () => ({ type: 'served' });
+  await time.until(first.unlock());
+  const second = await time.until(registry.lock(NAME, { session }));
+  await time.advance(60_000);
+  assert.equal(await time.until(holderOf(registry)), second.token);
+});

@@ -2,7 +2,8 @@ import assert from 'node:assert/strict';
 import { setImmediate as turn } from 'node:timers/promises';
 import { test } from 'node:test';
 import { Holdfast, MemoryLogStore, type NodeLeadership } from '../../src/index.ts';
-import { startCluster } from './support/cluster.ts';
+import { SETTINGS, startCluster } from './support/cluster.ts';
+import { block } from './support/thread-parts.ts';
 import { startMachines, Texts } from './support/machines.ts';
 
 test('[OWN-1] leaderships gives the term, and a signal for its end', async () => {
@@ -52,10 +53,8 @@ test('[OWN-2] leaderships ends with the node, its signal, and the loop that read
   assert.deepEqual(await waiting, { done: true, value: undefined });
   await leader.stop();
   await reading;
-  assert.deepEqual(
-    seen.map(({ signal }) => signal.aborted),
-    [true],
-  );
+  // A slow machine may interrupt the lease, which yields the term again.
+  assert.deepEqual(new Set(seen.map(({ signal }) => signal.aborted)), new Set([true]));
   assert.equal((await leader.leaderships().next()).done, true);
 });
 
@@ -69,4 +68,34 @@ test('[LOCK-173] stop ends a leadership before it closes the registry', async ()
   const stopping = node.stop();
   assert.equal(leadership.signal.aborted, true);
   await stopping;
+});
+
+test('[OWN-23] a blocked event loop aborts the signal at once, and a leader leads on', async () => {
+  await using cluster = await startCluster();
+  const next = () => Promise.any(cluster.nodes.map((node) => node.leaderships().next()));
+  const { value: first } = await next();
+  block(SETTINGS.electionTimeoutMs);
+  assert.equal(first.signal.aborted, true);
+  const { value: second } = await next();
+  assert.ok(second.term >= first.term);
+});
+
+test('[OWN-23] the only voter leads on through a blocked event loop', async () => {
+  const store = new MemoryLogStore();
+  const options = { id: 'a', listen: '127.0.0.1:0', store, settings: SETTINGS };
+  await using node = await Holdfast.start(options);
+  const { value } = await node.leaderships().next();
+  block(2 * SETTINGS.electionTimeoutMs);
+  await node.registry.put('k', 'v');
+  assert.equal(value.signal.aborted, false);
+  const signal = new AbortController() as never;
+  assert.throws(() => node.leaderships({ signal }), { code: 'invalid-argument' });
+});
+
+test('[OWN-23] the longest tick and heartbeat leave a leader a lease', async () => {
+  const settings = { tickMs: 200, heartbeatMs: 200, electionTimeoutMs: 400 };
+  await using cluster = await startCluster(() => ({ settings }));
+  const signal = AbortSignal.timeout(30_000);
+  const first = await Promise.any(cluster.nodes.map((node) => node.leaderships({ signal }).next()));
+  assert.ok(first.value?.term > 0);
 });

@@ -44,6 +44,8 @@ async function start(
     store: new MemoryLogStore(),
     tls: { ca, cert: pem(id), key: pem(id), ...(peerCertificates && { peerCertificates }) },
     settings: { ...SETTINGS, ...settings },
+    // The first call waits for the handshakes and the election of three nodes on one busy thread.
+    registry: { requestTimeout: '60s' },
   });
   nodes.set(id, node);
   return node;

@@ -2,40 +2,47 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Leaderships } from '../../src/embed/leaderships.ts';
-import { systemThreadClock as clock } from '../../src/embed/thread/environment.ts';
-import { LeadershipReader, LeadershipWriter } from '../../src/embed/thread/shared-leadership.ts';
-import type { EmbeddedNode } from '../../src/index.ts';
-import { until } from './support/cluster.ts';
-import { block } from './support/thread-parts.ts';
+import { LeadershipReader, shareLeadership } from '../../src/embed/thread/shared-leadership.ts';
+import type { NodeStatus } from '../../src/index.ts';
 
-test('[REPLICA-57] a leadership whose lease expired returns once it is confirmed', async () => {
-  const [ofNode, ofProgram] = [new Leaderships('a'), new Leaderships('a')];
-  const confirmations: (() => void)[] = [];
-  const confirm = () => new Promise<void>((resolve) => confirmations.push(resolve));
-  const reader = new LeadershipReader(clock, (number) => void writer.resume(number, confirm));
-  const writer: LeadershipWriter = new LeadershipWriter(clock, reader.memory, (term, number) => {
-    reader.reported(ofProgram, term, number);
-  });
-  const node = { status: () => ({}), leaderships: () => ofNode.read() };
-  const following = writer.follow(node as unknown as EmbeddedNode, 200);
-  const seen = ofProgram.read();
-  const stall = async (): Promise<void> => {
-    const { term, signal } = (await seen.next()).value;
-    assert.deepEqual([term, signal.aborted], [7, false]);
-    block(300);
-    assert.deepEqual([signal.aborted, reader.leads], [true, false]);
-    await until('the lease is renewed', () => reader.leads);
+const never = () => () => {};
+
+test('[REPLICA-57] the leadership of a program follows the lease in its Worker', async () => {
+  let [now, endMs, asleepMs] = [1_000, 1_150, 0];
+  let changed: (() => void) | undefined;
+  const timers = { setTimer: never, setDeadline: never, defer: () => {} };
+  const clock = { timers, sharedNow: () => now, asleepMs: () => asleepMs };
+  const lease = {
+    get leftMs() {
+      return endMs - now;
+    },
+    watch: (listener: (() => void) | undefined) => void (changed = listener),
   };
-  ofNode.changed(7);
-  await stall();
-  confirmations.shift()!();
-  await stall();
-  // This time the read shows that the node was replaced.
-  ofNode.changed(undefined);
-  confirmations.shift()!();
-  const next = seen.next();
-  ofNode.changed(9);
-  assert.equal((await next).value.term, 9);
-  ofNode.end();
-  await following;
+  const [leading, ofProgram] = [new Leaderships('a'), new Leaderships('a')];
+  const reader = new LeadershipReader(clock);
+  shareLeadership({ status: () => ({}) as NodeStatus, leading }, 200, {
+    clock,
+    memory: reader.memory,
+    report: (term, number) => reader.reported(ofProgram, term, number),
+  });
+  const seen = ofProgram.read();
+  leading.changed(7, lease);
+  const first = (await seen.next()).value;
+  assert.deepEqual([first.term, first.signal.aborted], [7, false]);
+  now += 150;
+  assert.deepEqual([first.signal.aborted, reader.leads], [true, true]);
+  now += 100;
+  assert.equal(reader.leads, false);
+  endMs = now + 150;
+  changed!();
+  const second = (await seen.next()).value;
+  assert.deepEqual([second.term, second.signal.aborted], [7, false]);
+  leading.changed(undefined);
+  assert.equal(second.signal.aborted, true);
+  leading.changed(9, lease);
+  const third = (await seen.next()).value;
+  assert.deepEqual([third.term, third.signal.aborted], [9, false]);
+  // The shared clock does not count a suspend.
+  asleepMs += 60_000;
+  assert.equal(third.signal.aborted, true);
 });

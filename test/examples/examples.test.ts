@@ -174,12 +174,11 @@ const EXAMPLES: Readonly<Record<string, Expectation>> = {
   },
   'fault-injection-state-machine': {
     args: ['1..60', '0'],
-    // The steps of the run, and the differences.
+    // The differences.
     omitted: /^ {4}/,
     lines: [
       /^seed \d+, yours: violation of (state-equal|counter): /,
-      /^the shrunk run, without everything that is not needed:$/,
-      /^replicas can come to differ, though those of this run did not$/,
+      /^the shrunk run is too long to print: \d+ faults, \d+ operations, 3 nodes$/,
       /^ {2}Cause: entry \d+, .*"visits".*, has another effect on a node that was restored /,
       /^\d+ runs?: \d+ passed, 1 with a violation, 0 unknown$/,
       /^\d+ operations under \d+ faults; \d+ s of the clusters' time in /,

@@ -1,7 +1,6 @@
 /** Starts the programs of a run. Each node hosts one program at a time. */
 import { NEWEST_LEVEL } from '../../../src/base/index.ts';
 import type { ProgramKind } from '../../checkers/callers/records.ts';
-import { MAX_TIMEOUT_FACTOR } from '../../faults/setting-changes.ts';
 import type { Program, Programs } from '../../workloads/holds/programs.ts';
 import type { SimulatedClient } from '../client-network.ts';
 import type { SimulatedCluster } from '../cluster.ts';
@@ -28,10 +27,7 @@ export class ProgramLauncher implements NodeFaults {
 
   /** Returns the calls for one of the run's clients. */
   of(client: SimulatedClient): Programs {
-    const { settings, extras = [] } = this.#cluster.configuration;
-    const { electionTimeoutMs = 1_000 } = settings;
     return {
-      electionTimeoutMs: electionTimeoutMs * (extras.includes('settings') ? MAX_TIMEOUT_FACTOR : 1),
       start: (kind) => this.#start(kind, client),
       transfer: () => this.#transfer(),
     };

@@ -7,10 +7,10 @@ import { embeddedRegistry } from '../../../src/client/embedded.ts';
 import type { Registry } from '../../../src/client/index.ts';
 import type { RegistrySettings } from '../../../src/client/values/settings.ts';
 import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
-import { Leaderships } from '../../../src/embed/leaderships.ts';
+import { Leaderships, type LeadingNode } from '../../../src/embed/leaderships.ts';
 import { LocalMachines } from '../../../src/embed/local-machines.ts';
 import type { HoldfastNode } from '../../../src/embed/registry-node.ts';
-import type { LogLevel, NodeStatus } from '../../../src/node/index.ts';
+import type { LeaderLease, LogLevel, NodeStatus } from '../../../src/node/index.ts';
 import type { OpenChannel } from '../../../src/protocol/index.ts';
 import { CLUSTER_NAME } from '../application.ts';
 import type { SimulatedNode } from '../node.ts';
@@ -47,16 +47,26 @@ export function channelsTo({ node, thread: { world } }: HostedParts): OpenChanne
 
 function leadershipsOf({ node, thread }: HostedParts): Leaderships {
   const leaderships = new Leaderships(node.id);
-  node.onLeadership = (term) => {
+  node.onLeadership = (term, lease) => {
     thread.world.wakeFully();
-    leaderships.changed(term);
+    leaderships.changed(term, lease && waking(lease, thread));
   };
-  leaderships.changed(node.ledTerm);
+  node.onLeadership(...node.led);
   return leaderships;
 }
 
+/** Returns the lease with a listener that may settle promises. */
+function waking(lease: LeaderLease, { world }: ProgramThread): LeaderLease {
+  return {
+    get leftMs(): number {
+      return lease.leftMs;
+    },
+    watch: (listener) => lease.watch(listener && (() => (world.wakeFully(), listener()))),
+  };
+}
+
 /** A node with fixed peers. Like the real one, it closes its own client when it stops. */
-export function embeddedNode(parts: HostedParts): HostedNode {
+export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
   const { node, thread, settings } = parts;
   const leaderships = leadershipsOf(parts);
   const registry: Registry = embeddedRegistry({
@@ -74,10 +84,11 @@ export function embeddedNode(parts: HostedParts): HostedNode {
     registry,
     stopped: new Promise((resolve) => (onStopped = resolve)),
     status: () => node.raft.status(),
+    leading: leaderships,
     leaderships: (options) => leaderships.read(options),
     stop: async () => {
-      await registry.close();
       leaderships.end();
+      await registry.close();
       onStopped(undefined);
     },
   };
@@ -112,6 +123,7 @@ export class MemberReplica extends ClientNode {
     this.#onStopped(undefined);
   }
 
+  readonly announceLeaving: () => never = notSimulated;
   readonly metrics: () => never = notSimulated;
   readonly log: () => never = notSimulated;
   readonly waitForLeader: () => never = notSimulated;

@@ -94,6 +94,7 @@ async function elect(
     const own = { ttl, label: `election ${name}`, signal };
     const code = await withGuard(registry, own, async (session, guard) => {
       await using leadership = await election.campaign(value, { ...waiting, session, signal });
+      signal.throwIfAborted();
       const running = runUnderLock(leadership, guard, file, args);
       stopping.end();
       return await running;
@@ -120,7 +121,7 @@ export function addElectCommand(program: Command): void {
       `
 Waits to be elected, proclaims VALUE, and leads until stopped; with "-- command", until the command
 ends. The command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN in its
-environment, and is killed before another candidate can lead.
+environment, and is killed before another candidate can lead, within the limits of "holdfast lock".
 
 Examples:
   holdfast elect jobs/leader 10.0.0.7:8080 -- ./serve.sh

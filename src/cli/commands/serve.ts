@@ -7,6 +7,7 @@ import { readAdmin, restoreAdmin } from '../admin-file.ts';
 import { watchCertificates } from '../certificate-watch.ts';
 import { withServeFlags } from '../config/flags.ts';
 import type { Config } from '../config/load.ts';
+import { checkNoCutOffRecovery } from '../../log-store/data-directory.ts';
 import { makeDirectory } from '../../log-store/directory.ts';
 import { whileLocked } from '../data-lock.ts';
 import { EXIT, exitCodeOf, exitCodeOfSignal, withExitCode } from '../exit.ts';
@@ -144,7 +145,10 @@ async function startNode(
   };
   // Lock the directory until the store holds its own lock, so that `change-store` cannot begin in
   // between.
-  if (data !== undefined && kind !== 'memory') makeDirectory(data);
+  if (data !== undefined && kind !== 'memory') {
+    checkNoCutOffRecovery(data);
+    makeDirectory(data);
+  }
   const node =
     data === undefined || kind === 'memory' ? await start() : await whileLocked(data, start);
   log.node = node.id;

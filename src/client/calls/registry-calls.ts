@@ -144,7 +144,12 @@ export class RegistryCalls {
     use: (session: ActingSession) => Promise<T>,
   ): Promise<T> {
     const session = this.sessions.sessionFor(ref, deadline, needed);
-    return session instanceof Promise ? this.#writes.reserve(session, use) : use(session);
+    return session instanceof Promise ? this.after(session, use) : use(session);
+  }
+
+  /** Calls `use` once `needed` has resolved. Its writes keep the order of this call. */
+  after<V, T>(needed: Promise<V>, use: (value: V) => Promise<T>): Promise<T> {
+    return this.#writes.reserve(needed, use);
   }
 
   /**
@@ -212,8 +217,8 @@ export class RegistryCalls {
     const known = this.#resent.get(prepared);
     if (known !== undefined) return known;
     const { command, session, sequence, isOrdered } = prepared;
-    // The predecessor may never get a result. While there are other writes, they decide this one.
-    const isAlone = isOrdered && !this.#writes.hasOrdered;
+    // The predecessor may never get a result. Other writes decide only one that has a number.
+    const isAlone = isOrdered && (sequence === 0 || !this.#writes.hasOrdered);
     const attempt = isAlone ? this.encode(command, session, sequence, undefined) : prepared;
     const response = await this.link.call(this.#callWith(attempt, deadline, false));
     const applied = this.appliedBy(attempt, response);

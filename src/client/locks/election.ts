@@ -220,7 +220,7 @@ class LeadershipHandle implements Leadership {
   /**
    * Removes the proclaimed value and ends the hold. Closing the campaign's own session does both at
    * once. If the session stays open, the key is deleted first, unless another campaign of that
-   * session still leads.
+   * session still leads, in this client or in the one that was elected.
    */
   async #resign(options: CallOptions): Promise<void> {
     this.end();
@@ -228,7 +228,8 @@ class LeadershipHandle implements Leadership {
       await this.#lock.unlock(options);
     } else if (!this.#isLost) {
       const { session, token } = this;
-      if (![...this.#locks.leaderships].some((other) => other.token === token)) {
+      const hasTwin = [...this.#locks.leaderships].some((other) => other.token === token);
+      if (!hasTwin && !this.#lock.isBorrowed) {
         const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
         await resigning.commit({ ...options, session });
       }
@@ -249,7 +250,9 @@ class LeadershipHandle implements Leadership {
     if (loss.code === 'closed' && !this.#lock.isRenewed) return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.
-    if (!this.#lock.closesSession) void this.#locks.persistently(() => this.#withdraw());
+    const { closesSession, isBorrowed, isOverdue } = this.#lock;
+    if (!closesSession && !(isBorrowed && isOverdue))
+      void this.#locks.persistently(() => this.#withdraw());
     // A client that closes releases its locks itself, once its running functions have ended.
     if (loss.code !== 'closed') void this.#lock[Symbol.asyncDispose]();
   }

@@ -18,6 +18,7 @@ import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { KeyCommand } from '../keys/key-writes.ts';
 import { ClientSession } from '../sessions/client-session.ts';
+import { sessionIdOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 
 /** The most lost locks that stay fenced although their callers never end their holds. */
@@ -204,10 +205,7 @@ export class Fences {
    */
   #find(key: ByteString, ref: SessionRef | undefined): Fence | undefined {
     for (const fence of this.#byName.get(key) ?? NONE) {
-      const isOfSession =
-        ref === undefined
-          ? fence.isOwn
-          : fence.session === (typeof ref === 'number' ? ref : ref.id);
+      const isOfSession = ref === undefined ? fence.isOwn : fence.session === sessionIdOf(ref);
       if (isOfSession) return fence;
     }
     return undefined;

@@ -22,6 +22,7 @@ export interface HoldHost {
   readonly work: PendingWork;
   readonly fences: Fences;
   unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
+  persistently(work: () => Promise<void>): Promise<void>;
   releaseInBackground(entry: QueueEntry, claim: Claim, afterMs?: number): void;
   watchForLoss(
     entry: HeldEntry,
@@ -95,6 +96,11 @@ export class Hold implements Lock {
    */
   get isOverdue(): boolean {
     return this.entry.deadline?.hasPassed === true;
+  }
+
+  /** Whether another client had the lock in this session before, and so has to release it. */
+  get isBorrowed(): boolean {
+    return this.#claim.isBorrowed;
   }
 
   /** Whether `unlock` has been called, and has not failed. */
@@ -176,7 +182,9 @@ export class Hold implements Lock {
       this.#cancelWatch?.();
       this.#released =
         this.#loss === undefined ? this.#end(options) : this.#loss.during(() => this.#end(options));
-      this.#claim.releasing(this.#host.work.add(this.#released));
+      // This settles before the caller goes on, whose next `lock` would otherwise wait for it.
+      this.#claim.releasing(this.#released);
+      this.#host.work.track(this.#released);
     }
     return this.#released;
   }
@@ -203,7 +211,9 @@ export class Hold implements Lock {
   async #release(options: CallOptions | undefined): Promise<void> {
     const delayLeftMs = this.entry.deadline?.delayLeftMs(this.entry.delayMs ?? 0) ?? 0;
     if (this.closesSession) {
-      await this.#lockSession!.session.close(options);
+      await this.#closeSession(options);
+    } else if (this.isBorrowed) {
+      return this.#claim.leave();
     } else if (delayLeftMs > 0 && this.#loss?.signal.aborted === true) {
       return this.#host.releaseInBackground(this.entry, this.#claim, delayLeftMs);
     } else if (this.#claim.isShared() || this.fence.functions > 0) {
@@ -214,6 +224,17 @@ export class Hold implements Lock {
       await this.#host.unlock(this.entry, this.#acting, options);
     }
     this.#claim.gone();
+  }
+
+  /** The session is over for this client even if that fails, so the close is then retried. */
+  async #closeSession(options: CallOptions | undefined): Promise<void> {
+    const { session } = this.#lockSession!;
+    try {
+      await session.close(options);
+    } catch (error) {
+      if (session.signal.aborted) void this.#host.persistently(() => session.close());
+      throw error;
+    }
   }
 
   #leaveSession(): void {

@@ -114,7 +114,7 @@ export class LockCalls {
   ): Promise<Hold> {
     this.locks.throwIfClosing();
     const deadline = this.locks.deadlineOf(request);
-    const hold = await this.#calls.inSession(session, deadline, true, (acting) => {
+    const hold = await this.#inSession(session, deadline, (acting) => {
       if (!(acting instanceof ClientSession)) this.#checkNotGivenUp(name, acting);
       return this.locks.lock(name, acting, request);
     });
@@ -146,7 +146,17 @@ export class LockCalls {
   /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
   put(command: PutCommand, ref: SessionRef | undefined, deadline: CallDeadline): Promise<Applied> {
     const put = (acting: ActingSession): Promise<Applied> => this.#put(command, acting, deadline);
-    return this.locks.work.add(this.#calls.inSession(ref, deadline, true, put));
+    return this.locks.work.add(this.#inSession(ref, deadline, put));
+  }
+
+  /** A `Session` of another client counts as its id: that client has its own holds and deadline. */
+  #inSession<T>(
+    ref: SessionRef | undefined,
+    deadline: CallDeadline,
+    use: (acting: ActingSession) => Promise<T>,
+  ): Promise<T> {
+    const isForeign = ref instanceof ClientSession && !ref.isOpenedBy(this.#calls);
+    return this.#calls.inSession(isForeign ? ref.id : ref, deadline, true, use);
   }
 
   async #put(command: PutCommand, acting: ActingSession, deadline: CallDeadline): Promise<Applied> {

@@ -6,69 +6,206 @@ import type {
   SessionId,
 } from '../../registry/schema/index.ts';
 
-/** One caller's reference to its session's entry in a lock queue. */
-export interface Claim {
+interface Removal {
+  readonly token: FencingToken | undefined;
+  readonly undo: () => Promise<void>;
+}
+
+const NONE: readonly Removal[] = [];
+
+/**
+ * One caller's reference to its session's entry in a lock queue. Tokens can differ between callers
+ * of one session, because a session that lost its queue entry may have a new one by now.
+ */
+export class Claim {
+  /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
+  token: FencingToken | undefined = undefined;
+  isHeld = false;
+  readonly #entry: ClaimedEntry;
+  #isCounted = true;
+  /** The token of an entry that the session had before, and that this client did not take. */
+  #found: FencingToken | undefined = undefined;
+  #lost: ((error: HoldfastError) => void) | undefined = undefined;
+  /** The entries that `forceRelease` has released since the claim began, with the reasons. */
+  #released: Map<FencingToken, () => HoldfastError> | undefined = undefined;
+
+  constructor(entry: ClaimedEntry) {
+    this.#entry = entry;
+    entry.claims.push(this);
+  }
+
+  /** Whether the entry was there before this caller, which therefore never removes it. */
+  get isBorrowed(): boolean {
+    return this.#found !== undefined && this.#found === this.token;
+  }
+
+  /** Whether another client had the entry before this caller's request. */
+  get hasFound(): boolean {
+    return this.#found !== undefined;
+  }
+
+  /** Records the token of the session's entry before this caller's request, if it had one. */
+  found(token: FencingToken | undefined): void {
+    const isTakenHere = this.#entry.claims.some((one) => one.token === token && !one.isBorrowed);
+    if (!isTakenHere) this.#found = token;
+  }
+
   /** Records the fencing token that the registry assigned to the queue entry. */
-  queued(token: FencingToken): void;
+  queued(token: FencingToken): void {
+    this.token = token;
+  }
+
   /**
    * Records that the queue entry now holds the lock. Throws if `forceRelease` has released that
    * entry while this caller's request was in flight.
    */
-  holds(): void;
+  holds(): void {
+    const reason = this.#released?.get(this.token!);
+    if (reason !== undefined) throw reason();
+    this.isHeld = true;
+  }
+
   /**
    * Whether another caller holds or waits for the queue entry, or may be about to. Also works for
    * a claim that was dropped, since a later caller may have got the same entry.
    */
-  isShared(): boolean;
+  isShared(): boolean {
+    return this.#entry.current?.claims.some((one) => one !== this && one.#mayUse(this)) === true;
+  }
+
   /** Lets other callers release the entry: this hold has aborted, or its release has failed. */
-  stopCounting(): void;
+  stopCounting(): void {
+    this.#isCounted = false;
+  }
+
   /** Calls `lost` if `forceRelease` releases the entry. */
-  onForcedRelease(lost: (error: HoldfastError) => void): void;
+  onForcedRelease(lost: (error: HoldfastError) => void): void {
+    this.#lost = lost;
+  }
+
+  /** Notifies this caller that `forceRelease` releases the entry with this token. */
+  forced(token: FencingToken, reason: () => HoldfastError): void {
+    if (!this.isHeld) (this.#released ??= new Map()).set(token, reason);
+    else if (this.token === token) this.#lost?.(reason());
+  }
+
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
-  leave(): void;
+  leave(): void {
+    const entry = this.#entry;
+    const at = entry.claims.indexOf(this);
+    if (at === -1) return;
+    entry.claims.splice(at, 1);
+    if (entry.deferred.length > 0) this.#runDueRemovals();
+    entry.forgetIfUnused();
+  }
+
   /**
    * Drops this caller's reference to the lock queue entry. Once no other caller refers to the
    * entry, `undo` removes it from the cluster. New callers wait until that has finished.
    */
-  leaveAfter(undo: () => Promise<void>): void;
+  leaveAfter(undo: () => Promise<void>): void {
+    const entry = this.#entry;
+    // A caller with the same token removes the entry in its turn.
+    const hasTwin = entry.claims.some(
+      (one) => this.#isTwinOf(one) && one.#isCounted && !one.isBorrowed,
+    );
+    if (entry.claims.includes(this) && !hasTwin && !this.isBorrowed) {
+      entry.deferred = [...entry.deferred, { token: this.token, undo }];
+    }
+    this.leave();
+  }
+
   /**
    * Records that the queue entry no longer exists on the cluster. Drops all claims with its token.
    */
-  gone(): void;
+  gone(): void {
+    const entry = this.#entry;
+    if (entry.claims.some((one) => this.#isTwinOf(one))) {
+      entry.claims = entry.claims.filter((one) => !this.#isTwinOf(one));
+    }
+    if (entry.deferred.length > 0) {
+      entry.deferred = entry.deferred.filter((one) => !this.#isTwinOf(one));
+    }
+    this.leave();
+  }
+
   /** Makes new claims to the queue entry wait until `release` has settled. */
-  releasing(release: Promise<void>): void;
+  releasing(release: Promise<unknown>): void {
+    this.#entry.closeWhile(release);
+  }
+
+  #runDueRemovals(): void {
+    const entry = this.#entry;
+    const due = entry.deferred.filter((one) => !entry.claims.some((other) => other.#mayUse(one)));
+    if (due.length === 0) return;
+    entry.deferred = entry.deferred.filter((one) => !due.includes(one));
+    entry.closeWhile(Promise.all(due.map(({ undo }) => undo())));
+  }
+
+  #isTwinOf(other: Pick<Removal, 'token'>): boolean {
+    return other !== this && this.token !== undefined && this.token === other.token;
+  }
+
+  /** Whether this caller may refer to the same queue entry. An unknown token counts as a match. */
+  #mayUse({ token }: Pick<Removal, 'token'>): boolean {
+    const mayMatch = token === undefined || this.token === undefined || token === this.token;
+    return this.#isCounted && mayMatch;
+  }
 }
 
-/**
- * A caller that waits for or holds a lock. Tokens can differ between callers of one session,
- * because a session that lost its queue entry may have a new one by now.
- */
-interface Claimant {
-  /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
-  token: FencingToken | undefined;
-  isHeld: boolean;
-  isCounted: boolean;
-  lost: ((error: HoldfastError) => void) | undefined;
-  /** The entries that `forceRelease` has released since the claim began, with the reasons. */
-  released: Map<FencingToken, () => HoldfastError> | undefined;
-}
-
-interface Removal extends Pick<Claimant, 'token'> {
-  readonly undo: () => Promise<void>;
-}
+/** The claimed queue entries, by lock name and then by session. */
+type Entries = Map<ByteString, Map<SessionId, ClaimedEntry>>;
 
 /**
  * The callers that share one session's entry in a lock queue, and any removal of the entry that new
  * callers must wait for.
  */
-interface ClaimedEntry {
-  readonly claims: Set<Claimant>;
-  leaving: Promise<void> | undefined;
+class ClaimedEntry {
+  claims: Claim[] = [];
+  leaving: Promise<void> | undefined = undefined;
   /** Removals of the lock queue entry that are deferred because other callers still used it. */
-  deferred: readonly Removal[];
-}
+  deferred: readonly Removal[] = NONE;
+  readonly #entries: Entries;
+  readonly #name: ByteString;
+  readonly #session: SessionId;
 
-const NONE: readonly Removal[] = [];
+  constructor(entries: Entries, name: ByteString, session: SessionId) {
+    this.#entries = entries;
+    this.#name = name;
+    this.#session = session;
+    const ofLock = entries.get(name) ?? new Map<SessionId, ClaimedEntry>();
+    if (ofLock.set(session, this).size === 1) entries.set(name, ofLock);
+  }
+
+  /** This record, or the one that has replaced it since it was forgotten. */
+  get current(): ClaimedEntry | undefined {
+    return this.claims.length > 0 ? this : this.#entries.get(this.#name)?.get(this.#session);
+  }
+
+  get holders(): Claim[] {
+    return this.claims.filter(({ isHeld }) => isHeld);
+  }
+
+  closeWhile(work: Promise<unknown>): void {
+    const before = this.leaving;
+    const settled = (): void => {
+      if (this.leaving !== over) return;
+      this.leaving = undefined;
+      this.forgetIfUnused();
+    };
+    const all = before === undefined ? work : Promise.allSettled([before, work]);
+    const over = all.then(settled, settled);
+    this.leaving = over;
+  }
+
+  forgetIfUnused(): void {
+    if (this.claims.length > 0 || this.leaving !== undefined) return;
+    const ofLock = this.#entries.get(this.#name);
+    if (ofLock?.get(this.#session) !== this) return;
+    if (ofLock.size === 1) this.#entries.delete(this.#name);
+    else ofLock.delete(this.#session);
+  }
+}
 
 /**
  * Reference-counts the callers in this process that share an entry in a lock queue. A session has
@@ -76,8 +213,7 @@ const NONE: readonly Removal[] = [];
  * only when the last caller gives up, and a new caller waits until a removal has finished.
  */
 export class LockClaims {
-  /** The claimed queue entries, by lock name and then by session. */
-  readonly #entries = new Map<ByteString, Map<SessionId, ClaimedEntry>>();
+  readonly #entries: Entries = new Map();
 
   /**
    * Registers a caller that uses the session's entry in the lock's queue, and returns its claim.
@@ -87,7 +223,7 @@ export class LockClaims {
     for (;;) {
       const claim = this.enterNow(name, session);
       if (claim !== undefined) return claim;
-      await this.#entries.get(name)?.get(session)?.leaving;
+      await this.#entryOf(name, session).leaving;
     }
   }
 
@@ -95,22 +231,12 @@ export class LockClaims {
    * Like `enter`, but returns undefined instead of waiting while the queue entry is being removed.
    */
   enterNow(name: ByteString, session: SessionId): Claim | undefined {
-    const isLeaving = this.#entries.get(name)?.get(session)?.leaving !== undefined;
-    return isLeaving ? undefined : this.#enterAtOnce(name, session);
+    const entry = this.#entryOf(name, session);
+    return entry.leaving === undefined ? new Claim(entry) : undefined;
   }
 
-  #enterAtOnce(name: ByteString, session: SessionId): Claim {
-    let queueEntries = this.#entries.get(name);
-    let entry = queueEntries?.get(session);
-    if (queueEntries === undefined) {
-      queueEntries = new Map();
-      this.#entries.set(name, queueEntries);
-    }
-    if (entry === undefined) {
-      entry = { claims: new Set(), leaving: undefined, deferred: NONE };
-      queueEntries.set(session, entry);
-    }
-    return this.#claim(name, session, entry);
+  #entryOf(name: ByteString, session: SessionId): ClaimedEntry {
+    return this.#entries.get(name)?.get(session) ?? new ClaimedEntry(this.#entries, name, session);
   }
 
   /**
@@ -119,7 +245,7 @@ export class LockClaims {
    */
   hasOther(name: ByteString, session: SessionId, isHeld = false): boolean {
     for (const [other, entry] of this.#entries.get(name) ?? []) {
-      if (other !== session && (!isHeld || holdersOf(entry).length > 0)) return true;
+      if (other !== session && (!isHeld || entry.holders.length > 0)) return true;
     }
     return false;
   }
@@ -127,8 +253,8 @@ export class LockClaims {
   /** The queue entries that hold their locks. */
   held(): QueueEntryRef[] {
     return [...this.#entries].flatMap(([name, entries]) =>
-      [...entries].flatMap(([session, entry]) => {
-        const tokens = new Set(holdersOf(entry).map(({ token }) => token!));
+      [...entries].flatMap(([session, { holders }]) => {
+        const tokens = new Set(holders.map(({ token }) => token!));
         return Array.from(tokens, (token) => ({ name, session, token }));
       }),
     );
@@ -143,118 +269,14 @@ export class LockClaims {
     reason: () => HoldfastError,
     release: () => Promise<void>,
   ): Promise<void> {
-    const own = this.#enterAtOnce(name, session);
-    const claimants = [...this.#entries.get(name)!.get(session)!.claims];
+    const entry = this.#entryOf(name, session);
+    const claims = [...entry.claims];
+    const own = new Claim(entry);
     own.queued(token);
     const released = release();
     own.releasing(released);
     own.gone();
-    for (const one of claimants) {
-      if (!one.isHeld) (one.released ??= new Map()).set(token, reason);
-      else if (one.token === token) one.lost?.(reason());
-    }
+    for (const one of claims) one.forced(token, reason);
     return released;
   }
-
-  #forgetIfUnused(name: ByteString, session: SessionId, entry: ClaimedEntry): void {
-    const queueEntries = this.#entries.get(name);
-    if (queueEntries?.get(session) !== entry || entry.claims.size > 0) return;
-    if (entry.leaving !== undefined) return;
-    queueEntries.delete(session);
-    if (queueEntries.size === 0) this.#entries.delete(name);
-  }
-
-  #claim(name: ByteString, session: SessionId, entry: ClaimedEntry): Claim {
-    const own: Claimant = {
-      token: undefined,
-      isHeld: false,
-      isCounted: true,
-      lost: undefined,
-      released: undefined,
-    };
-    entry.claims.add(own);
-    const forget = (): void => this.#forgetIfUnused(name, session, entry);
-    const closeWhile = (work: Promise<unknown>): void => {
-      const before = entry.leaving;
-      const settled = async (): Promise<void> => {
-        await work.catch(() => undefined);
-        await before;
-        if (entry.leaving !== over) return;
-        entry.leaving = undefined;
-        forget();
-      };
-      const over = settled();
-      entry.leaving = over;
-    };
-    const drop = (): void => {
-      if (!entry.claims.delete(own)) return;
-      const due = entry.deferred.filter((one) => !isShared(one, entry.claims));
-      if (due.length > 0) {
-        entry.deferred = entry.deferred.filter((one) => !due.includes(one));
-        closeWhile(Promise.all(due.map(({ undo }) => undo())));
-      }
-      forget();
-    };
-    return {
-      queued: (token) => {
-        own.token = token;
-      },
-      holds: () => {
-        const reason = own.released?.get(own.token!);
-        if (reason !== undefined) throw reason();
-        own.isHeld = true;
-      },
-      isShared: () => isShared(own, this.#entries.get(name)?.get(session)?.claims ?? []),
-      stopCounting: () => {
-        own.isCounted = false;
-      },
-      onForcedRelease: (lost) => {
-        own.lost = lost;
-      },
-      leave: drop,
-      leaveAfter: (undo) => {
-        // A caller with the same token removes the entry in its turn.
-        if (entry.claims.has(own) && !hasTwin(own, entry.claims)) {
-          entry.deferred = [...entry.deferred, { token: own.token, undo }];
-        }
-        drop();
-      },
-      gone: () => {
-        for (const one of entry.claims) {
-          if (one !== own && isSameEntry(one, own)) entry.claims.delete(one);
-        }
-        entry.deferred = entry.deferred.filter((one) => !isSameEntry(one, own));
-        drop();
-      },
-      releasing: closeWhile,
-    };
-  }
-}
-
-function holdersOf({ claims }: ClaimedEntry): Claimant[] {
-  return [...claims].filter(({ isHeld }) => isHeld);
-}
-
-function isSameEntry(one: Pick<Claimant, 'token'>, other: Claimant): boolean {
-  return one.token !== undefined && one.token === other.token;
-}
-
-function hasTwin(own: Claimant, claims: ReadonlySet<Claimant>): boolean {
-  for (const other of claims) {
-    if (other !== own && other.isCounted && isSameEntry(other, own)) return true;
-  }
-  return false;
-}
-
-/**
- * Whether another claim may refer to the same queue entry. A token that is not
- * known yet counts as a match.
- */
-function isShared(own: Pick<Claimant, 'token'>, claims: Iterable<Claimant>): boolean {
-  const { token } = own;
-  for (const other of claims) {
-    if (other === own || !other.isCounted) continue;
-    if (token === undefined || other.token === undefined || token === other.token) return true;
-  }
-  return false;
 }

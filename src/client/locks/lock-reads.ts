@@ -1,11 +1,14 @@
 /** Reads locks and their queues, as they are now or as they were at a revision. */
 import type { Consistency } from '../../base/index.ts';
-import type {
-  ByteString,
-  LockInfo,
-  LockQueueEntry,
-  PastQuery,
-  Revision,
+import {
+  queueEntryKey,
+  type ByteString,
+  type FencingToken,
+  type LockInfo,
+  type LockQueueEntry,
+  type PastQuery,
+  type Revision,
+  type SessionId,
 } from '../../registry/schema/index.ts';
 import type { Key } from '../api/common.ts';
 import type { GetOptions, ReadOptions } from '../api/keys.ts';
@@ -49,6 +52,18 @@ export async function lockQueue(
       ? await wholeQueue(calls, key, consistencyOf(options), deadline)
       : await queueAt(calls, key, revision, options, deadline);
   return queue.map((entry) => lockPlace(entry, time));
+}
+
+/** Reads the token of a session's queue entry; undefined without one, and at level 1. */
+export async function queuedToken(
+  calls: RegistryCalls,
+  name: ByteString,
+  session: SessionId,
+  deadline: CallDeadline,
+): Promise<FencingToken | undefined> {
+  const query = { type: 'get', key: queueEntryKey(name, session) } as const;
+  const { view } = resultOf(await calls.query(query, 'linearizable', deadline), 'get');
+  return view.record?.createRevision as number | undefined as FencingToken | undefined;
 }
 
 /** A lock's queue, read in pages. It may contain sessions that left the queue during the read. */

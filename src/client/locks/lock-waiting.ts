@@ -52,7 +52,6 @@ export async function untilHeld(
   while (!state.held) {
     state = (await awaitNode(calls, queued, end)) ?? (await queryQueueEntry(calls, queued, end));
   }
-  end.throwIfEnded();
   return state.revision;
 }
 

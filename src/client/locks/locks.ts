@@ -7,7 +7,7 @@ import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
 import { Hold, type HoldHost } from './hold.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
-import { wholeQueue } from './lock-reads.ts';
+import { queuedToken } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
 import {
   type HeldEntry,
@@ -26,7 +26,7 @@ import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
 import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
-import type { Prepared, RegistryCalls } from '../calls/registry-calls.ts';
+import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
@@ -90,14 +90,24 @@ export class Locks implements HoldHost {
       const queued = await this.#enqueue(name, acting, request, end, claim);
       if (!queued.held) this.#limitWait(queued, request, begunAtMs, end);
       try {
-        const revision = await untilHeld(this.#calls, queued, end);
+        const revision = queued.held ? queued.revision : await untilHeld(this.#calls, queued, end);
+        end.throwIfEnded();
         const deadline =
           acting instanceof ClientSession
             ? undefined
             : await ForeignDeadline.read(this.#calls, acting.session, this.deadlineOf(request));
         claim.holds();
         const { delayMs } = request.terms;
-        return new Hold(this, acting, claim, { ...queued, revision, deadline, delayMs });
+        const { session, token, mode } = queued;
+        return new Hold(this, acting, claim, {
+          name,
+          session,
+          token,
+          mode,
+          revision,
+          deadline,
+          delayMs,
+        });
       } catch (error) {
         if (isGone(error)) acting.gone();
         this.releaseInBackground(queued, claim);
@@ -334,15 +344,24 @@ export class Locks implements HoldHost {
     const wait = options.try !== true;
     const command = { type: 'lock', name, wait, metadata, terms } as const;
     let attemptInDoubt: Prepared | undefined;
-    try {
-      const { result } = await calls.proposeAs(command, acting, deadline, false, (attempt) => {
+    const propose = (): Promise<Applied> =>
+      calls.proposeAs(command, acting, deadline, false, (attempt) => {
         attemptInDoubt = attempt;
       });
+    try {
+      // In a session of another client, that client may hold the lock already.
+      const { result } = await (acting instanceof ClientSession
+        ? propose()
+        : calls.after(
+            queuedToken(calls, name, acting.session, deadline).then((token) => claim.found(token)),
+            propose,
+          ));
       const { token, revision, held } = resultOf(result, 'lock');
       claim.queued(token);
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
-      if (attemptInDoubt === undefined) claim.leave();
+      // The cleanup could not distinguish a later entry of that other client from its own.
+      if (attemptInDoubt === undefined || claim.hasFound) claim.leave();
       else claim.releasing(this.work.add(this.#leaveInDoubt(attemptInDoubt, name, claim)));
       throw error;
     }
@@ -355,7 +374,10 @@ export class Locks implements HoldHost {
   async #leaveInDoubt(attempt: Prepared, name: ByteString, claim: Claim): Promise<void> {
     let token: FencingToken | undefined;
     await this.persistently(async () => {
-      token = await this.#tokenOf(attempt, name);
+      // A read of the queue could overtake the first attempt. A second one is applied after it, and
+      // returns the same entry, also without a sequence number.
+      const { result } = await this.#calls.send(attempt, this.#background());
+      ({ token } = resultOf(result, 'lock'));
     });
     this.#calls.settle(attempt);
     if (token === undefined) return claim.leave();
@@ -378,16 +400,6 @@ export class Locks implements HoldHost {
     if (this.#calls.sessions.isLeftToCluster(session)) return;
     const command = { type: 'unlock', name, session, token } as const;
     await this.#calls.proposeAs(command, NO_SESSION, this.#background(), true);
-  }
-
-  /** Resends a `lock` command that has a sequence number. Otherwise reads the lock's queue. */
-  async #tokenOf(attempt: Prepared, name: ByteString): Promise<FencingToken | undefined> {
-    const calls = this.#calls;
-    if (attempt.sequence > 0) {
-      return resultOf((await calls.send(attempt, this.#background())).result, 'lock').token;
-    }
-    const { queue } = await wholeQueue(calls, name, 'linearizable', this.#background());
-    return queue.find(({ session }) => session === attempt.session.session)?.token;
   }
 
   #background(): CallDeadline {

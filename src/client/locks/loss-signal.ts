@@ -2,6 +2,9 @@ import { HoldfastError } from '../../base/index.ts';
 import { checkOnRead } from '../../system/index.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 
+/** Ends a watch. No caller sees it, so one error serves all locks. */
+const RELEASED = new HoldfastError('aborted', 'the lock is being released');
+
 /** Starts watching a lock, and calls `lost` once it is lost. */
 type StartWatch = (lost: (error: HoldfastError) => void) => WaitEnd;
 
@@ -55,7 +58,7 @@ export class LossSignal {
 
   /** Stops watching the lock, because its holder no longer needs it. */
   stop(): void {
-    this.#watching?.end(new HoldfastError('aborted', 'the lock is being released'));
+    this.#watching?.end(RELEASED);
     this.#watching?.dispose();
     this.#watching = undefined;
   }

@@ -112,6 +112,10 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
     return !this.#hasEnded;
   }
 
+  isOpenedBy(calls: RegistryCalls): boolean {
+    return this.#calls === calls;
+  }
+
   /** Ends all of the client's sessions whose deadline has passed, even before their timers fire. */
   check(): void {
     this.#clock.check();

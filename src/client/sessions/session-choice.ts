@@ -6,7 +6,7 @@ import {
 } from '../../registry/schema/index.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { SessionClock } from '../time/session-clock.ts';
-import { wholeNumber } from '../values/arguments.ts';
+import { sessionIdOf } from '../values/arguments.ts';
 import { readTtl } from '../values/ttl.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeMetadata } from '../values/records.ts';
@@ -99,7 +99,7 @@ export class SessionChoice implements ClientSessions {
   ): ActingSession | Promise<ActingSession> {
     if (ref instanceof ClientSession) return ref;
     if (ref !== undefined) {
-      const session = wholeNumber(typeof ref === 'number' ? ref : ref.id, 'session') as SessionId;
+      const session = sessionIdOf(ref);
       // Look the id up among this client's sessions, so that their writes get sequence numbers.
       return this.#clock.find(session) ?? { ...NO_SESSION, session };
     }

@@ -9,7 +9,7 @@ import {
   tableEntryPrefix,
 } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
-import { consistencyOf, wholeNumber } from '../values/arguments.ts';
+import { consistencyOf, sessionIdOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, encodeValue, textOf, withOwnPrefix } from '../values/records.ts';
 import type { NoticeConsumers } from './notices.ts';
 import {
@@ -183,10 +183,10 @@ export class TableHandle implements Table {
     const peer = first as Peer;
     const session =
       peer !== 'self'
-        ? idOf(peer)
+        ? sessionIdOf(peer)
         : this.#session === undefined
           ? this.#calls.sessions.own
-          : idOf(this.#session);
+          : sessionIdOf(this.#session);
     const encoded = encodeKey(key);
     if (session === undefined) return 0;
     const matches = (notice: { readonly table: ByteString; readonly key: ByteString }): boolean =>
@@ -217,7 +217,7 @@ export class TableHandle implements Table {
       );
       return result;
     }
-    const command = commandFor(peer === undefined ? NO_SESSION.session : idOf(peer));
+    const command = commandFor(peer === undefined ? NO_SESSION.session : sessionIdOf(peer));
     return (await this.#calls.propose(command, session, deadline, false)).result;
   }
 
@@ -235,8 +235,4 @@ export class TableHandle implements Table {
     const session = wholeNumber(connection.peer, "the connection's peer") as SessionId;
     return { session, id };
   }
-}
-
-function idOf(ref: SessionRef): SessionId {
-  return wholeNumber(typeof ref === 'number' ? ref : ref.id, 'session') as SessionId;
 }

@@ -19,6 +19,12 @@ export class PendingWork {
     return work.finally(this.#done);
   }
 
+  /** Like `add`, for work whose result the caller does not await. */
+  track(work: Promise<unknown>): void {
+    this.#count++;
+    work.then(this.#done, this.#done);
+  }
+
   /** Resolves when no work is left, or after `maxMs`. Only one caller may wait at a time. */
   async idleWithin(maxMs: number, environment: ClientEnvironment): Promise<void> {
     if (this.isIdle) return;

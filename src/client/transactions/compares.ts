@@ -6,7 +6,7 @@ import {
   type SessionId,
   type TxnCompare,
 } from '../../registry/schema/index.ts';
-import { wholeNumber } from '../values/arguments.ts';
+import { sessionIdOf, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodeValue, prefixRange } from '../values/records.ts';
 import type { Key, Value } from '../api/common.ts';
 import type { SessionRef } from '../api/sessions.ts';
@@ -82,8 +82,7 @@ export const compare = {
   session: (keys: Keys): Comparable<SessionRef> => {
     const range = keyRange(keys);
     return comparable((operator, operand) => {
-      const id = typeof operand === 'number' ? operand : operand.id;
-      return { ...range, target: 'session', operator, operand: wholeNumber(id, 'session') };
+      return { ...range, target: 'session', operator, operand: sessionIdOf(operand) };
     });
   },
   /**

@@ -8,7 +8,7 @@ import {
   type TxnOp,
   type TxnOpResult,
 } from '../../registry/schema/index.ts';
-import { wholeNumber } from '../values/arguments.ts';
+import { sessionIdOf } from '../values/arguments.ts';
 import {
   viewToReadRecord,
   encodeKey,
@@ -89,7 +89,7 @@ export function putOperation(
 
 function ownerOf({ owner, ephemeral }: OperationPutOptions): LeaseId | undefined {
   if (owner === undefined) return undefined;
-  const id = wholeNumber(typeof owner === 'number' ? owner : owner.id, 'owner');
+  const id = sessionIdOf(owner, 'owner');
   if (id !== 0 && ephemeral !== true) return leaseWith(id);
   const rule = id === 0 ? 'owner is 0: it must be a session' : 'give either ephemeral or owner';
   throw new HoldfastError('invalid-argument', rule);

@@ -1,5 +1,6 @@
 /** Validation of arguments that many calls take: numbers, durations, consistency. */
 import { HoldfastError, type Consistency } from '../../base/index.ts';
+import type { SessionId } from '../../registry/schema/index.ts';
 import type { ReadOptions } from '../api/keys.ts';
 import type { Duration } from '../api/common.ts';
 
@@ -10,6 +11,11 @@ export function wholeNumber(value: number, what: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
   const message = `${what} is ${String(value)}: it must be a whole number, 0 or above`;
   throw new HoldfastError('invalid-argument', message);
+}
+
+/** @throws HoldfastError `invalid-argument` unless `ref` is a session, or the id of one. */
+export function sessionIdOf(ref: number | { readonly id: number }, what = 'session'): SessionId {
+  return wholeNumber(typeof ref === 'object' && ref !== null ? ref.id : ref, what) as SessionId;
 }
 
 /** @throws HoldfastError `invalid-argument` for an unknown consistency. */

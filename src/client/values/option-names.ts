@@ -6,6 +6,7 @@ import {
   HoldfastError,
   optionNames,
   checkKnownOptions,
+  checkSignal,
   type OptionNames,
 } from '../../base/index.ts';
 import type {
@@ -258,6 +259,7 @@ const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
   ['label', 'string'],
   ['onInvalid', 'function'],
   ['onProgress', 'function'],
+  ['validate', 'function'],
 ]);
 
 /**
@@ -290,11 +292,4 @@ function checkType(name: string, value: unknown): void {
   const wanted = type === 'boolean' ? 'true or false' : `a ${type}`;
   const given = typeof value === 'object' ? 'an object' : `a ${typeof value}`;
   throw new HoldfastError('invalid-argument', `${name} is ${wanted}, not ${given}`);
-}
-
-/** Checks the `signal` option. A common mistake is to pass the controller instead of its signal. */
-function checkSignal(signal: unknown): void {
-  if (signal === undefined) return;
-  const isSignal = typeof signal === 'object' && signal !== null && 'addEventListener' in signal;
-  if (!isSignal) throw new HoldfastError('invalid-argument', 'signal takes an AbortSignal');
 }

@@ -197,6 +197,10 @@ class ReplicaNode extends ClientNode {
     renewCertificates(this.#listeners.tls, tls, { id, address, isReplica: true });
   }
 
+  announceLeaving(handOverMs: number): void {
+    this.#process.replica.announceLeaving(handOverMs);
+  }
+
   protected leave(handOverMs: number): void {
     this.#process.leave(handOverMs);
   }

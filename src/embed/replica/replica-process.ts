@@ -222,7 +222,7 @@ export class ReplicaProcess {
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {
       onStarting,
-      onLeadership: (term) => this.leaderships.changed(term),
+      onLeadership: this.leaderships.changed,
       metrics: () => this.#own(),
       skipSnapshot: this.#skipSnapshot.signal,
       replica: {

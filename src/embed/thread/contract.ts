@@ -58,8 +58,6 @@ export interface NodeCalls {
   abortStart(): void;
   /** Reports leaderships until the node has ended. Resolves to the error that stopped it. */
   run(): Promise<SentError | undefined>;
-  /** Called when the lease of the leadership with this sequence number has expired. */
-  leaseExpired(number: number): Promise<void>;
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown;
   openChannel(port: MessagePort): void;
   /**
@@ -67,6 +65,7 @@ export interface NodeCalls {
    * `remoteHandling`.
    */
   handleEffects(machine: string, port: MessagePort, limits: EffectLimits): Promise<void>;
+  announceLeaving(handOverMs: number): void;
   stop(handOverMs: number): Promise<void>;
 }
 
@@ -87,8 +86,8 @@ export interface ProgramCalls {
   serving(): void;
   log(level: LogLevel, line: string): void;
   /**
-   * Reports that the leadership with sequence number `number` has begun in `term`, or has ended if
-   * `term` is undefined.
+   * Reports that the node leads `term`, or no longer leads if that is undefined. A report with the
+   * same sequence number means that the lease has ended or returned.
    */
   leadership(term: number | undefined, number: number): void;
   ping(): void;

@@ -1,6 +1,6 @@
 /** What the code of the two threads takes from the runtime. A simulation replaces it. */
 import type { MessageChannel } from 'node:worker_threads';
-import { systemTimers, type TimerSource } from '../../system/index.ts';
+import { machineClock, systemTimers, type TimerSource } from '../../system/index.ts';
 import type { ClientNodeEnvironment } from '../client-node.ts';
 import type { Hello } from './contract.ts';
 
@@ -8,11 +8,14 @@ export interface ThreadClock {
   readonly timers: TimerSource;
   /** Monotonic time in whole ms. Unlike `performance.now()`, it has one origin on all threads. */
   sharedNow(): number;
+  /** The total time of the machine's suspends, which `sharedNow` may leave out. */
+  asleepMs?(): number;
 }
 
 export const systemThreadClock: ThreadClock = {
   timers: systemTimers,
   sharedNow: () => Number(process.hrtime.bigint() / 1_000_000n),
+  asleepMs: machineClock.asleepMs,
 };
 
 /** The methods of a `Worker` that the program uses after the handshake. */

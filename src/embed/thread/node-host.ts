@@ -4,6 +4,8 @@ import { HoldfastError } from '../../base/index.ts';
 import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { callGuarded } from '../../system/index.ts';
+import { ClientNode } from '../client-node.ts';
+import type { LeadingNode } from '../leaderships.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
 import type { HoldfastNode, RegistryNodeSetup } from '../registry-node.ts';
 import type { Hello, NodeCalls, NodeMethods } from './contract.ts';
@@ -12,7 +14,7 @@ import type { ThreadClock } from './environment.ts';
 import { HandlerWatch } from './handler-watch.ts';
 import { PortCalls, sentError, type SentError } from './port-calls.ts';
 import { serveChannel } from './port-channel.ts';
-import { LeadershipWriter } from './shared-leadership.ts';
+import { shareLeadership } from './shared-leadership.ts';
 
 export type HostOptions = Pick<
   RegistryNodeSetup,
@@ -41,7 +43,7 @@ export class NodeHost implements NodeCalls {
   readonly #options: HostOptions;
   readonly #start: StartNode;
   readonly #program: PortCalls<ProgramCalls>;
-  readonly #leadership: LeadershipWriter;
+  readonly #clock: ThreadClock;
   readonly #aborted = new AbortController();
   /**
    * The started node. `start` sets it and `#handlers`; until `start` resolves, the program calls
@@ -55,9 +57,7 @@ export class NodeHost implements NodeCalls {
     this.#options = options;
     this.#start = start;
     this.#program = new PortCalls(hello.calls, this);
-    this.#leadership = new LeadershipWriter(clock, hello.leadership, (term, number) => {
-      this.#program.notify('leadership', term, number);
-    });
+    this.#clock = clock;
   }
 
   announce(): void {
@@ -94,13 +94,13 @@ export class NodeHost implements NodeCalls {
 
   async run(): Promise<SentError | undefined> {
     const { node } = this.#served;
-    await this.#leadership.follow(node, this.#setting('electionTimeoutMs'));
+    shareLeadership(node as HoldfastNode & LeadingNode, this.#setting('electionTimeoutMs'), {
+      clock: this.#clock,
+      memory: this.#hello.leadership,
+      report: (term, number) => this.#program.notify('leadership', term, number),
+    });
     const why = await node.stopped;
     return why && sentError(why);
-  }
-
-  leaseExpired(number: number): Promise<void> {
-    return this.#leadership.resume(number, () => this.#served.node.registry.revision());
   }
 
   invoke(method: keyof NodeMethods, ...args: unknown[]): unknown {
@@ -121,6 +121,11 @@ export class NodeHost implements NodeCalls {
     const definition = machines[name] as unknown as LocalDefinition<ForwardsEffects>;
     const machine = this.#served.node.machine(definition);
     await this.#handlers.during(machine.forwardEffects(port, limits));
+  }
+
+  announceLeaving(handOverMs: number): void {
+    const { node } = this.#served;
+    if (node instanceof ClientNode) node.announceLeaving(handOverMs);
   }
 
   stop(handOverMs: number): Promise<void> {

@@ -8,6 +8,7 @@ import { NodeLogger, type LogLevel } from '../../node/index.ts';
 import { checkNotAborted } from '../../server/lifecycle/start-error.ts';
 import { checkRealTimers } from '../../system/index.ts';
 import type { HoldfastNode } from '../registry-node.ts';
+import type { ShutdownOptions } from '../shutdown/options.ts';
 import { systemThreadClock, type ProgramEnvironment } from './environment.ts';
 import { sendHello } from './handshake.ts';
 import { ThreadNode } from './thread-node.ts';
@@ -23,6 +24,8 @@ export interface ThreadOptions {
   readonly log?: (level: LogLevel, line: string) => void;
   /** Aborts a start that is still waiting. */
   readonly signal?: AbortSignal;
+  /** Lets SIGTERM and SIGINT end the process: see `StartOptions.shutdown`. */
+  readonly shutdown?: boolean | ShutdownOptions;
 }
 
 /** The Workers that were already given to `Holdfast.start`. Each may be used only once. */

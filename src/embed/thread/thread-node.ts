@@ -32,12 +32,13 @@ type TimedMethod = Exclude<keyof NodeMethods, 'log' | 'saveSnapshot'>;
 
 export class ThreadNode extends ClientNode {
   readonly stopped: Promise<HoldfastError | undefined>;
+  /** The node's options that bound `stop`. */
+  readonly stopTimes: { readonly handOverMs: number; readonly stopTimeoutMs: number };
   readonly #link: WorkerLink;
   readonly #timers: TimerSource;
   /** The TLS options. The client reads this object for each connection, so a renewal mutates it. */
   readonly #tls: StartedNode['tls'];
   readonly #requestTimeoutMs: number;
-  readonly #stopTimeoutMs: number;
 
   constructor(
     environment: ProgramEnvironment,
@@ -62,7 +63,7 @@ export class ThreadNode extends ClientNode {
     this.#timers = environment.timers;
     this.#tls = tls;
     this.#requestTimeoutMs = started.requestTimeoutMs;
-    this.#stopTimeoutMs = started.stopTimeoutMs;
+    this.stopTimes = { handOverMs: handOverMs ?? 0, stopTimeoutMs: started.stopTimeoutMs };
     if (handOverMs === undefined) {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.
@@ -135,8 +136,12 @@ export class ThreadNode extends ClientNode {
     Object.assign(this.#tls!, tls, { ca: tls.ca ?? this.#tls!.ca });
   }
 
+  announceLeaving(handOverMs: number): void {
+    this.#link.calls.notify('announceLeaving', handOverMs);
+  }
+
   protected leave(handOverMs: number): void {
-    this.#link.stop(handOverMs, handOverMs + this.#stopTimeoutMs + STOP_MARGIN_MS);
+    this.#link.stop(handOverMs, handOverMs + this.stopTimes.stopTimeoutMs + STOP_MARGIN_MS);
   }
 
   /** Calls a method of the node. Its timeout holds even if the Worker is stuck. */

@@ -51,9 +51,7 @@ export class WorkerLink {
     this.#worker = worker;
     this.#timers = environment.timers;
     this.#log = log;
-    this.leadership = new LeadershipReader(environment, (number) => {
-      this.calls.notify('leaseExpired', number);
-    });
+    this.leadership = new LeadershipReader(environment);
     const [calls, reads, responses] = [openPorts(), openPorts(), sharedNumber()];
     this.calls = new PortCalls(calls.port1, this.#programCalls());
     this.#reads = new BlockingCalls(reads.port1, responses);

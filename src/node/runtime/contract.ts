@@ -89,6 +89,17 @@ export interface LogNoteKeeper {
   read(note: Uint8Array, time: number, index: number): void;
 }
 
+/** The time in which no other node can be elected, in one term that this node leads. */
+export interface LeaderLease {
+  /** 0 or less without a lease; Infinity for the only voter. Valid only while it is watched. */
+  readonly leftMs: number;
+  /**
+   * Calls `listener` whenever the lease is extended, shortened or expires: at the latest before the
+   * node asks another to take over. Replaces the previous listener; undefined removes it.
+   */
+  watch(listener: (() => void) | undefined): void;
+}
+
 export interface NodeOptions {
   readonly id: NodeId;
   /** Both ends of every connection must have the same cluster name. */
@@ -133,7 +144,7 @@ export interface NodeOptions {
    * Called with the term once this node leads and has applied everything that was committed before,
    * and with undefined when it no longer leads.
    */
-  readonly onLeadership?: ((term: number | undefined) => void) | undefined;
+  readonly onLeadership?: ((term: number | undefined, lease?: LeaderLease) => void) | undefined;
   /**
    * Called when the node has stopped itself after a fatal error (broken invariant, failed restore).
    */

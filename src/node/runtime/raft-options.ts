@@ -68,9 +68,9 @@ export function promiseOf(settings: NodeSettings): number {
 function tickSettings({ electionTimeoutMs, heartbeatMs, tickMs }: NodeSettings): TickSettings {
   const leastTicks = Math.ceil((MIN_PROMISE * electionTimeoutMs) / tickMs) + 1;
   const electionTicks = Math.max(leastTicks, Math.round(electionTimeoutMs / tickMs));
-  return {
-    electionTicks,
-    heartbeatTicks: Math.max(1, Math.round(heartbeatMs / tickMs)),
-    leaseMarginTicks: Math.max(2, Math.ceil(electionTicks * LEASE_MARGIN)),
-  };
+  const leaseMarginTicks = Math.max(2, Math.ceil(electionTicks * LEASE_MARGIN));
+  // Heartbeats renew the lease, so one has to be acknowledged before it ends.
+  const halfLeaseTicks = Math.ceil((electionTicks - 1 - leaseMarginTicks) / 2);
+  const heartbeatTicks = Math.max(1, Math.min(Math.round(heartbeatMs / tickMs), halfLeaseTicks));
+  return { electionTicks, heartbeatTicks, leaseMarginTicks };
 }

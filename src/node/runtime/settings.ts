@@ -16,7 +16,11 @@ import {
  * state of up to 8 MiB.
  */
 export interface NodeSettings {
-  /** The length of one Raft tick. Every Raft timeout is a multiple of it. */
+  /**
+   * The length of one Raft tick. Every Raft timeout is a multiple of it. A tick that is longer than
+   * a quarter of `electionTimeoutMs` is shortened to that. To raise both, raise the timeout on all
+   * nodes first: with a tick that is too long for the cluster's timeout, a leader has no lease.
+   */
   readonly tickMs: number;
   /**
    * A follower that hears no leader for one to two times this long starts an election. It is at
@@ -24,7 +28,10 @@ export interface NodeSettings {
    * are started with a new one.
    */
   readonly electionTimeoutMs: number;
-  /** A leader without entries to send sends a heartbeat this often. It is at least `tickMs`. */
+  /**
+   * A leader without entries to send sends a heartbeat this often, and at least twice in each
+   * lease. It is at least `tickMs`.
+   */
   readonly heartbeatMs: number;
   /** The maximum size of the entries in one message to a follower. */
   readonly maxAppendBytes: number;

@@ -28,7 +28,13 @@ export { decodeMapOptions } from './map-definition.ts';
 export type * from './map-types.ts';
 export * from './past-types.ts';
 export type * from './query-types.ts';
-export { hasQueueShape, QUEUE_KEY_PREFIX, parseQueueKey, queueKey } from './lock-queue-keys.ts';
+export {
+  hasQueueShape,
+  QUEUE_KEY_PREFIX,
+  parseQueueKey,
+  queueEntryKey,
+  queueKey,
+} from './lock-queue-keys.ts';
 export {
   suffixAfterName,
   entryEdgePrefix,

@@ -316,7 +316,8 @@ function checkSettings(settings: NodeSettings): NodeSettings {
     const rule = `at least twice heartbeatMs (${heartbeatMs})`;
     throw invalid(`electionTimeoutMs (${electionTimeoutMs}) is ${rule}: or leaders are deposed`);
   }
-  return settings;
+  // With longer ticks a leader's lease would end between two of them.
+  return { ...settings, tickMs: Math.min(tickMs, electionTimeoutMs / 4) };
 }
 
 function checkLimits(

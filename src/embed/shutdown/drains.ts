@@ -1,0 +1,62 @@
+/** The functions with which a service finishes its work at a shutdown. */
+import { Server } from 'node:net';
+import { HoldfastError } from '../../base/index.ts';
+
+/**
+ * Finishes the work of a service at a shutdown. If it returns a promise, that is awaited. If it
+ * returns a server of Node.js, as `() => server.close()` does, its connections may end first.
+ */
+export type Drain = () => unknown;
+
+const drainsOfNodes = new WeakMap<object, Drains>();
+
+/** Implements `node.onShutdown`. */
+export function addDrain(node: object, drain: Drain): void {
+  checkDrain('the argument of onShutdown', drain);
+  const drains = drainsOfNodes.get(node);
+  if (drains !== undefined) return drains.add(drain);
+  const rule = 'this node takes no signals. Give Holdfast.start the option shutdown: true';
+  throw new HoldfastError('invalid-argument', `onShutdown: ${rule}`);
+}
+
+/** @throws HoldfastError `invalid-argument` */
+export function checkDrain(what: string, drain: Drain): void {
+  if (typeof drain === 'function') return;
+  throw new HoldfastError('invalid-argument', `${what} is a function, like () => app.close()`);
+}
+
+/** The drains of one node. They run side by side, so that one that hangs holds no other up. */
+export class Drains {
+  readonly #onError: (error: unknown) => void;
+  readonly #waiting: Drain[] = [];
+  /** Undefined until the shutdown begins. */
+  #running: Promise<void>[] | undefined;
+
+  constructor(node: object, onError: (error: unknown) => void) {
+    this.#onError = onError;
+    drainsOfNodes.set(node, this);
+  }
+
+  /** A drain that is added during the shutdown is called at once. */
+  add(drain: Drain): void {
+    if (this.#running === undefined) this.#waiting.push(drain);
+    else this.#running.push(call(drain).catch(this.#onError));
+  }
+
+  /** Resolves when all drains have ended, including those that are added meanwhile. */
+  async run(): Promise<void> {
+    this.#running = [];
+    for (const drain of this.#waiting) this.add(drain);
+    for (const running of this.#running) await running;
+  }
+}
+
+async function call(drain: Drain): Promise<void> {
+  const result = await drain();
+  if (!(result instanceof Server)) return;
+  await new Promise<void>((resolve) => {
+    result.once('close', resolve);
+    // A server without connections may have emitted that event already.
+    result.getConnections((_error, count) => count === 0 && resolve());
+  });
+}

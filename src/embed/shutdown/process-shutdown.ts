@@ -1,0 +1,114 @@
+/**
+ * Takes the signals for all nodes of this process that have the option `shutdown`. They shut down
+ * together, since the process ends afterwards.
+ */
+import cluster from 'node:cluster';
+import { constants } from 'node:os';
+import { inspect } from 'node:util';
+import { HoldfastError, type ErrorCode } from '../../base/index.ts';
+import { machineClock, MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
+import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
+import type { EmbeddedNode } from '../embedded-node.ts';
+import type { Participant } from './participant.ts';
+
+/** `disconnect` is how the primary of `node:cluster` asks a worker to end. */
+type Request = NodeJS.Signals | 'disconnect';
+
+const EXIT_FAILED = 1;
+/** The errors of calls that were still waiting when the node stopped. */
+const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
+
+const participants = new Set<Participant>();
+const listeners = new Map<Request, () => void>();
+let isShuttingDown = false;
+let firstSignalAtMs: number | undefined;
+
+/**
+ * Takes the signals, and then starts the node. Once a shutdown has begun, the result never settles:
+ * a node would begin to serve, and a rejection would end the process before the hand-over.
+ */
+export async function startWithShutdown<Node extends EmbeddedNode>(
+  participant: Participant,
+  start: (signal: AbortSignal) => Promise<Node>,
+): Promise<Node> {
+  if (isShuttingDown) return await never();
+  participants.add(participant);
+  updateListeners();
+  try {
+    const node = await participant.start(start);
+    // The service may outlive a node that has failed, and still has to drain and end at a signal.
+    void node.stopped.then((why) => why ?? forget(participant));
+    return node;
+  } catch (error) {
+    forget(participant);
+    throw error;
+  } finally {
+    if (isShuttingDown) await never();
+  }
+}
+
+function never(): Promise<never> {
+  return new Promise(() => undefined);
+}
+
+function forget(participant: Participant): void {
+  if (isShuttingDown) return;
+  participants.delete(participant);
+  updateListeners();
+}
+
+function updateListeners(): void {
+  const wanted = new Set<Request>([...participants].flatMap(({ settings }) => settings.signals));
+  if (cluster.isWorker && participants.size > 0) wanted.add('disconnect');
+  for (const [request, listener] of listeners) {
+    if (wanted.has(request)) continue;
+    process.off(request, listener);
+    listeners.delete(request);
+  }
+  for (const request of wanted) {
+    if (listeners.has(request)) continue;
+    const listener = (): void => requested(request);
+    process.on(request, listener);
+    listeners.set(request, listener);
+  }
+}
+
+function requested(request: Request): void {
+  if (request !== 'disconnect') {
+    firstSignalAtMs ??= machineClock.now();
+    const isSecond = machineClock.now() - firstSignalAtMs > SAME_REQUEST_MS;
+    if (isSecond) process.exit(128 + constants.signals[request]);
+  }
+  if (isShuttingDown) return;
+  isShuttingDown = true;
+  void shutDown(request, [...participants]);
+}
+
+async function shutDown(request: Request, all: readonly Participant[]): Promise<void> {
+  let hasThrown = false;
+  // Node.js would end the process at once, and with it the hand-over.
+  process.on('uncaughtException', (error) => {
+    if (isCutOff(error)) return;
+    hasThrown = true;
+    printToStderr(inspect(error));
+  });
+  const limitMs = Math.min(Math.max(...all.map((one) => one.limitMs)), MAX_TIMER_MS);
+  setTimeout(() => {
+    for (const { log } of all) log.write('error', `the shutdown has not ended in ${limitMs} ms`);
+    process.exit(EXIT_FAILED);
+  }, limitMs);
+  for (const { log } of all) log.write('info', `the process shuts down: ${request}`);
+  // No node stops before all drains have ended, since a drain may use any of them.
+  await Promise.all(all.map((one) => one.drain()));
+  await Promise.all(all.map((one) => one.stop()));
+  // Lets the program's own reactions to `node.stopped` run.
+  await new Promise((resolve) => setImmediate(resolve));
+  const hasFailed = hasThrown || all.some((one) => one.hasFailed);
+  process.exit(hasFailed ? EXIT_FAILED : (process.exitCode ?? 0));
+}
+
+/** An `AbortError` has the reason of its signal, such as that of a lock, as its cause. */
+function isCutOff(error: unknown): boolean {
+  const errors = [error, error instanceof Error ? error.cause : undefined];
+  return errors.some((one) => one instanceof HoldfastError && CUT_OFF.has(one.code));
+}
