@@ -3,16 +3,22 @@
  * `holdfast/jepsen-lite`: fault injection for programs that are built on Holdfast.
  *
  * - `testLogStoreUnderFaults` tests your log store in whole clusters under faults;
- * - `simulate` runs your state machine on Holdfast's Raft, with your clients and your checks;
+ * - `simulate` tests your use of locks, or your state machine, with your clients and your checks;
  * - `definePlan` describes any program for `npx jepsen-lite run`;
  * - `checkers`, `linearizability` and `parseHistory` check histories of any program.
  */
 export { testLogStoreUnderFaults, type LogStoreUnderFaultsOptions } from './user/test-log-store.ts';
-export { simulate, type SimulateClusterOptions, type SimulateOptions } from './user/simulate.ts';
-export type { ClusterClient, ClusterCode, ClusterTest } from './user/cluster-test.ts';
+export {
+  simulate,
+  type SimulateChoice,
+  type SimulateClusterOptions,
+  type SimulateOptions,
+  type SimulateRegistryOptions,
+} from './user/simulate.ts';
+export type { ClusterClient, ClusterCode, ClusterTest, RegistryTest } from './user/cluster-test.ts';
 export type { MachineClient } from './user/machine-client.ts';
 export type { MachineCode, MachineTest } from './user/machine-test.ts';
-export type { CheckHistory, Complaint } from './user/machine-workload.ts';
+export type { CheckHistory, Complaint, TestSteps } from './user/machine-workload.ts';
 export type { RunChoice, RunFailure, RunsResult } from './user/run-seeds.ts';
 export {
   definePlan,
@@ -34,5 +40,6 @@ export type { CheckOptions, Checker, Contradiction, Verdict } from './checkers/v
 export type { Operation, OperationType } from './history/operation.ts';
 export type { LineRule } from './history/format.ts';
 export { parseHistory, readHistory } from './history/read.ts';
+export type { SimulatedGroup } from './faults/simulated-groups.ts';
 export type { Lack } from './simulation/vacuity.ts';
 export type { RunRecord, Violation } from './simulation/run-record.ts';

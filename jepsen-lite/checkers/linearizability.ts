@@ -25,6 +25,8 @@ import {
 const DEFAULT_TIME_LIMIT_MS = 60_000;
 /** The search time that each object's history gets in the first round. */
 const FIRST_SHARE_MS = 10;
+/** The time limit for narrowing a violation down. Only a slow model reaches it. */
+const NARROWING_MS = 10_000;
 /**
  * The maximum number of visited search positions that all searches together cache, to bound memory.
  */
@@ -90,7 +92,11 @@ function searchAll<State>(
       const isFull = (): boolean => positions + search.size > MAX_POSITIONS;
       const untilMs = Math.min(deadlineMs, now() + shareMs);
       const found = search.run(() => now() > untilMs || isFull());
-      if (found.type === 'none') return illegal(name, found);
+      if (found.type === 'none') {
+        const endMs = Math.min(deadlineMs, now() + NARROWING_MS);
+        const isOver = (): boolean => now() > endMs;
+        return illegal(name, search.narrowed(found, isOver));
+      }
       if (found.type === 'gaveUp') {
         if (!isFull() && now() <= deadlineMs) {
           positions += search.size;

@@ -2,8 +2,7 @@
 import { startProgress } from '../../src/cli/progress.ts';
 import { printJson, printText } from '../../src/cli/output.ts';
 import { isClusterTest } from '../user/cluster-test.ts';
-import type { RunChoice } from '../user/run-seeds.ts';
-import { simulate } from '../user/simulate.ts';
+import { simulate, type SimulateChoice } from '../user/simulate.ts';
 import { endWith } from './exit.ts';
 import { machineTestOf } from './machine-flag.ts';
 import type { Format } from './options.ts';
@@ -11,7 +10,7 @@ import { withProgress } from './progress.ts';
 
 export async function simulateMachine(
   file: string,
-  choice: RunChoice,
+  choice: SimulateChoice,
   format: Format,
 ): Promise<void> {
   const test = await machineTestOf(file);
@@ -20,11 +19,11 @@ export async function simulateMachine(
     : simulate({ ...test, ...choice });
   const progress = startProgress();
   const result = await withProgress(progress, () => file, running);
-  const { passed, runs, summary, failure, testedNothing = [] } = result;
+  const { passed, runs, summary, failure, testedNothing = [], lostLocks } = result;
   progress.end(`${file} done`);
   if (format === 'json') {
     const { seed, violation, path } = failure ?? {};
-    printJson({ type: 'summary', passed, runs, testedNothing, seed, violation, path });
+    printJson({ type: 'summary', passed, runs, testedNothing, lostLocks, seed, violation, path });
   } else {
     printText(summary);
   }

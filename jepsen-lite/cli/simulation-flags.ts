@@ -5,9 +5,10 @@ import { durationOption, numberOption } from '../../src/cli/context.ts';
 import { usageError } from '../../src/cli/exit.ts';
 import type { RunOverrides } from '../simulation/configuration.ts';
 import { EXTRAS, type Extra } from '../faults/extras.ts';
+import { SIMULATED_GROUPS } from '../faults/simulated-groups.ts';
 import { parseSeeds, type SeedRange } from '../simulation/seeds.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
-import { oneOf, shellWord } from './options.ts';
+import { groupsOf, oneOf, shellWord } from './options.ts';
 
 const DEFAULT_TIME = '30s';
 const ALL = 'all';
@@ -21,6 +22,7 @@ export interface SimulationFlags {
   readonly nodes?: string;
   readonly clients?: string;
   readonly workload: string;
+  readonly faults?: string;
   readonly extras?: string;
 }
 
@@ -33,6 +35,11 @@ export function withSimulationOptions(command: Command): Command {
       '--workload <name>',
       `${Object.keys(simulatedWorkloads).join(', ')}; all: the seed decides`,
       ALL,
+    )
+    .option(
+      '--faults <list>',
+      `all, or some of ${SIMULATED_GROUPS.join(',')} ` +
+        '(by default all, but pause-holder only for your own workload)',
     )
     .option(
       '--extras <list>',
@@ -48,6 +55,7 @@ export function overridesOf(flags: SimulationFlags): RunOverrides {
     nodes: upTo(MAX_NODES, '--nodes', flags.nodes),
     clients: upTo(MAX_CLIENTS, '--clients', flags.clients),
     workload: workload === ALL ? undefined : workload,
+    faults: flags.faults === undefined ? undefined : groupsOf(flags.faults, SIMULATED_GROUPS),
     extras: flags.extras === undefined ? undefined : extrasOf(flags.extras),
   };
 }
@@ -77,6 +85,7 @@ export function replayCommand(seed: number, flags: SimulationFlags): string {
     ...(flags.nodes === undefined ? [] : ['--nodes', flags.nodes]),
     ...(flags.clients === undefined ? [] : ['--clients', flags.clients]),
     ...(flags.workload === ALL ? [] : ['--workload', flags.workload]),
+    ...(flags.faults === undefined ? [] : ['--faults', shellWord(flags.faults)]),
     ...(flags.extras === undefined ? [] : ['--extras', flags.extras]),
   ];
   return ['npx jepsen-lite replay --seed', seed, ...parts].join(' ');

@@ -49,7 +49,7 @@ export async function explainRun(
   ...machines: readonly RunEvidence[]
 ): Promise<readonly Explanation[]> {
   const { violation, results } = record;
-  if (violation === undefined) return [];
+  if (violation === undefined || machines.length === 0) return [];
   const isDifference = violation.check === 'state-equal';
   // A violation in the history may come from replicas that differ, too.
   const isOfHistory = results.some(({ verdict }) => verdict.type === 'illegal');

@@ -108,6 +108,14 @@ export interface ClientPauseFault extends Timed {
   readonly asleep?: boolean | undefined;
 }
 
+/**
+ * The event loop of a client that holds a lock is blocked: now, or else during the next hold. The
+ * client goes on `forMs` after its session has expired and the lock's delay has passed.
+ */
+export interface HolderPauseFault extends Timed {
+  readonly type: 'holderPause';
+}
+
 /** A client's connections break, or receive nothing for `forMs`. */
 export interface ClientCutFault extends Timed {
   readonly type: 'clientCut';
@@ -320,6 +328,7 @@ export type SimulatedFault =
   | MoveFault
   | CopyFault
   | FrozenOwnerFault
+  | HolderPauseFault
   | SettingsFault
   | ApplyFault
   | BackupFault

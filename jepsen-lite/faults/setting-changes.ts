@@ -8,7 +8,7 @@ const LEADING = 0.7;
 /** The share of changes for which all nodes but the leader, which is cut off, restart at once. */
 const AT_ONCE = 0.3;
 /** The largest factor by which a change multiplies a setting. */
-export const MAX_TIMEOUT_FACTOR = 10;
+const MAX_TIMEOUT_FACTOR = 10;
 const FACTORS = [1, 1, 3, 6, MAX_TIMEOUT_FACTOR] as const;
 
 /** Draws one round of setting changes after another, until the fault phase ends. */

@@ -18,6 +18,8 @@ export interface CallerParts {
   readonly proxies: ClientProxies;
   /** The id of the node that this client calls. */
   readonly node: string;
+  /** Extends the time limit of a call, so that the result of a paused holder is recorded. */
+  readonly pauseMs: number;
   readonly recorder: Recorder;
   /**
    * Whether the node is listening. Calling one that is not would only add an unknown outcome to the
@@ -59,7 +61,8 @@ export class Caller {
     const { f, key, value } = call;
     const what = { ...(key !== undefined && { key }), ...(value !== undefined && { value }) };
     const made = async (): Promise<unknown> => {
-      const result = await within(CALL_MS, f, async () => await connection.call(call));
+      const limitMs = CALL_MS + this.#parts.pauseMs;
+      const result = await within(limitMs, f, async () => await connection.call(call));
       return this.#parts.outputOf(call, result);
     };
     const output = await this.#record.invoke(f, what, made, (found) => ({ output: found }));

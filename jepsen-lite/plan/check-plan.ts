@@ -1,6 +1,7 @@
 /** Loads a plan, and checks it before anything is started. */
 import { z } from 'zod';
 import { HoldfastError } from '../../src/base/index.ts';
+import { parseDuration } from '../../src/client/index.ts';
 import { optionsSchema } from '../../src/protocol/index.ts';
 import { checkers } from '../checkers/index.ts';
 import { LEVELS } from '../checkers/transactions/anomaly.ts';
@@ -24,11 +25,21 @@ const planSchema = optionsSchema({
   model: z.enum(Object.keys(checkers), `one of ${Object.keys(checkers).join(', ')}`).optional(),
   level: z.enum(LEVELS, `one of ${LEVELS.join(', ')}`).optional(),
   nodes: upTo(MAX_NODES),
+  lockTtl: z.custom(isTtl, "a duration above 0, such as '2s'").optional(),
   calls: z.array(z.string(), 'a list of names').optional(),
   workload: callable('an asynchronous function that takes a client').optional(),
   finish: callable('an asynchronous function that takes a client').optional(),
   check: z.custom(isCheck, 'a function that takes a history, or a checker').optional(),
 });
+
+function isTtl(value: unknown): boolean {
+  try {
+    const ms = parseDuration(value as string);
+    return ms > 0 && Number.isFinite(ms);
+  } catch {
+    return false;
+  }
+}
 
 /**
  * Imports and validates a plan.

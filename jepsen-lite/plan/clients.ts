@@ -7,6 +7,7 @@ import { RandomSource, randomFor } from '../simulation/random.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { Caller } from './caller.ts';
 import type { Calls } from './calls.ts';
+import type { Holders } from './holders.ts';
 import { outputOf } from './outputs.ts';
 import type { Plan, PlanClient, PlanNode } from './plan.ts';
 import type { Programs } from './programs.ts';
@@ -24,6 +25,9 @@ export interface ClientsParts {
   /** The built-in call generator; undefined if the plan has its own workload. */
   readonly calls: Calls | undefined;
   readonly programs: Programs;
+  readonly holders: Holders;
+  /** How long a fault may pause a call that is meant to return, in ms. */
+  readonly pauseMs: number;
   readonly recorder: Recorder;
   readonly violations: Violations;
   readonly isOver: () => boolean;
@@ -75,7 +79,8 @@ export class Clients {
   }
 
   async #add(number: number): Promise<Caller> {
-    const { plan, nodes, cwd, guard, seed, calls, programs, recorder } = this.#parts;
+    const { plan, nodes, cwd, guard, seed, calls, programs, holders, pauseMs, recorder } =
+      this.#parts;
     const endpoints = nodes.map(({ port }) => `127.0.0.1:${port}`);
     const proxies = await ClientProxies.open(endpoints, randomFor(seed, `client ${number}`));
     const ports = endpoints.map((endpoint) => Number(proxies.addressOf(endpoint).split(':')[1]));
@@ -83,7 +88,8 @@ export class Clients {
     const node = nodes[home]!.id;
     return new Caller({
       plan,
-      location: { cwd, target: { port: ports[home]!, ports }, guard },
+      location: { cwd, target: { port: ports[home]!, ports }, guard, client: number, holders },
+      pauseMs,
       proxies,
       node,
       recorder,

@@ -60,6 +60,7 @@ export interface PlanFaults {
  */
 export function drawPlanFaults(dice: RandomSource, options: PlanFaults): Fault[] {
   const { nodes, clients, faultsMs, everyMs, groups } = options;
+  if (groups.length === 0) return [];
   const targets = { nodes, clients, faultsMs, electionTimeoutMs: everyMs / 2, clocksMayPart: true };
   const rotation = roundRobin(dice, () => ROTATION.filter((group) => groups.includes(group)));
   const kinds = new Map(

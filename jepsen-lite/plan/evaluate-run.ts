@@ -3,8 +3,15 @@ import { basename } from 'node:path';
 import { checkers } from '../checkers/index.ts';
 import type { Checker } from '../checkers/verdict.ts';
 import { withFaultCounts } from '../report/coverage.ts';
+import { isLost } from '../report/hold-text.ts';
 import { RUN_RECORD_VERSION } from '../simulation/run-record.ts';
-import type { CheckResult, Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
+import type {
+  CheckResult,
+  Explanation,
+  LockHold,
+  RunRecord,
+  Violation,
+} from '../simulation/run-record.ts';
 import type { Sometimes } from '../simulation/sometimes.ts';
 import type { Violations } from '../simulation/violations.ts';
 import { checkerOf } from '../user/machine-workload.ts';
@@ -18,7 +25,7 @@ import { wrongReadOf } from './wrong-read.ts';
 /** What happened in a run. */
 export interface PlanFacts extends Pick<
   RunRecord,
-  'phases' | 'faults' | 'history' | 'nodes' | 'durationMs' | 'wallMs'
+  'phases' | 'faults' | 'history' | 'nodes' | 'holds' | 'durationMs' | 'wallMs'
 > {
   readonly sometimes: Sometimes;
   /** What programs printed before they ended by themselves, or failed to serve. */
@@ -54,7 +61,10 @@ export function evaluateRun(
     ...happened,
     messages: { sent: 0, kept: [], choice: 'none: the contents of sockets are not recorded' },
     sometimes: Object.fromEntries(met),
-    results: results.map((result) => withSameContradiction(result, violation)),
+    results: [
+      ...results.map((result) => withSameContradiction(result, violation)),
+      ...(faults.includes('pause-holder') ? withoutLoss(facts.holds) : []),
+    ],
     ...(violation !== undefined && { violation }),
     possibleFaults: kindsOf(ids, PLAN_GROUPS),
     notTested: noDisks === undefined ? NOT_TESTED : [...NOT_TESTED, `bad disks: ${noDisks}`],
@@ -66,6 +76,22 @@ const NOT_TESTED: readonly string[] = [
   'power loss: a killed process loses nothing that the system caches',
   'clocks that run wrong',
 ];
+
+/** A run that was to take locks from their holders has shown nothing if none lost its lock. */
+function withoutLoss(holds: readonly LockHold[] = []): CheckResult[] {
+  if (holds.some(isLost)) return [];
+  const why = `no holder lost its lock: ${whyNoLoss(holds)}`;
+  const verdict = { type: 'unknown', why, provesNothing: true } as const;
+  return [{ checker: 'pause-holder', promise: 'a holder acts after it lost its lock', verdict }];
+}
+
+function whyNoLoss(holds: readonly LockHold[]): string {
+  if (holds.length === 0) return "no node or client program printed 'jepsen-lite: acquired NAME'";
+  if (!holds.some(({ end }) => end === 'released')) {
+    return "no holder printed 'jepsen-lite: released NAME'";
+  }
+  return 'check lockTtl, let several processes compete for the lock, or hold it for longer';
+}
 
 /** Adds explanations to those that the violation has. */
 export function withExplanations(violation: Violation, more: readonly Explanation[]): Violation {

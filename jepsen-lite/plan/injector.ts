@@ -44,7 +44,7 @@ export class PlanInjector implements Injector {
         return this.#crashAll();
       case 'pause':
         if (!programs.isRunning(fault.node)) return nothing(`${fault.node} is down`);
-        programs.pause(fault.node);
+        if (!programs.pause(fault.node)) return nothing(`${fault.node} is paused already`);
         return { targets: [fault.node], undo: () => programs.endPause(fault.node) };
       case 'partition':
         if (!HAS_PROC) return nothing(NEEDS_LINUX);

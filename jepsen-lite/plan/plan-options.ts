@@ -1,6 +1,9 @@
 /** The options of one run of a plan. */
 import type { PlanGroup } from './draw-faults.ts';
 
+/** A name that `--faults` takes. */
+export type PlanFaultName = PlanGroup | 'pause-holder';
+
 export interface PlanOptions {
   /** The path of the plan file. The plan's commands run in its directory. */
   readonly file: string;
@@ -10,7 +13,7 @@ export interface PlanOptions {
   readonly faultsMs: number;
   /** The average interval between the starts of two faults, in ms. */
   readonly everyMs: number;
-  readonly faults: readonly PlanGroup[];
+  readonly faults: readonly PlanFaultName[];
   /**
    * How long the program may take to serve clients, after its first start and after all faults are
    * healed.

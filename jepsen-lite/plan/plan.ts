@@ -100,6 +100,12 @@ export interface Plan {
   readonly level?: CheckOptions['level'];
   /** How many nodes the program has, 1 by default. */
   readonly nodes?: number;
+  /**
+   * For a program that uses locks, their longest TTL: `2s`, or milliseconds. It enables the fault
+   * `pause-holder`. Inside the lock, a node or a client program prints `jepsen-lite: acquired NAME`
+   * first, and `jepsen-lite: released NAME` last.
+   */
+  readonly lockTtl?: string | number;
   /** Further calls that a client program supports, such as `cas`. */
   readonly calls?: readonly string[];
   /** The calls of each client until `stopped()`, instead of the model's built-in workload. */

@@ -1,5 +1,6 @@
-/** Reads information about processes from Linux's `/proc`. */
+/** Finds processes in Linux's `/proc`, and signals them. */
 import { readdirSync, readFileSync } from 'node:fs';
+import type { ManagedProcess } from '../real/managed-process.ts';
 
 export const HAS_PROC: boolean = process.platform === 'linux';
 
@@ -47,5 +48,24 @@ export function textOf(path: string): string {
     return readFileSync(path, 'latin1');
   } catch {
     return '';
+  }
+}
+
+/**
+ * Signals a process and all its descendants. Signalling its group is not enough: PostgreSQL, for
+ * example, gives each process its own.
+ */
+export function signalAll(running: ManagedProcess | undefined, signal: NodeJS.Signals): void {
+  if (running?.pid === undefined) return;
+  const all = descendantsOf(running.pid);
+  running.kill(signal);
+  for (const pid of all) sendSignal(pid, signal);
+}
+
+export function sendSignal(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
+  try {
+    process.kill(pid, signal);
+  } catch {
+    // The process has already exited.
   }
 }

@@ -5,9 +5,10 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import type { Guard } from '../real/guard.ts';
 import { ManagedProcess } from '../real/managed-process.ts';
 import { Timeline } from '../simulation/timeline.ts';
+import type { Holder, Holders } from './holders.ts';
 import { logOf } from './node-locations.ts';
 import type { Plan, PlanNode } from './plan.ts';
-import { descendantsOf, processesWith } from './processes.ts';
+import { processesWith, sendSignal, signalAll } from './processes.ts';
 import { ProgramLog } from './program-log.ts';
 import { youngerListener } from './sockets.ts';
 
@@ -26,6 +27,8 @@ export interface ProgramsParts {
   /** Further environment variables, evaluated at each start. */
   readonly environmentOf: (id: string) => Readonly<Record<string, string>>;
   readonly now: () => number;
+  /** Gets each line that a program prints, and its end. */
+  readonly holders?: Pick<Holders, 'printed' | 'ended'>;
   /**
    * Whether the run is over. No program starts after that, since it would change the data kept as
    * evidence.
@@ -93,7 +96,7 @@ export class Programs {
   start(id: string): void {
     const program = this.#program(id);
     if (this.#isOver || this.#parts.isOver?.() === true || program.process !== undefined) return;
-    const { plan, cwd, guard, environmentOf, now, onDeath } = this.#parts;
+    const { plan, cwd, guard, environmentOf, now, holders, onDeath } = this.#parts;
     const { node, log, timeline } = program;
     const line = typeof plan.start === 'string' ? plan.start : plan.start(node);
     const env = { ...process.env, ...variablesOf(node), ...environmentOf(id) };
@@ -103,11 +106,16 @@ export class Programs {
         ? spawn(line, { ...options, shell: true })
         : spawn(line[0] ?? '', line.slice(1), options);
     log.started();
+    const holder = this.#holderOf(id, () => program.process === started);
     const started: ManagedProcess = new ManagedProcess(child, {
       guard,
       leadsGroup: true,
-      onLine: (text) => log.printed(text),
+      onLine: (text) => {
+        log.printed(text);
+        holders?.printed(holder, text);
+      },
       onExit: (code) => {
+        holders?.ended(holder);
         // The harness killed this process, so its exit is expected.
         if (program.process !== started) return;
         program.process = undefined;
@@ -125,6 +133,17 @@ export class Programs {
     timeline.life(now(), 'up');
   }
 
+  /** One process of a node, which a later start replaces. */
+  #holderOf(id: string, isCurrent: () => boolean): Holder {
+    return {
+      id,
+      pause: () => isCurrent() && this.pause(id),
+      resume: () => {
+        if (isCurrent()) this.endPause(id);
+      },
+    };
+  }
+
   async kill(id: string): Promise<void> {
     const program = this.#program(id);
     const killed = program.process;
@@ -136,12 +155,17 @@ export class Programs {
     await killed.exited;
   }
 
-  pause(id: string): void {
+  /** Returns false if the node is paused already. */
+  pause(id: string): boolean {
     const program = this.#program(id);
+    if (program.isPaused) return false;
     program.isPaused = true;
+    // Stop the group first: a short hold of a lock may end during the search for descendants.
+    program.process?.kill('SIGSTOP');
     program.timeline.life(this.#parts.now(), 'paused');
     program.log.note('paused');
     signalAll(program.process, 'SIGSTOP');
+    return true;
   }
 
   endPause(id: string): void {
@@ -190,25 +214,6 @@ export class Programs {
     const program = this.#programs.get(id);
     if (program === undefined) throw new Error(`there is no node ${id}`);
     return program;
-  }
-}
-
-/**
- * Signals a process and all its descendants. Signalling its group is not enough: PostgreSQL, for
- * example, gives each process its own.
- */
-function signalAll(running: ManagedProcess | undefined, signal: NodeJS.Signals): void {
-  if (running?.pid === undefined) return;
-  const all = descendantsOf(running.pid);
-  running.kill(signal);
-  for (const pid of all) sendSignal(pid, signal);
-}
-
-function sendSignal(pid: number, signal: NodeJS.Signals = 'SIGKILL'): void {
-  try {
-    process.kill(pid, signal);
-  } catch {
-    // The process has already exited.
   }
 }
 

@@ -4,13 +4,14 @@ import { tmpdir } from 'node:os';
 import { dirname, join, resolve } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
+import { parseDuration } from '../../src/client/index.ts';
 import { DiskShim } from '../real/disk-shim/shim.ts';
 import { DiskFaults } from '../real/disk-faults.ts';
 import { FaultSchedule } from '../real/fault-schedule.ts';
 import { Guard } from '../real/guard.ts';
 import { Recorder } from '../real/recorder.ts';
 import { RandomSource, randomFor } from '../simulation/random.ts';
-import type { Explanation, Phase, RunRecord } from '../simulation/run-record.ts';
+import type { Explanation, InjectedFault, Phase, RunRecord } from '../simulation/run-record.ts';
 import { Violations } from '../simulation/violations.ts';
 import { counted, secondsText } from '../report/numbers.ts';
 import { hadEffect } from '../report/fault-text.ts';
@@ -18,6 +19,8 @@ import { reasonOf } from './caller.ts';
 import { callsOf, type Calls } from './calls.ts';
 import { Clients } from './clients.ts';
 import { drawPlanFaults } from './draw-faults.ts';
+import { HolderPauses } from './holder-pauses.ts';
+import { Holders } from './holders.ts';
 import { PlanInjector } from './injector.ts';
 import { evaluateRun, withExplanations } from './evaluate-run.ts';
 import { keepFiles } from './kept-files.ts';
@@ -77,6 +80,9 @@ class PlanRun {
   /** The built-in call generator; undefined if the plan has its own workload. */
   readonly #calls: Calls | undefined;
   readonly #diskFaults: DiskFaults;
+  readonly #holders = new Holders(() => this.#recorder.now());
+  /** Undefined unless `pause-holder` is among the faults. */
+  readonly #holderPauses: HolderPauses | undefined;
   readonly #programs: Programs;
   readonly #clients: Clients;
   readonly #injector: PlanInjector;
@@ -98,7 +104,9 @@ class PlanRun {
     const now = (): number => this.#recorder.now();
     const shim = options.faults.includes('disk') ? DiskShim.build(directory) : NOT_CHOSEN;
     this.#diskFaults = new DiskFaults(directory, shim);
-    const shared = { plan, nodes, cwd: dirname(resolve(options.file)), guard };
+    const holders = this.#holders;
+    this.#holderPauses = this.#holderPausesOf(plan, options);
+    const shared = { plan, nodes, cwd: dirname(resolve(options.file)), guard, holders };
     this.#programs = new Programs({
       ...shared,
       environmentOf: (id) => this.#diskFaults.environmentOf(id),
@@ -110,6 +118,7 @@ class PlanRun {
       ...shared,
       seed: options.seed,
       calls: this.#calls,
+      pauseMs: this.#holderPauses?.longestMs ?? 0,
       programs: this.#programs,
       recorder: this.#recorder,
       violations: this.#violations,
@@ -127,6 +136,18 @@ class PlanRun {
       this.#violations.report('harness', text);
     };
     this.#schedule = new FaultSchedule({ injector: this.#injector, now, failed });
+  }
+
+  #holderPausesOf({ lockTtl }: Plan, options: PlanOptions): HolderPauses | undefined {
+    if (lockTtl === undefined || !options.faults.includes('pause-holder')) return undefined;
+    return new HolderPauses({
+      holders: this.#holders,
+      dice: new RandomSource(randomFor(options.seed, 'holders')),
+      ttlMs: parseDuration(lockTtl),
+      everyMs: options.everyMs,
+      now: () => this.#recorder.now(),
+      isOver: this.#isOver,
+    });
   }
 
   /** The process that leads the group of a node. */
@@ -160,7 +181,8 @@ class PlanRun {
     const durationMs = this.#recorder.now();
     const facts = {
       phases: this.#phases,
-      faults: this.#schedule.records(durationMs).toSorted((a, b) => a.fromMs - b.fromMs),
+      faults: this.#faults(durationMs),
+      holds: this.#holders.toRecord(durationMs),
       history: this.#recorder.history(),
       nodes: this.#programs.ids.map((id) => this.#programs.timeline(id).toRecord()),
       sometimes: this.#injector.sometimes,
@@ -170,6 +192,11 @@ class PlanRun {
       wallMs: performance.now() - begunAt,
     };
     return evaluateRun(this.#plan, this.#options, facts, this.#violations);
+  }
+
+  #faults(endMs?: number): InjectedFault[] {
+    const faults = [...this.#schedule.records(endMs), ...(this.#holderPauses?.records ?? [])];
+    return faults.toSorted((a, b) => a.fromMs - b.fromMs);
   }
 
   async #phase(name: Phase['name'], carryOut: () => Promise<void>): Promise<void> {
@@ -233,19 +260,23 @@ class PlanRun {
   }
 
   async #cause(): Promise<void> {
-    const { seed, faultsMs, everyMs, faults: groups, clients, onProgress } = this.#options;
+    const { seed, faultsMs, everyMs, faults, clients, onProgress } = this.#options;
+    const groups = faults.filter((name) => name !== 'pause-holder');
     const dice = new RandomSource(randomFor(seed, 'faults'));
     const nodes = this.#programs.ids;
     this.#schedule.begin(drawPlanFaults(dice, { nodes, clients, faultsMs, everyMs, groups }));
     const endMs = this.#recorder.now() + faultsMs;
+    const pausing = this.#holderPauses?.run(faultsMs);
     while (!this.#isOver()) {
       const leftMs = endMs - this.#recorder.now();
       if (leftMs <= 0) break;
-      const count = this.#schedule.records().filter(hadEffect).length;
+      const count = this.#faults().filter(hadEffect).length;
       const left = Math.ceil(leftMs / 1_000);
       onProgress(`${left} s left, ${this.#recorder.size} calls, ${counted(count, 'fault')}`);
       await sleep(Math.min(POLL_MS, leftMs));
     }
+    // The other faults still end at their times meanwhile, so that the lock can pass on.
+    await pausing;
     await this.#schedule.end();
   }
 

@@ -2,6 +2,7 @@
 import { describeBriefly } from '../history/describe.ts';
 import type { Operation } from '../history/operation.ts';
 import { faultDetail, faultName, hadEffect } from '../report/fault-text.ts';
+import { isLost, lossText } from '../report/hold-text.ts';
 import type { InjectedFault, RunRecord } from '../simulation/run-record.ts';
 
 const NS_PER_MS = 1e6;
@@ -14,10 +15,11 @@ interface TimedEvent {
 }
 
 /**
- * Lists the violation's calls and the faults that overlap them, in time order. Empty if it cites no
- * calls.
+ * Lists the violation's calls, and the faults and lost locks that overlap them, in time order.
+ * Empty if it cites no calls.
  */
-export function describeViolation({ violation, history, faults }: RunRecord): readonly string[] {
+export function describeViolation(record: RunRecord): readonly string[] {
+  const { violation, history, faults, holds = [] } = record;
   const calls = (violation?.operations ?? []).flatMap((position) => history[position] ?? []);
   if (calls.length === 0) return [];
   const fromMs = Math.min(...calls.map(({ call }) => call)) / NS_PER_MS;
@@ -25,15 +27,26 @@ export function describeViolation({ violation, history, faults }: RunRecord): re
   const near = faults.filter((one) => {
     return hadEffect(one) && one.fromMs <= toMs && one.toMs >= fromMs;
   });
-  const events: TimedEvent[] = [...calls.map(eventOf), ...near.map(eventOfFault)];
+  const lost = holds.filter((one) => {
+    return isLost(one) && one.toMs <= toMs && (one.actedUntilMs ?? one.toMs) >= fromMs;
+  });
+  const events: TimedEvent[] = [
+    ...calls.map(eventOf),
+    ...near.map(eventOfFault),
+    ...lost.map((hold) => ({ atMs: hold.toMs, text: lossText(hold, record) })),
+  ];
   return events
     .toSorted((a, b) => a.atMs - b.atMs)
     .slice(-MAX_SHOWN)
     .map(({ atMs, text }) => `${secondsOf(atMs).padStart(11)}  ${text}`);
 }
 
-/** Returns the fraction of the fault phase's whole seconds in which at least one call succeeded. */
-export function servedShare({ phases, history }: Pick<RunRecord, 'phases' | 'history'>): number {
+/**
+ * Returns the fraction of the fault phase's whole seconds in which at least one call succeeded. The
+ * wait for a holder to lose its lock counts too, since that is what such a run tests.
+ */
+export function servedShare(record: Pick<RunRecord, 'phases' | 'history' | 'holds'>): number {
+  const { phases, history, holds = [] } = record;
   const faults = phases.find(({ name }) => name === 'safety');
   if (faults === undefined) return 1;
   const secondOf = (ms: number): number => Math.floor((ms - faults.fromMs) / 1_000);
@@ -41,7 +54,11 @@ export function servedShare({ phases, history }: Pick<RunRecord, 'phases' | 'his
   const ended = history.flatMap(({ type, return: end }) =>
     type === 'ok' && end !== null ? [secondOf(end / NS_PER_MS)] : [],
   );
-  return new Set(ended.filter((second) => second >= 0 && second < seconds)).size / seconds;
+  const waited = holds.filter(isLost).flatMap(({ fromMs, toMs }) => {
+    return Array.from({ length: secondOf(toMs) - secondOf(fromMs) }, (_, i) => secondOf(toMs) - i);
+  });
+  const served = [...ended, ...waited].filter((second) => second >= 0 && second < seconds);
+  return new Set(served).size / seconds;
 }
 
 function endOf({ call, return: end }: Operation): number {

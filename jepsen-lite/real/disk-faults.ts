@@ -17,6 +17,7 @@ const PENDING_MS = 300;
 const POLL_MS = 2;
 /** Messages with which a node may end because of its disk, also at its start. */
 const DISK_ERROR = /\b(disk-failed|disk-full|data-directory)\b/;
+const SYSTEM_ERROR = /\b(EIO|ENOSPC)\b/;
 const NO_ACCESS = 'it hit no write or sync that went through the C library';
 const STATES: Readonly<Record<DiskFault['how']['type'], NodeDisk>> = {
   slow: 'slow',
@@ -104,8 +105,9 @@ export class DiskFaults {
   }
 
   /** Whether disk faults explain the message with which a node ended by itself. */
-  excuses(id: string, said: string): boolean {
-    return this.#disk(id).wasTroubled && DISK_ERROR.test(said);
+  excuses(id: string, said: string, allowsSystemErrors = false): boolean {
+    const isOfDisk = DISK_ERROR.test(said) || (allowsSystemErrors && SYSTEM_ERROR.test(said));
+    return this.#disk(id).wasTroubled && isOfDisk;
   }
 
   /**

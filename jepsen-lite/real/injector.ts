@@ -82,6 +82,7 @@ export class FaultInjector implements Injector {
       case 'copy':
       case 'certificate':
       case 'frozenOwner':
+      case 'holderPause':
       case 'move':
       case 'clockLeap':
         return nothing(SIMULATED_ONLY);

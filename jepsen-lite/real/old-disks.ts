@@ -7,9 +7,9 @@
 import { cp, rename, rm } from 'node:fs/promises';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { HoldfastError } from '../../src/base/index.ts';
-import { createStore, type StoreKind } from '../../src/cli/store-choice.ts';
 import type { RecoveredLog } from '../../src/log-store/index.ts';
 import { decodeMembership } from '../../src/raft/index.ts';
+import { createChosenStore, type StoreChoice } from './store-module.ts';
 
 /** Time for the other nodes to receive everything that the disk held. */
 const MAX_WAIT_MS = 3_000;
@@ -29,13 +29,13 @@ type Result =
   | { readonly type: 'refused'; readonly why: string };
 
 export class OldDisks {
-  readonly #kind: StoreKind;
+  readonly #kind: StoreChoice;
   readonly #nodes: Statuses;
   readonly #maxWaitMs: number;
   readonly #rollbacks = new Map<string, number>();
   #kept = 0;
 
-  constructor(kind: StoreKind, nodes: Statuses, timeoutMs: number = MAX_WAIT_MS) {
+  constructor(kind: StoreChoice, nodes: Statuses, timeoutMs: number = MAX_WAIT_MS) {
     this.#kind = kind;
     this.#nodes = nodes;
     this.#maxWaitMs = timeoutMs;
@@ -72,7 +72,7 @@ export class OldDisks {
 
   /** Reads the directory as a starting node would. */
   async #inspect(directory: string): Promise<RecoveredLog> {
-    const store = await createStore(this.#kind, directory);
+    const store = await createChosenStore(this.#kind, directory);
     const recovered = await store.open({ newStoreId: 'nothing was stored' });
     await store.close();
     return recovered;

@@ -4,7 +4,6 @@
  */
 import { existsSync } from 'node:fs';
 import { HoldfastError, unreachable } from '../../src/base/index.ts';
-import type { StoreKind } from '../../src/cli/store-choice.ts';
 import type { DamageFault, MembershipFault } from '../faults/fault.ts';
 import {
   wholeDiskLost,
@@ -16,6 +15,7 @@ import { loseJournal } from './lost-journal.ts';
 import type { MemberChanges, NodeAccess, SeenStatus } from './node-access.ts';
 import type { OldDisks } from './old-disks.ts';
 import { effectOf, nothing, type OperatorEffect } from './operator-effect.ts';
+import { isStoreModule, type StoreChoice } from './store-module.ts';
 import { nextRestoreStep, type Step } from './restore-membership.ts';
 import { damage } from './file-damage.ts';
 
@@ -30,7 +30,7 @@ export interface OperatorParts extends SupervisorParts {
   readonly access: NodeAccess;
   readonly supervisor: ProcessSupervisor;
   readonly oldDisks: OldDisks;
-  readonly store: StoreKind;
+  readonly store: StoreChoice;
 }
 
 export class Operator {
@@ -99,6 +99,7 @@ export class Operator {
 
   async #loseJournal(id: string): Promise<string | undefined> {
     const { cluster, store, violations } = this.#parts;
+    if (isStoreModule(store)) return undefined;
     const { files, unnoticed } = await loseJournal(store, cluster.directory(id));
     if (unnoticed !== undefined) {
       const text = `the store of ${id} opens without its journal, though ${unnoticed}`;

@@ -2,6 +2,7 @@
 import type { ClusterTest } from '../user/cluster-test.ts';
 import type { CreateWorkload } from '../workloads/workload.ts';
 import type { FaultGroup } from './fault-groups.ts';
+import type { StoreChoice } from './store-module.ts';
 import type { MachineModule } from '../user/machine-test.ts';
 
 /** Settings of `holdfast serve`, by name. */
@@ -21,7 +22,7 @@ export interface RealOptions {
   readonly machine?: MachineModule;
   /** A test whose state machines the nodes run alongside the registry. */
   readonly besides?: MachineModule<ClusterTest>;
-  readonly store: 'sqlite' | 'level' | 'file' | 'memory';
+  readonly store: StoreChoice;
   /** The number of initial members, 3 by default. */
   readonly nodes?: number;
   readonly clients?: number;

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import type { ChildCommand } from './child-command.ts';
 import type { Guard } from './guard.ts';
 import { ManagedProcess } from './managed-process.ts';
+import type { StoreChoice } from './store-module.ts';
 
 const CLI = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
 const STOP_TIMEOUT_MS = 10_000;
@@ -17,7 +18,8 @@ export interface ProcessClusterOptions {
   readonly nodes: number;
   /** Slots for further nodes, which do not bootstrap the cluster but join it. */
   readonly spares?: number;
-  readonly store: 'sqlite' | 'level' | 'file' | 'memory';
+  /** A module needs a `cliOf` that loads it, which `holdfast serve` does not. */
+  readonly store: StoreChoice;
   /** The cluster's name; if absent, the default of `serve`. */
   readonly clusterName?: string;
   /** The parent of the nodes' data directories. */
@@ -64,12 +66,18 @@ interface NodeSlot {
 const FIRST_PORT = 20_000;
 const PORTS = 12_000;
 const TRIES = 100;
+/** The last ports that this process has handed out. Their nodes may not listen yet. */
+let recentPorts: readonly number[] = [];
+const RECENT_PORTS = 1_000;
 
 /** Ports that were free a moment ago. */
 export async function freePorts(count: number): Promise<number[]> {
   const servers: Server[] = [];
   for (let tries = 0; servers.length < count && tries < TRIES * count; tries++) {
-    const server = await listening(FIRST_PORT + Math.floor(Math.random() * PORTS));
+    const port = FIRST_PORT + Math.floor(Math.random() * PORTS);
+    if (recentPorts.includes(port)) continue;
+    recentPorts = [...recentPorts, port].slice(-RECENT_PORTS);
+    const server = await listening(port);
     if (server !== undefined) servers.push(server);
   }
   if (servers.length < count) throw new Error('no free port was found');

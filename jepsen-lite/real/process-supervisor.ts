@@ -6,6 +6,7 @@ import type { DiskFaults } from './disk-faults.ts';
 import type { Observer } from './observer.ts';
 import type { ProcessCluster } from './process-cluster.ts';
 import { tearTail } from './file-damage.ts';
+import { isStoreModule } from './store-module.ts';
 
 /** A node that stopped by itself is restarted after this time. */
 const RESTART_MS = 800;
@@ -116,7 +117,8 @@ export class ProcessSupervisor {
     slot.isPaused = false;
     observer.timeline(id).life(now(), 'down');
     await cluster.signal(id, 'SIGKILL');
-    if (tears && tearTail(cluster.directory(id), random)) observer.sometimes.met('tornTail');
+    if (!tears || isStoreModule(cluster.options.store)) return;
+    if (tearTail(cluster.directory(id), random)) observer.sometimes.met('tornTail');
   }
 
   /** Kills the process and keeps it down while `work` changes its files. */
@@ -155,8 +157,12 @@ export class ProcessSupervisor {
     const { cluster, observer, violations, diskFaults, now } = this.#parts;
     observer.timeline(id).life(now(), 'down');
     const said = cluster.log(id).slice(-5).join(' | ');
-    const isExpected = slot.isJoining || said.includes(PORT_TAKEN) || diskFaults.excuses(id, said);
-    if (reportsDamage(said)) this.#foundDamage(slot, said);
+    // A user's store may pass on the errors of the system and of its engine as they are.
+    const isModule = isStoreModule(cluster.options.store);
+    const isExcused = diskFaults.excuses(id, said, isModule);
+    const isExpected = slot.isJoining || said.includes(PORT_TAKEN) || isExcused;
+    const isDamageSeen = isModule && slot.damage !== undefined && !isExpected;
+    if (reportsDamage(said) || isDamageSeen) this.#foundDamage(slot, said);
     else if (!isExpected) {
       violations.report('node-died', `${id} stopped by itself (code ${code}): ${said}`, [id]);
     }

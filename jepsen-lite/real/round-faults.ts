@@ -19,14 +19,14 @@ export function drawRound(
   round: number,
   targets: FaultTargets,
   groups: readonly FaultGroup[],
-  can: { readonly fillMemory: boolean; readonly reinstall: boolean },
+  can: { readonly fillMemory: boolean; readonly reinstall: boolean; readonly loseJournal: boolean },
 ): Fault[] {
   const diceFor = (purpose: string): RandomSource =>
     new RandomSource(randomFor(seed, `${purpose} round ${round}`));
   // Real time is expensive, so two mixes of faults run at once.
   const mixed = ['one mix of', 'another mix of']
     .flatMap((mix) => drawFaults(diceFor(mix), targets))
-    .map(withoutJournal)
+    .map(can.loseJournal ? withoutJournal : withJournal)
     .map(overTcp);
   if (groups.includes('address')) mixed.push(...drawMoveOfAll(diceFor('moves of'), targets));
   if (groups.includes('memory') && can.fillMemory) {
@@ -39,6 +39,11 @@ export function drawRound(
   const atMs = REINSTALL_HEAD_START_MS;
   const later = mixed.filter((fault) => fault.atMs > atMs + REINSTALL_HEAD_START_MS / 2);
   return [{ type: 'reinstall', atMs, forMs: 0, node }, ...later];
+}
+
+/** Turns the deletion of a journal into a flipped bit. */
+function withJournal(fault: Fault): Fault {
+  return fault.type === 'damage' && fault.how === 'journal' ? { ...fault, how: 'bitFlip' } : fault;
 }
 
 /** Turns about half of the disk damage faults into a deletion of the whole journal. */

@@ -4,8 +4,8 @@ import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { setTimeout as sleep } from 'node:timers/promises';
-import { createStore } from '../../src/cli/store-choice.ts';
 import type { Fault } from '../faults/fault.ts';
+import type { Operation } from '../history/operation.ts';
 import { withFaultCounts } from '../report/coverage.ts';
 import { hadEffect } from '../report/fault-text.ts';
 import { counted } from '../report/numbers.ts';
@@ -30,12 +30,13 @@ import { FaultInjector } from './injector.ts';
 import { ProcessSupervisor } from './process-supervisor.ts';
 import { NetworkAccess } from './network-access.ts';
 import { RealNodeConnections } from './node-connections.ts';
+import { notTested } from './not-tested.ts';
 import { Observer } from './observer.ts';
 import { OldDisks } from './old-disks.ts';
 import { Operator } from './operator.ts';
 import type { RealOptions } from './options.ts';
 import { ProcessCluster } from './process-cluster.ts';
-import { NOT_FOR_MACHINES, OwnMachine, programOf } from './own-machine/own-machine.ts';
+import { OwnMachine, programOf } from './own-machine/own-machine.ts';
 import { RollingUpgrade } from './own-machine/rolling-upgrade.ts';
 import { PeerProxies } from './proxies.ts';
 import { RealClient } from './real-client.ts';
@@ -43,6 +44,7 @@ import { Recorder, RecordingContext, type ContextParts } from './recorder.ts';
 import { drawRound } from './round-faults.ts';
 import { ELECTION_TIMEOUT_MS, settingsOf, TRAILING_ENTRIES } from './settings.ts';
 import { SnapshotTrials } from './snapshot-trials.ts';
+import { createChosenStore, isStoreModule } from './store-module.ts';
 
 const DEFAULT_NODES = 3;
 const DEFAULT_CLIENTS = 5;
@@ -182,7 +184,7 @@ class RealRun {
   static async prepare(options: RealOptions, directory: string, guard: Guard): Promise<RealRun> {
     const { nodes = DEFAULT_NODES, store, seed } = options;
     // Check that the driver is installed before a node fails without it.
-    await createStore(store, join(directory, 'driver'));
+    await createChosenStore(store, join(directory, 'driver'));
     let proxies: PeerProxies | undefined;
     let run: RealRun | undefined;
     const diskFaults = new DiskFaults(directory, DiskShim.build(directory));
@@ -229,6 +231,7 @@ class RealRun {
   async run(): Promise<RunRecord> {
     const begunAt = performance.now();
     const working: Promise<void>[] = [];
+    let history: Operation[];
     try {
       await this.#phase('setup', () => this.#setUp());
       working.push(...this.#contexts.map((_context, client) => this.#work(client)));
@@ -236,9 +239,11 @@ class RealRun {
       await this.#phase('finish', () => this.#finish(working));
       if (this.#violations.first?.check === 'state-equal') await this.own?.inspectStates();
     } finally {
+      // After an interruption clients still work, and the stop makes their calls fail.
+      history = this.#recorder.history();
       await this.#stop();
     }
-    const record = this.#record(this.#check(), performance.now() - begunAt);
+    const record = this.#record(history, this.#check(history), performance.now() - begunAt);
     return (await this.own?.explained(record)) ?? record;
   }
 
@@ -353,12 +358,13 @@ class RealRun {
       electionTimeoutMs: ELECTION_TIMEOUT_MS,
       leastReignMs: LEAST_REIGN_MS,
       kinds: this.#kinds,
-      clocksMayPart: this.#workload.trustsClocks !== true,
+      clocksMayPart: this.#workload.trustsClocks !== true && this.#options.besides === undefined,
     };
     const restarts = this.#upgrade?.restarts(round * roundMs, faultsMs, allMs) ?? [];
     const can = {
       fillMemory: this.own === undefined,
       reinstall: this.#workload.hasLogins === true,
+      loseJournal: !isStoreModule(this.#options.store),
     };
     const mixed = drawRound(seed, round, targets, faults, can);
     return [...mixed, ...restarts].toSorted((a, b) => a.atMs - b.atMs);
@@ -408,7 +414,7 @@ class RealRun {
     await this.#proxies.close();
   }
 
-  #check(): readonly CheckResult[] {
+  #check(history: Operation[]): readonly CheckResult[] {
     const { name: checker, promise } = this.#workload;
     const lacksCalls = this.#workload.finish !== undefined && !this.#hasLastCalls;
     // Skip a user's check if the final calls are missing, since it may depend on them.
@@ -416,14 +422,14 @@ class RealRun {
       const why = 'the run ended before the last calls, so its history was not checked';
       return [{ checker, promise, verdict: { type: 'unknown', why } }];
     }
-    const { results, broken } = evaluate(this.#workload, this.#recorder.history());
+    const { results, broken } = evaluate(this.#workload, history);
     if (broken !== undefined) {
       this.#violations.report(broken.checker, broken.message, [], broken.operations);
     }
     return results;
   }
 
-  #record(results: readonly CheckResult[], wallMs: number): RunRecord {
+  #record(history: Operation[], results: readonly CheckResult[], wallMs: number): RunRecord {
     const { seed, store, faultsMs, faults = ALL_GROUPS } = this.#options;
     const { nodes = DEFAULT_NODES, clients = DEFAULT_CLIENTS, machine, besides } = this.#options;
     const { name, promise, writes } = this.#workload;
@@ -449,7 +455,7 @@ class RealRun {
       replay: `npx jepsen-lite real --seed ${seed} --store ${store} ${sizes} ${kinds}`,
       phases: this.#phases,
       faults: happened,
-      history: this.#recorder.history(),
+      history,
       ...(writes !== undefined && { writes }),
       nodes: this.#observer.timelines(),
       messages: {
@@ -461,7 +467,7 @@ class RealRun {
       results,
       ...(this.#violations.first !== undefined && { violation: this.#violations.first }),
       possibleFaults: [...this.#kinds],
-      notTested: this.#notTested(),
+      notTested: notTested(this.#options, this.#diskFaults.skipReason),
       traceHash: null,
       durationMs,
       wallMs,
@@ -473,21 +479,4 @@ class RealRun {
     const { faults = ALL_GROUPS } = this.#options;
     return this.own === undefined ? kindsOf(faults) : kindsForMachines(faults);
   }
-
-  #notTested(): string[] {
-    const { skipReason } = this.#diskFaults;
-    return [
-      ...NOT_TESTED,
-      ...(this.own === undefined ? [] : NOT_FOR_MACHINES),
-      ...(skipReason === undefined
-        ? []
-        : [`disks that are slow, stuck, full or fail: ${skipReason}`]),
-    ];
-  }
 }
-
-const NOT_TESTED: string[] = [
-  'power loss: a killed process loses nothing that the system caches (crash images do that)',
-  'messages lost, doubled or overtaking: TCP allows none of it, so connections break instead',
-  'clusters whose nodes run different releases of Holdfast',
-];

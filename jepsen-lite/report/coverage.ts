@@ -15,6 +15,7 @@ export const FAULT_WORDS: Readonly<Record<Fault['type'], string>> = {
   powerLoss: 'power loss of all machines',
   pause: 'pauses',
   clientPause: 'pauses of clients',
+  holderPause: 'pauses of lock holders',
   clientCut: 'cut client connections',
   clockRate: 'clocks that run fast or slow',
   clockJump: 'clock jumps',

@@ -14,6 +14,7 @@ export const FAULT_FAMILIES: Readonly<Record<Fault['type'], FaultFamily>> = {
   powerLoss: 'process',
   pause: 'process',
   clientPause: 'client',
+  holderPause: 'client',
   clientCut: 'client',
   clockRate: 'clock',
   clockJump: 'clock',
@@ -90,6 +91,8 @@ export function faultName(fault: Fault): string {
       return 'all lose power';
     case 'clientPause':
       return fault.asleep === true ? 'client sleeps' : 'client pauses';
+    case 'holderPause':
+      return 'holder pauses';
     case 'clientCut':
       return fault.how === 'silence' ? 'client hears nothing' : `client cut (${fault.how})`;
     case 'clockRate':
@@ -173,6 +176,7 @@ export function faultDetail(fault: Fault): string {
     case 'powerLoss':
     case 'pause':
     case 'clientPause':
+    case 'holderPause':
     case 'clientCut':
     case 'clockRate':
     case 'clockJump':

@@ -3,7 +3,7 @@ import { HOLD_SITUATIONS } from '../checkers/callers/situations.ts';
 import { SITUATIONS } from '../simulation/sometimes.ts';
 
 const SITUATION_TEXTS: Readonly<Record<string, string>> = { ...SITUATIONS, ...HOLD_SITUATIONS };
-/** The significant digits shown for a numeric setting. */
+/** The significant digits shown for a setting that is not a whole number. */
 const DIGITS = 4;
 
 /**
@@ -17,11 +17,17 @@ export function situationText(name: string): string {
 /** A setting in one line: `tickMs 60, slowWriteMs 600`, `0.51; 2.203`. */
 export function settingText(value: unknown): string {
   if (typeof value === 'string') return value;
-  if (typeof value === 'number') return String(Number(value.toPrecision(DIGITS)));
+  if (typeof value === 'number') return numberText(value);
   if (Array.isArray(value)) return value.map(settingText).join('; ');
   if (typeof value !== 'object' || value === null) return String(value);
   const entries = Object.entries(value);
   return entries.map(([name, one]) => `${name} ${settingText(one)}`).join(', ');
+}
+
+/** Rounds only what follows the decimal point. */
+function numberText(value: number): string {
+  const isLarge = Math.abs(value) >= 10 ** DIGITS;
+  return String(isLarge ? Math.round(value) : Number(value.toPrecision(DIGITS)));
 }
 
 /** The text with a capital letter and a full stop. */

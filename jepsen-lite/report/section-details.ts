@@ -8,6 +8,7 @@ import { FAULT_FAMILIES, faultDetail, faultName, idleReasons, hadEffect } from '
 import { html, NOTHING, type Html } from './html.ts';
 import { countText, durationText, plural, secondsText } from './numbers.ts';
 import { settingText, situationText } from './record-text.ts';
+import { locksSection } from './section-locks.ts';
 import { untestedOf } from './untested.ts';
 
 /** Longer lists are truncated, with a note. */
@@ -23,7 +24,7 @@ const NS_PER_MS = 1e6;
 export function detailsSection(record: RunRecord, shown: RunRecord): Html {
   return html`${contradiction(shown)}
     <div class="details">
-      ${checks(record)} ${untested(record, shown.history.length)}
+      ${locksSection(record)} ${checks(record)} ${untested(record, shown.history.length)}
       ${record.harness === 'recorded' ? NOTHING : ofHarness(record)}
     </div>`;
 }

@@ -29,7 +29,7 @@ export function timelineSection(record: RunRecord): Html {
       <canvas
         id="picture"
         role="img"
-        aria-label="Faults, nodes, client operations, latency and rate over
+        aria-label="Faults, nodes, locks, client operations, latency and rate over
 time; the tables below have the same data"
       ></canvas>
       <canvas id="overlay"></canvas>
@@ -46,7 +46,8 @@ time; the tables below have the same data"
 }
 
 /** The panel for one moment, which the script fills as the cursor moves. */
-export function cursorPanel({ nodes }: RunRecord): Html {
+export function cursorPanel({ nodes, holds = [] }: RunRecord): Html {
+  const noLocks = holds.length === 0 ? markup('hidden') : NOTHING;
   const hidden = nodes.length === 0 ? markup('hidden') : NOTHING;
   return html`<aside class="moment" aria-label="One moment">
     <h2>At <span id="moment"></span></h2>
@@ -65,6 +66,8 @@ export function cursorPanel({ nodes }: RunRecord): Html {
     </table>
     <h3 ${hidden}>Active faults</h3>
     <ul id="moment-faults" ${hidden}></ul>
+    <h3 ${noLocks}>Lock holders</h3>
+    <ul id="moment-holds" ${noLocks}></ul>
     <h3>Open operations</h3>
     <ul id="moment-operations"></ul>
     <div hidden>

@@ -2,6 +2,7 @@
 import type { RunRecord } from '../simulation/run-record.ts';
 import { outcomeOf, type Outcome } from '../simulation/outcome.ts';
 import { lacksOf, lacksText } from '../simulation/vacuity.ts';
+import { rateText, skewedClocks } from './clock-rates.ts';
 import { idleReasons, hadEffect } from './fault-text.ts';
 import { html, NOTHING, type Html } from './html.ts';
 import { sentenceOf } from './record-text.ts';
@@ -30,8 +31,9 @@ const HARNESSES: Readonly<Record<RunRecord['harness'], string>> = {
 };
 
 /** Names the run: `register, seed 7`. */
-export function nameOf({ harness, workload, seed }: RunRecord): string {
-  return harness === 'recorded' ? workload.name : `${workload.name}, seed ${seed}`;
+export function nameOf({ harness, workload, seed, shrunkFrom }: RunRecord): string {
+  if (harness === 'recorded') return workload.name;
+  return `${workload.name}, seed ${shrunkFrom === undefined ? seed : `${shrunkFrom}, shrunk`}`;
 }
 
 const SHOW = html`<button class="strong" data-go="violation">Show it</button>`;
@@ -103,6 +105,17 @@ function nodesFact({ nodes, configuration }: RunRecord): [string, string] {
   return [countText(initialMembers), more.filter((text) => text !== '').join(', ')];
 }
 
+/** The node whose clock is furthest off for the whole run, if any is. */
+function clocksFact(record: RunRecord): [string, string, string][] {
+  const [worst] = [...skewedClocks(record)].toSorted(([, a], [, b]) => {
+    return Math.abs(b - 1) - Math.abs(a - 1);
+  });
+  if (worst === undefined) return [];
+  const [node, rate] = worst;
+  const off = `${(100 * Math.abs(rate - 1)).toFixed(1)} % off`;
+  return [['Worst clock', off, `${node} runs at ${rateText(rate)} real time`]];
+}
+
 function facts(record: RunRecord): Html {
   const { history, faults, messages, durationMs, wallMs, traceHash } = record;
   const count = (type: string): number => history.filter((one) => one.type === type).length;
@@ -134,6 +147,7 @@ function facts(record: RunRecord): Html {
     );
   }
   if (isSimulated) {
+    list.push(...clocksFact(record));
     const kept = messages.kept.length === messages.sent ? 'all' : countText(messages.kept.length);
     list.push(['Messages', countText(messages.sent), `${kept} kept here`]);
     list.push(['Speed', `${countText(speed)}×`, 'real time']);

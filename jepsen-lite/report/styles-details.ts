@@ -16,6 +16,13 @@ export const DETAILS_STYLES = `
   font-size: 12.5px;
   overflow-wrap: anywhere;
 }
+.losses td {
+  overflow-wrap: anywhere;
+}
+.losses .number {
+  width: 1%;
+  white-space: nowrap;
+}
 .details {
   display: grid;
   grid-template-columns: repeat(auto-fit, minmax(min(100%, 480px), 1fr));

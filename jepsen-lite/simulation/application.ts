@@ -13,6 +13,7 @@ import {
   RegistryStateMachine,
 } from '../../src/registry/index.ts';
 import type { RegistryLimits, Revision, Rights } from '../../src/registry/index.ts';
+import type { RegistryView } from '../../src/registry/registry-view.ts';
 import { RegistryService } from '../../src/server/index.ts';
 import {
   checkMachines,
@@ -29,6 +30,8 @@ export const CLUSTER_NAME = 'simulated';
 /** A node's application, from one start of the node to its end. */
 export interface Application {
   readonly stateMachine: StateMachine;
+  /** The state of the registry; absent if the application has none. */
+  readonly registry?: RegistryView;
   /**
    * Creates the keeper of the notes that a leader adds to log entries, such as its wall-clock time.
    * Absent if the application has none.
@@ -162,6 +165,7 @@ export function registryApplication(
   });
   return {
     stateMachine: registry,
+    registry: registry.view,
     notes: (incarnation) => new WallClock(() => incarnation.date(), registry),
     hash: () => {
       const hash = createHash('sha1');

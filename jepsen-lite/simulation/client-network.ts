@@ -13,6 +13,7 @@ import {
   type LinkedRegistry,
 } from './client.ts';
 import type { SimulatedCluster } from './cluster.ts';
+import type { HolderPauses } from './holder-pauses.ts';
 import { LateCommands } from './late-commands.ts';
 import { AFTER_WAKING_MS, Clock, SimulatedProcess } from './process-clock.ts';
 import { randomByTime } from './random.ts';
@@ -49,12 +50,18 @@ export class ClientNetwork {
   readonly #cluster: SimulatedCluster;
   readonly #clients: SimulatedClient[] = [];
   readonly #beside: SimulatedClient[] = [];
+  /** The commands of each client, by its name. */
+  readonly #sent = new Map<string, RetrySafety>();
   /**
    * Decides whether a response is lost or duplicated. Undefined while every response arrives once.
    */
   responseFaults: ((response: Response) => ResponseFault | undefined) | undefined = undefined;
 
-  constructor(cluster: SimulatedCluster) {
+  /** Absent if the run pauses no holders. */
+  readonly holderPauses: HolderPauses | undefined;
+
+  constructor(cluster: SimulatedCluster, holderPauses?: HolderPauses) {
+    this.holderPauses = holderPauses;
     this.#cluster = cluster;
   }
 
@@ -64,7 +71,7 @@ export class ClientNetwork {
 
   /** Adds a client that connects to these nodes. */
   add(nodes: readonly string[]): SimulatedClient {
-    const client = this.#create(`client-${this.#clients.length}`, nodes);
+    const client = this.#create(`client-${this.#clients.length}`, nodes, this.holderPauses);
     this.#clients.push(client);
     return client;
   }
@@ -76,7 +83,7 @@ export class ClientNetwork {
     return client;
   }
 
-  #create(name: string, nodes: readonly string[]): SimulatedClient {
+  #create(name: string, nodes: readonly string[], pauses?: HolderPauses): SimulatedClient {
     const cluster = this.#cluster;
     const { seed, world } = cluster;
     const random = randomByTime(seed, name, () => world.now);
@@ -90,6 +97,7 @@ export class ClientNetwork {
     const again = randomByTime(seed, `late commands of ${name}`, () => world.now);
     const hasLate = cluster.configuration.extras?.includes('lateCommands') === true;
     const retrySafety = new RetrySafety(cluster.violations);
+    this.#sent.set(name, retrySafety);
     const retries = {
       retrySafety,
       faultOf: (response: Response) => this.#faultOf(response),
@@ -106,7 +114,8 @@ export class ClientNetwork {
       return connection;
     };
     const options = cluster.configuration.client;
-    const registry = simulatedRegistry({ ...this.#linkTo(nodes), incarnation, open, options });
+    const parts = { incarnation, open, options, holder: pauses?.eventsOf(incarnation) };
+    const registry = simulatedRegistry({ ...this.#linkTo(nodes), ...parts });
     const client: SimulatedClient = {
       incarnation,
       registry,
@@ -194,6 +203,11 @@ export class ClientNetwork {
   pause(client: number, untilMs: number, asleep: boolean): void {
     this.#clients[client]?.incarnation.pause(untilMs, asleep);
     if (asleep) this.cut(client, 'silence', untilMs + AFTER_WAKING_MS);
+  }
+
+  /** The name of the first client that has sent a command in this session. */
+  userOf(session: number): string | undefined {
+    return [...this.#sent].find(([, sent]) => sent.hasUsed(session))?.[0];
   }
 
   hasConnections(client: number): boolean {

@@ -6,6 +6,7 @@ import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import type { RegistryOptions } from '../../src/client/index.ts';
+import { HolderLink, type HolderEvents } from './holder-link.ts';
 import type { SimulatedProcess } from './process-clock.ts';
 
 export interface ClientParts {
@@ -17,6 +18,8 @@ export interface ClientParts {
   readonly connectTimeoutMs: number;
   /** While requests are pending, a connection without data for this long is considered broken. */
   readonly silenceMs: number;
+  /** Receives the client's grants and releases of locks. */
+  readonly holder?: HolderEvents | undefined;
 }
 
 /** Creates a registry client like the one that `connect` returns, over simulated connections. */
@@ -31,9 +34,9 @@ export interface LinkedRegistry {
 
 /** Like `simulatedRegistry`, and also returns the client's link. */
 export function linkedRegistry(parts: ClientParts): LinkedRegistry {
-  const { incarnation, endpoints, open, connectTimeoutMs, silenceMs } = parts;
+  const { incarnation, endpoints, open, connectTimeoutMs, silenceMs, holder } = parts;
   const settings = registrySettings(parts.options);
-  const link = new RetryingLink({
+  const options = {
     endpoints,
     open,
     environment: incarnation,
@@ -41,7 +44,8 @@ export function linkedRegistry(parts: ClientParts): LinkedRegistry {
     maxInFlight: settings.maxInFlight,
     connectTimeoutMs,
     silenceMs,
-  });
+  };
+  const link = holder === undefined ? new RetryingLink(options) : new HolderLink(options, holder);
   const members = new MemberCalls(link, {
     open: ({ address }, events) => open(address, events),
     environment: incarnation,

@@ -5,6 +5,7 @@ import type { RegistryOptions } from '../../src/client/index.ts';
 import type { RegistryLimits } from '../../src/registry/index.ts';
 import { drawExtras, REPEATS, type Extra } from '../faults/extras.ts';
 import { MAX_RATE_DRIFT } from '../faults/draw-faults.ts';
+import { onlyKinds, SIMULATED_GROUPS, type SimulatedGroup } from '../faults/simulated-groups.ts';
 import { simulatedWorkloads as workloads } from '../workloads/index.ts';
 import { RandomSource, randomFor } from './random.ts';
 
@@ -40,6 +41,19 @@ export interface Configuration {
   readonly newestLevels?: readonly number[] | undefined;
   /** The run's optional fault types, in addition to those that every run may have. */
   readonly extras?: readonly Extra[] | undefined;
+  /** The groups that faults are drawn from; all but `pause-holder` if absent. */
+  readonly faultGroups?: readonly SimulatedGroup[] | undefined;
+  /** Whether clocks stay within the drift that sessions assume. If absent, the workload decides. */
+  readonly trustsClocks?: boolean | undefined;
+}
+
+/** What the draw of a run depends on if its workload is a user's. */
+export interface OwnWorkload {
+  /** Whether the nodes have the registry. State machines beside it are active from the start. */
+  readonly hasRegistry: boolean;
+  /** Whether the workload has a setup, which needs a cluster without faults. */
+  readonly hasSetup: boolean;
+  readonly trustsClocks: boolean;
 }
 
 export interface DiskConfiguration {
@@ -55,11 +69,9 @@ export interface RunOverrides {
   readonly clients?: number | undefined;
   /** How long faults occur; 30 s by default. */
   readonly faultsMs?: number | undefined;
-  /**
-   * Whether the nodes have a user's state machines beside the registry. They are active from the
-   * start, so that clients can call them.
-   */
-  readonly hasMachines?: boolean | undefined;
+  readonly own?: OwnWorkload | undefined;
+  /** The groups to draw faults from. */
+  readonly faults?: readonly SimulatedGroup[] | undefined;
   /** Replaces the extras that the seed would draw. */
   readonly extras?: readonly Extra[] | undefined;
 }
@@ -159,19 +171,25 @@ function drawLater(
   return dice.chance(share) ? dice.pick(names) : undefined;
 }
 
+/** The seed's workload from the groups that are drawn separately, if it has one. */
+function laterWorkloadOf(seed: number, isMixed: boolean): string | undefined {
+  return (
+    drawLater(seed, RIGHTS) ??
+    drawLater(seed, MACHINES) ??
+    drawLater(seed, LATER) ??
+    (isMixed ? undefined : (drawLater(seed, ETCD) ?? drawLater(seed, OUTCOMES)))
+  );
+}
+
 export function drawConfiguration(seed: number, overrides: RunOverrides = {}): Configuration {
+  const { own } = overrides;
   const dice = new RandomSource(randomFor(seed, 'configuration'));
   const nodes = overrides.nodes ?? dice.pick([1, 3, 3, 3, 3, 5, 5]);
   const ofLevels = new RandomSource(randomFor(seed, 'levels'));
   const isMixed = ofLevels.chance(MIXED);
   const isOfLevels = ofLevels.chance(isMixed ? OF_LEVELS.mixed : OF_LEVELS.other);
   const anyWorkload = dice.pick(drawable());
-  const laterWorkload =
-    drawLater(seed, RIGHTS) ??
-    drawLater(seed, MACHINES) ??
-    drawLater(seed, LATER) ??
-    (isMixed ? undefined : (drawLater(seed, ETCD) ?? drawLater(seed, OUTCOMES)));
-  const drawnWorkload = isOfLevels ? LEVELS : (laterWorkload ?? anyWorkload);
+  const drawnWorkload = isOfLevels ? LEVELS : (laterWorkloadOf(seed, isMixed) ?? anyWorkload);
   const drawnClients = 2 + dice.below(4);
   const workload = overrides.workload ?? drawnWorkload;
   const clients = overrides.clients ?? drawnClients;
@@ -179,7 +197,8 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
   const slowness = dice.pick(trustsClocks ? TIMED_SLOWNESS : SLOWNESS);
   const settings = drawSettings(dice, slowness);
   const maxLatencyMs = slowness * dice.magnitude(0.3, 12);
-  const clocksApart = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
+  const drift = !trustsClocks && dice.chance(0.5) ? dice.between(0.05, 0.5) : MAX_RATE_DRIFT;
+  const clocksApart = own?.trustsClocks === true ? MAX_RATE_DRIFT : drift;
   const drawn = {
     workload,
     nodes,
@@ -198,12 +217,13 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     pace: trustsClocks || workload === JOBS ? 1 : slowness * dice.magnitude(0.15, 8),
     clockRates: Array.from({ length: nodes }, () => 1 + clocksApart * dice.between(-1, 1)),
   };
-  const isOwn = overrides.hasMachines === true;
-  const omitted = [...(isOwn ? ['founding'] : []), ...(workload in workloads ? [] : REPEATS)];
-  const extras = overrides.extras ?? drawExtras(seed).filter((extra) => !omitted.includes(extra));
+  const isOwn = own?.hasRegistry === true;
+  const faultGroups = overrides.faults ?? (isOwn ? SIMULATED_GROUPS : undefined);
+  const hasAllFaults = onlyKinds(faultGroups) === undefined;
+  const extras = overrides.extras ?? (hasAllFaults ? extrasOf(seed, workload, own) : []);
   // These extras exclude nodes of the first release, which bootstrap by other rules, and exchange
   // neither their timing settings nor the members that they know.
-  const mayBeMixed = !APART_FROM_FIRST.some((extra) => extras.includes(extra));
+  const mayBeMixed = hasAllFaults && !APART_FROM_FIRST.some((extra) => extras.includes(extra));
   const hasMachines = isOwn || [...MACHINES.names, JOBS].includes(workload);
   const hasRights = RIGHTS.names.includes(workload);
   // Older releases lack machines and permissions, so half of the runs that use them have no older
@@ -223,7 +243,19 @@ export function drawConfiguration(seed: number, overrides: RunOverrides = {}): C
     ...drawn,
     ...(isMixed && mayBeMixed && !isNew && drawLevels(ofLevels, drawn)),
     ...(extras.length > 0 && { extras }),
+    ...(faultGroups !== undefined && { faultGroups }),
+    ...(own !== undefined && { pace: 1, trustsClocks: own.trustsClocks }),
   };
+}
+
+/** The extras of the seed that suit the workload. */
+function extrasOf(seed: number, workload: string, own: OwnWorkload | undefined): readonly Extra[] {
+  const needsCluster = own !== undefined && (own.hasRegistry || own.hasSetup);
+  const omitted = [
+    ...(needsCluster ? ['founding'] : []),
+    ...(workload in workloads ? [] : REPEATS),
+  ];
+  return drawExtras(seed).filter((extra) => !omitted.includes(extra));
 }
 
 /** Adjusts the snapshot settings for the extras that need it. */

@@ -8,9 +8,11 @@ import { drawCopies } from '../faults/copies.ts';
 import { drawFaults } from '../faults/draw-faults.ts';
 import { REPEATS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
+import type { FaultTargets } from '../faults/fault-targets.ts';
 import { drawBootstrapFaults } from '../faults/bootstrap-faults.ts';
 import { drawFrozenOwners } from '../faults/frozen-owners.ts';
 import { drawFullMemory } from '../faults/full-memory.ts';
+import { drawHolderPauses } from '../faults/holder-pauses.ts';
 import { drawFrozenLeaders, drawSlowLinks } from '../faults/late-leaders.ts';
 import { drawLeaderChanges, drawReturns } from '../faults/leader-changes.ts';
 import { drawLostJournals } from '../faults/lost-journals.ts';
@@ -18,6 +20,7 @@ import { drawNeighbourFaults } from '../faults/neighbour-faults.ts';
 import { drawOlderCopies } from '../faults/older-copies.ts';
 import { drawReinstalls } from '../faults/reinstalls.ts';
 import { drawSettingChanges } from '../faults/setting-changes.ts';
+import { onlyKinds } from '../faults/simulated-groups.ts';
 import { drawUpgrades } from '../faults/upgrades.ts';
 import type { Workload } from '../workloads/workload.ts';
 import { nodeName } from './cluster.ts';
@@ -30,17 +33,17 @@ import { RandomSource, randomFor } from './random.ts';
  * extras.
  */
 const EXTRAS_ALONE = 0.5;
+/** How often the faults of chosen groups are drawn, if a draw has none. */
+const MAX_DRAWS = 20;
 
 export function faultsOf(seed: number, configuration: Configuration, workload: Workload): Fault[] {
   const { clients, faultsMs, settings, newestLevels = [], extras = [] } = configuration;
   const nodes = Array.from({ length: configuration.nodes }, (_, i) => nodeName(i));
   const { electionTimeoutMs = 1_000 } = settings;
-  const clocksMayPart = workload.trustsClocks !== true;
+  const clocksMayPart = (configuration.trustsClocks ?? workload.trustsClocks) !== true;
   const targets = { nodes, clients, faultsMs, electionTimeoutMs, clocksMayPart };
   const random = (purpose: string): RandomSource => new RandomSource(randomFor(seed, purpose));
-  const mayBeAlone = extras.some((extra) => !REPEATS.includes(extra));
-  const areAlone = mayBeAlone && random('alone').chance(EXTRAS_ALONE);
-  const faults = areAlone ? [] : drawFaults(random('faults'), targets);
+  const faults = drawGroups(random, configuration, targets);
   const older = nodes.filter((_, i) => (newestLevels[i] ?? NEWEST_LEVEL) < NEWEST_LEVEL);
   if (older.length > 0) {
     faults.push(...drawUpgrades(random('upgrades'), { nodes: older, faultsMs, electionTimeoutMs }));
@@ -99,4 +102,29 @@ export function faultsOf(seed: number, configuration: Configuration, workload: W
     faults.push(...drawSettingChanges(random('settings'), targets, initial));
   }
   return faults.toSorted((a, b) => a.atMs - b.atMs);
+}
+
+/** The faults of the run's groups, without those of its extras. */
+function drawGroups(
+  random: (purpose: string) => RandomSource,
+  { faultGroups, extras = [], trustsClocks }: Configuration,
+  targets: FaultTargets,
+): Fault[] {
+  const pausesHolders = faultGroups?.includes('pause-holder') === true;
+  const pauses = pausesHolders ? drawHolderPauses(random('holders'), targets) : [];
+  const kinds = onlyKinds(faultGroups);
+  const dice = random('faults');
+  // A clock that leaps back while its machine sleeps hides the sleep, and a signal aborts too late.
+  const isAllowed = ({ type }: Fault): boolean => trustsClocks !== true || type !== 'clockLeap';
+  if (kinds === undefined) {
+    const mayBeAlone = extras.some((extra) => !REPEATS.includes(extra));
+    const areAlone = mayBeAlone && random('alone').chance(EXTRAS_ALONE);
+    return [...(areAlone ? [] : drawFaults(dice, targets).filter(isAllowed)), ...pauses];
+  }
+  // Each draw leaves out some kinds, which may be all of the few that were chosen.
+  for (let draws = 0; draws < MAX_DRAWS; draws++) {
+    const faults = drawFaults(dice, { ...targets, kinds }).filter(isAllowed);
+    if (faults.length > 0) return [...faults, ...pauses];
+  }
+  return pauses;
 }

@@ -158,7 +158,8 @@ export class Healing {
     const initialMembers = [...hosts.values()].slice(0, this.#cluster.configuration.nodes);
     // Each node is probed separately: clients would fail over, and hide a node that does not serve.
     const serving = initialMembers.map(({ id }) => ({ id, serves: this.#progressOf([id]) }));
-    const deadline = world.now + CONVERGENCE_TIMEOUTS * this.#timeoutMs;
+    const pauseMs = this.#clients.holderPauses?.limitPause() ?? 0;
+    const deadline = world.now + pauseMs + CONVERGENCE_TIMEOUTS * this.#timeoutMs;
     let difference: string | undefined = '';
     while (world.now < deadline && difference !== undefined && !this.#isOver()) {
       await world.runUntil(world.now + this.#timeoutMs / 2, this.#isOver);

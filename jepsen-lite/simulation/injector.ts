@@ -14,6 +14,7 @@ import type {
   ClockLeapFault,
   DirectedLink,
   Fault,
+  HolderPauseFault,
   MembershipFault,
   MoveFault,
   NodeTarget,
@@ -102,6 +103,7 @@ export class FaultInjector {
   end(): void {
     this.#isOver = true;
     this.#stopRepeats?.();
+    this.#clients.holderPauses?.end();
     this.#beside?.end();
   }
 
@@ -119,11 +121,13 @@ export class FaultInjector {
       const untilMs = Math.min(toMs, this.#cluster.world.now);
       return { fault, ...seenEffect(effect), fromMs, toMs: untilMs };
     });
-    return [...own, ...(this.#beside?.records() ?? [])];
+    const ofHolders = this.#clients.holderPauses?.records() ?? [];
+    return [...own, ...ofHolders, ...(this.#beside?.records() ?? [])];
   }
 
   #execute(fault: Fault): void {
     if (this.#isOver) return;
+    if (fault.type === 'holderPause') return this.#clients.holderPauses?.inject(fault);
     const { world } = this.#cluster;
     const effect = this.#effectOf(fault);
     if (effect.targets.length > 0) this.#operator.bootstrap.note(fault);
@@ -141,7 +145,7 @@ export class FaultInjector {
     });
   }
 
-  #effectOf(fault: Fault): Effect {
+  #effectOf(fault: Exclude<Fault, HolderPauseFault>): Effect {
     switch (fault.type) {
       case 'partition':
         return this.#partition(fault);

@@ -2,7 +2,7 @@
 import { embeddedRegistry } from '../../src/client/embedded.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import type { LocalDefinition, LocalMachine } from '../../src/embed/index.ts';
-import type { Leaderships } from '../../src/embed/leaderships.ts';
+import type { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { TimerSource } from '../../src/system/index.ts';
 import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
@@ -28,7 +28,7 @@ interface Host {
 export function runProgram(
   program: NodeProgram,
   { id, incarnation, application: { stateMachine }, openChannel }: Host,
-  leaderships: Leaderships,
+  terms: LeadershipFeed,
   world: World,
 ): void {
   if (openChannel === undefined || !(stateMachine instanceof RegistryStateMachine)) {
@@ -51,7 +51,7 @@ export function runProgram(
   });
   const local = (name: string): LocalMachine => ({
     guest: () => stateMachine.view.machineOf(name),
-    leaderships: (options) => leaderships.read(options),
+    leaderships: (options) => terms.read(options),
     // The hook is never called: simulated nodes crash, and never stop gracefully.
     beforeStop: () => () => {},
     warn: (text) => incarnation.log('warn', text),

@@ -1,7 +1,8 @@
 /** One process of a node in a simulated cluster: the real node, with a simulated environment. */
 import { FIRST_LEVEL } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
-import { Leaderships } from '../../src/embed/leaderships.ts';
+import { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
+import type { Leaderships } from '../../src/embed/leaderships.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import { createNode, defaultSettings } from '../../src/node/index.ts';
 import type { NodeOptions, NodeSettings, RaftNode } from '../../src/node/index.ts';
@@ -59,14 +60,14 @@ export class SimulatedNode {
   readonly raft: RaftNode;
   readonly application: Application;
   isStarted = false;
-  /** The term that it leads, as `leaderships()` would yield it. */
-  ledTerm: number | undefined = undefined;
+  /** The term that it leads, and its lease. */
+  led: Parameters<Leaderships['changed']> = [undefined];
   /** The callbacks of the program that runs in this node's process, if any. */
-  onLeadership: ((term: number | undefined) => void) | undefined = undefined;
+  onLeadership: Leaderships['changed'] | undefined = undefined;
   onEnd: ((isMachineOff: boolean) => void) | undefined = undefined;
   readonly #transport: SimulatedTransport;
   readonly #service: Service | undefined;
-  readonly #leaderships: Leaderships;
+  readonly #terms: LeadershipFeed;
 
   constructor(parts: NodeParts) {
     const { id, address, incarnation, network, application, newestLevel } = parts;
@@ -74,7 +75,7 @@ export class SimulatedNode {
     this.address = address;
     this.incarnation = incarnation;
     this.application = application;
-    this.#leaderships = new Leaderships(id);
+    this.#terms = new LeadershipFeed(id);
     this.#transport = new SimulatedTransport(network, incarnation, id, address);
     this.#transport.certificate = parts.certificate;
     this.#transport.observer = parts.traffic;
@@ -82,8 +83,7 @@ export class SimulatedNode {
     const node = this.#createNode(parts);
     this.raft = parts.watching(node);
     this.#service = application.serve?.(this.raft, incarnation, parts.restartEmpty);
-    if (parts.program !== undefined)
-      runProgram(parts.program, this, this.#leaderships, parts.world);
+    if (parts.program !== undefined) runProgram(parts.program, this, this.#terms, parts.world);
     parts.world.wakeFully();
     void this.#start(node, parts.failed);
   }
@@ -122,10 +122,10 @@ export class SimulatedNode {
         parts.leaderChanged();
         this.#service?.leaderChanged();
       },
-      onLeadership: (term) => {
-        this.ledTerm = term;
-        this.#leaderships.changed(term);
-        this.onLeadership?.(term);
+      onLeadership: (...led) => {
+        this.led = led;
+        this.#terms.changed(led[0]);
+        this.onLeadership?.(...led);
       },
       onFatal: parts.failed,
     });

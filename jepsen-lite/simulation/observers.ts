@@ -9,6 +9,7 @@ import { checkMemory, runOutOfMemory } from './state-budget.ts';
 import type { LevelSafety } from './level-safety.ts';
 import type { LogSafety } from './log-safety.ts';
 import type { MessageLog } from './message-log.ts';
+import type { HoldLog } from './hold-log.ts';
 import type { SimulatedHost } from './host.ts';
 import type { Loss, NetworkObserver, SimulatedNetwork } from './network.ts';
 import type { MachineObserver } from './observed-machine.ts';
@@ -36,6 +37,7 @@ export interface ObservedCluster {
   readonly sometimes: Sometimes;
   readonly trace: TraceHash;
   readonly messages: MessageLog;
+  readonly holds: HoldLog;
   readonly log: LogSafety;
   readonly transfers: TransferSafety;
   readonly state: StateSafety;
@@ -181,7 +183,9 @@ export class ClusterObservers {
         this.#cluster.levels.applied(id, index, needed, this.#cluster.state.levelOf(id));
         if (this.#cluster.state.applied(id, index, command, result)) {
           this.#cluster.acknowledgements.committed(id, command);
-          const { stateMachine } = host.node!.application;
+          const { stateMachine, registry } = host.node!.application;
+          const { holds, world } = this.#cluster;
+          if (registry !== undefined) holds.applied(registry, index, command, world.now);
           const isBatch = stateMachine.joinedIn?.(command) !== undefined;
           if (isBatch) this.#cluster.sometimes.met('writesJoined');
         }

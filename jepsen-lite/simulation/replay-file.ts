@@ -7,6 +7,7 @@ import { FIRST_LEVEL, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { plainRules } from '../../src/protocol/index.ts';
 import { EXTRAS } from '../faults/extras.ts';
 import type { Fault } from '../faults/fault.ts';
+import { SIMULATED_GROUPS } from '../faults/simulated-groups.ts';
 import type { Configuration } from './configuration.ts';
 import { absentName } from './replay-names.ts';
 import type { Explanation } from './run-record.ts';
@@ -79,6 +80,7 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('powerLoss'), ...timed }),
   z.object({ type: z.literal('pause'), ...onNode, asleep }),
   z.object({ type: z.literal('clientPause'), ...timed, client: z.int().min(0), asleep }),
+  z.object({ type: z.literal('holderPause'), ...timed }),
   z.object({
     type: z.literal('clientCut'),
     ...timed,
@@ -159,6 +161,8 @@ const drawnFields = z.looseObject({
   clockRates: z.array(z.number().positive()),
   newestLevels: z.array(level).optional(),
   extras: z.array(z.enum(EXTRAS)).optional(),
+  faultGroups: z.array(z.enum(SIMULATED_GROUPS)).optional(),
+  trustsClocks: z.boolean().optional(),
 });
 
 /**

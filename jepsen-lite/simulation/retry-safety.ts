@@ -120,6 +120,11 @@ export class RetrySafety {
     return this.#sessions.get(header.session)?.commands.get(header.sequence)?.result !== undefined;
   }
 
+  /** Whether the client has sent a command in this session. */
+  hasUsed(session: number): boolean {
+    return this.#sessions.has(session);
+  }
+
   #check(part: SentPart, result: RegistryResult): void {
     if (isTombstone(part)) return;
     const { header } = part;

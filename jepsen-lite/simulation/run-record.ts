@@ -75,6 +75,32 @@ export interface NodeTimeline {
   readonly snapshot?: Changes<number>;
 }
 
+/**
+ * How a hold ended. `overtaken`: another process reported the lock as its own meanwhile. `died`:
+ * the holder's process ended. `held`: it lasted to the end of the run.
+ */
+export type HoldEnd = 'released' | 'expired' | 'broken' | 'overtaken' | 'died' | 'held';
+
+/** One hold of a lock, from its grant to its release or loss. */
+export interface LockHold {
+  readonly lock: string;
+  /** The client or node, named as in the `targets` of faults. */
+  readonly holder: string;
+  readonly token?: number;
+  /** The holder's session, from its opening to its end. Known in simulations only. */
+  readonly session?: {
+    readonly id: number;
+    readonly ttlMs: number;
+    readonly fromMs: number;
+    readonly toMs: number;
+  };
+  readonly fromMs: number;
+  readonly toMs: number;
+  readonly end: HoldEnd;
+  /** When a holder that was overtaken reported the end of its hold. */
+  readonly actedUntilMs?: number;
+}
+
 /** A message between nodes. */
 export interface Message {
   readonly from: string;
@@ -149,6 +175,8 @@ export interface RunRecord {
   readonly harness: 'simulation' | 'real' | 'recorded';
   /** The seed of a simulation; with real processes, the seed of the schedule. */
   readonly seed: number;
+  /** For a shrunk run, the seed of the original. Shrinking may have changed `seed`. */
+  readonly shrunkFrom?: number;
   readonly workload: { readonly name: string; readonly promise: string };
   /**
    * Values that the seed drew or the caller chose, by name: sizes, timeouts, probabilities, store.
@@ -166,6 +194,8 @@ export interface RunRecord {
    */
   readonly writes?: number;
   readonly nodes: readonly NodeTimeline[];
+  /** The holds of locks, sorted by `fromMs`; absent if the harness cannot see them. */
+  readonly holds?: readonly LockHold[];
   readonly messages: MessageSample;
   /**
    * Coverage counters: how often each situation of interest occurred. A count of 0 shows what was

@@ -1,6 +1,7 @@
 /** Formats a simulated run as text. */
 import { describeOperation } from '../history/describe.ts';
 import { faultCounts, rareOf } from '../report/coverage.ts';
+import { isLost, lossText } from '../report/hold-text.ts';
 import { counted } from '../report/numbers.ts';
 import { faultDetail, faultName, idleReasons, hadEffect } from '../report/fault-text.ts';
 import type { Phase, RunRecord, Violation } from './run-record.ts';
@@ -102,6 +103,7 @@ export function eventLines(record: RunRecord): readonly string[] {
   const { history, violation } = record;
   const faults = record.faults.filter(hadEffect);
   if (faults.length + history.length > MAX_SHOWN) return [];
+  const lost = record.holds?.filter(isLost) ?? [];
   const events = [
     ...faults.map(({ fault, targets, fromMs, note }) => {
       const whom = ` (${targets.join(', ')})`;
@@ -109,6 +111,7 @@ export function eventLines(record: RunRecord): readonly string[] {
       const more = detail === '' ? '' : `: ${detail}`;
       return { atMs: fromMs, text: `fault: ${faultName(fault)}${whom}${more}` };
     }),
+    ...lost.map((hold) => ({ atMs: hold.toMs, text: lossText(hold, record) })),
     ...record.phases.map(({ name, fromMs }) => ({ atMs: fromMs, text: PHASES[name] })),
     ...history.map((operation) => ({
       atMs: operation.call / 1e6,

@@ -13,6 +13,7 @@ import { tryEditedCode } from './edited-code-trial.ts';
 import { faultsOf } from './fault-plan.ts';
 import { FaultInjector } from './injector.ts';
 import { Healing } from './healing.ts';
+import { HolderPauses } from './holder-pauses.ts';
 import { Neighbour } from './neighbour.ts';
 import { NodeCalls } from './node-calls.ts';
 import { Operator } from './operator.ts';
@@ -107,7 +108,9 @@ class SimulationRun {
     if (this.#workload.trustsClocks === true) {
       this.#cluster.acknowledgements.freshReads.add('lease');
     }
-    this.#clients = new ClientNetwork(this.#cluster);
+    const pausesHolders = this.#schedule.faults.some(({ type }) => type === 'holderPause');
+    const holderPauses = pausesHolders ? new HolderPauses(this.#cluster) : undefined;
+    this.#clients = new ClientNetwork(this.#cluster, holderPauses);
     this.#operator = new Operator(this.#cluster, this.#clients);
     this.#programs = new ProgramLauncher(this.#cluster, this.#operator);
     const { members } = this.#operator;
@@ -186,8 +189,7 @@ class SimulationRun {
     try {
       await carryOut();
     } catch (error) {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      violations.report('harness', `the run was aborted: ${text}`);
+      violations.report('harness', `the run was aborted: ${stackOf(error)}`);
     }
     this.#phases.push({ name, fromMs, toMs: world.now });
   }
@@ -257,7 +259,7 @@ class SimulationRun {
       initialMembers: names,
       timeoutMs: 4 * this.#timeoutMs,
       fallAsleep: (ms) => this.#clients.pause(number, this.#cluster.world.now + ms, true),
-      stopped: () => this.#stopped,
+      stopped: () => this.#stopped && this.#clients.holderPauses?.isPausing !== true,
       actAs: (login) => {
         client.login = login;
       },
@@ -282,8 +284,7 @@ class SimulationRun {
     try {
       await this.#workload.run(this.#contexts[client]!, client);
     } catch (error) {
-      const text = error instanceof Error ? (error.stack ?? error.message) : String(error);
-      this.#cluster.violations.report('workload', `client ${client} failed: ${text}`);
+      this.#cluster.violations.report('workload', `client ${client} failed: ${stackOf(error)}`);
     }
     this.#clientsDone += 1;
   }
@@ -304,15 +305,18 @@ class SimulationRun {
     const { world, violations } = this.#cluster;
     let isDone = false;
     const watch = async (): Promise<void> => {
-      await doing;
+      try {
+        await doing;
+      } catch (error) {
+        violations.report('workload', `${what} failed: ${stackOf(error)}`);
+      }
       isDone = true;
     };
-    const watched = watch();
+    void watch();
     world.wake();
     const deadline = world.now + ALONE_MS + SETUP_TIMEOUTS * this.#timeoutMs;
     await world.runUntil(deadline, () => isDone || this.#isOver());
-    if (isDone) await watched;
-    else violations.report('liveness', `${what} did not finish`);
+    if (!isDone) violations.report('liveness', `${what} did not finish`);
   }
 
   #check(): readonly CheckResult[] {
@@ -341,6 +345,7 @@ class SimulationRun {
       faults: this.#injector.records().toSorted((a, b) => a.fromMs - b.fromMs),
       history,
       nodes: [...hosts.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
+      holds: this.#cluster.holds.toRecord(world.now, (session) => this.#clients.userOf(session)),
       messages: messages.sample(),
       sometimes: { ...sometimes.counts(), ...this.#workload.situations?.(history) },
       results,
@@ -351,6 +356,10 @@ class SimulationRun {
       wallMs,
     };
   }
+}
+
+function stackOf(error: unknown): string {
+  return error instanceof Error ? (error.stack ?? error.message) : String(error);
 }
 
 function falsifiesDate(fault: Fault): boolean {

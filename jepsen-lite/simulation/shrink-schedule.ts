@@ -102,6 +102,17 @@ export function withoutLevels(schedule: WholeSchedule): WholeSchedule | undefine
   return { ...schedule, configuration, faults };
 }
 
+/**
+ * Keeps only the pauses of holders, which are all that most misuses of a lock need; undefined if
+ * the run has none, or nothing else.
+ */
+export function onlyHolderPauses(schedule: WholeSchedule): WholeSchedule | undefined {
+  const { extras: _, ...configuration } = schedule.configuration;
+  const faults = schedule.faults.filter(({ type }) => type === 'holderPause');
+  if (faults.length === 0 || faults.length === schedule.faults.length) return undefined;
+  return { ...schedule, configuration, faults };
+}
+
 /** Returns one schedule for each extra, with that extra removed from the configuration. */
 export function withoutExtras(schedule: WholeSchedule): readonly WholeSchedule[] {
   const { extras = [], ...configuration } = schedule.configuration;

@@ -13,6 +13,7 @@ import {
   fewerClients,
   fewerNodes,
   gapClosed,
+  onlyHolderPauses,
   since,
   upTo,
   withoutExtras,
@@ -102,7 +103,8 @@ export async function shrink(failing: ShrinkRun, options: ShrinkOptions): Promis
   await shrinking.run();
   const { reached, runs, isOver } = shrinking;
   const found = reached.record.violation ?? violation;
-  return { ...reached, violation: found, runs, isSmallest: !isOver() };
+  const record = { ...reached.record, shrunkFrom: failing.record.seed };
+  return { ...reached, record, violation: found, runs, isSmallest: !isOver() };
 }
 
 class Shrinking {
@@ -142,7 +144,7 @@ class Shrinking {
     let size = Infinity;
     while (this.#size() < size && !this.isOver()) {
       size = this.#size();
-      for (const simplify of [withoutLevels, eagerSnapshots]) {
+      for (const simplify of [onlyHolderPauses, withoutLevels, eagerSnapshots]) {
         const simple = simplify(this.#schedule);
         if (simple !== undefined) await this.#shows(simple);
       }

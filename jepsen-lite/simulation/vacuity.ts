@@ -38,7 +38,9 @@ export function lacksOf(record: RunRecord): readonly Lack[] {
   const isIllegal = results.some(({ verdict }) => verdict.type === 'illegal');
   if (harness === 'recorded' || violation !== undefined || isIllegal) return [];
   const lacks: Lack[] = [];
-  if ((record.writes ?? record.history.filter(isWrite).length) === 0) lacks.push('writes');
+  // The grant of a lock is a write, whatever the call that took it is named.
+  const grants = record.holds?.length ?? 0;
+  if ((record.writes ?? grants + record.history.filter(isWrite).length) === 0) lacks.push('writes');
   if (faults.every(({ targets }) => targets.length === 0)) lacks.push('faults');
   const isBlind = results.every(({ verdict }) => {
     return verdict.type === 'unknown' && verdict.provesNothing === true;

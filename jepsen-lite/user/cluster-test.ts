@@ -1,11 +1,11 @@
-/** The test of state machines that share their cluster with the registry. */
+/** The test of a cluster with the registry, and with any state machines beside it. */
 import type { RawMachine } from '../../src/client/api/machines.ts';
 import type { HoldfastNode } from '../../src/index.ts';
 import { checkMachines, type Machines } from '../../src/server/lifecycle/machine-options.ts';
-import type { Checker } from '../checkers/verdict.ts';
 import { whenActive } from '../workloads/machine-activation.ts';
 import type { Workload, WorkloadContext } from '../workloads/workload.ts';
-import { checkerOf, counting, OWN_WORKLOAD, type CheckHistory } from './machine-workload.ts';
+import { counting, OWN_WORKLOAD, stepsOfRun, type TestSteps } from './machine-workload.ts';
+import { hasRegistry } from './options.ts';
 
 /**
  * One client of a run. `machine` returns the calls of a state machine, and `registry` is the API
@@ -34,18 +34,7 @@ export interface ClusterCode {
 /**
  * A fault test of a cluster with the registry: the clients' workload, and the check of the result.
  */
-export interface ClusterTest extends ClusterCode {
-  /**
-   * The calls of each client until `stopped()`. The history contains those made through `invoke`.
-   */
-  readonly workload: (client: ClusterClient) => Promise<void>;
-  /** The final calls, made by one client after all faults have been healed. */
-  readonly finish?: (client: ClusterClient) => Promise<void>;
-  /**
-   * Checks the history: a function that describes a violation in one sentence, or a checker, such
-   * as `linearizability(model)`.
-   */
-  readonly check?: CheckHistory | Checker;
+export interface ClusterTest<Shared = void> extends ClusterCode, TestSteps<ClusterClient, Shared> {
   /**
    * The earlier version of the code. The nodes begin with it, and are upgraded one after another
    * while faults occur.
@@ -59,8 +48,22 @@ export interface ClusterTest extends ClusterCode {
   readonly harmless?: readonly string[];
 }
 
+/** A `ClusterTest` that may leave out `machines`, as one of locks and keys does. */
+export interface RegistryTest<Shared = void> extends Omit<ClusterTest<Shared>, 'machines'> {
+  /** State machines beside the registry; none by default. */
+  readonly machines?: Machines;
+  readonly stateMachine?: never;
+}
+
 export function isClusterTest(test: object): test is ClusterTest {
   return 'machines' in test;
+}
+
+/** Gives an empty `machines` to a test that names no state machine. */
+export function withMachines<Test extends object>(test: Test | RegistryTest): Test | ClusterTest {
+  if (!hasRegistry(test)) return test as Test;
+  const given = test as RegistryTest;
+  return { ...given, machines: given.machines ?? {} };
 }
 
 /** @throws HoldfastError `invalid-argument` for machines that a node would reject */
@@ -73,20 +76,24 @@ export function checkClusterTest({ machines, earlier }: ClusterTest): void {
 const UPGRADE_MS = 5_000;
 
 export function clusterWorkloadOf(test: ClusterTest): Workload {
-  const { machines, workload, finish, check, earlier } = test;
+  const { machines, earlier } = test;
+  const { setup, run, finish, checkers } = stepsOfRun(test);
   const count = { writes: 0 };
   return {
     name: OWN_WORKLOAD,
     promise: 'what your check demands',
-    checkers: check === undefined ? [] : [checkerOf(check)],
+    checkers,
     machines,
     // Undefined if no machine command succeeded: writes to the registry are then counted from the
     // history.
     get writes() {
       return count.writes > 0 ? count.writes : undefined;
     },
-    setup: (context) => whenActive(context, earlier?.machines ?? machines),
-    run: (context, client) => workload(clientOf(context, client, count)),
+    setup(context) {
+      const active = whenActive(context, earlier?.machines ?? machines);
+      return setup === undefined ? active : active.then(() => setup(clientOf(context, 0, count)));
+    },
+    run: (context, client) => run(clientOf(context, client, count)),
     async finish(context) {
       if (earlier !== undefined) await context.pause(UPGRADE_MS);
       await whenActive(context, machines);

@@ -1,12 +1,11 @@
 /** The test of a user's state machine: the same for simulated clusters and for real processes. */
 import type { StateMachineNode } from '../../src/index.ts';
 import type { StateMachine } from '../../src/node/index.ts';
-import type { Checker } from '../checkers/verdict.ts';
 import { whilePatched } from '../explain/ambient/patches.ts';
-import { checkClusterTest, isClusterTest, type ClusterTest } from './cluster-test.ts';
+import { checkClusterTest, isClusterTest, withMachines, type ClusterTest } from './cluster-test.ts';
 import { importTest } from './import-test.ts';
 import type { MachineClient } from './machine-client.ts';
-import { checkerOf, MachineWorkload, type CheckHistory } from './machine-workload.ts';
+import { MachineWorkload, stepsOfRun, type TestSteps } from './machine-workload.ts';
 import { checkMachineTest, MACHINE_METHODS, mustHave } from './options.ts';
 
 /** The code that nodes run. */
@@ -21,18 +20,7 @@ export interface MachineCode {
 }
 
 /** A fault test of a state machine: the clients' workload, and the check of the result. */
-export interface MachineTest extends MachineCode {
-  /**
-   * The calls of each client until `stopped()`. The history contains those made through `invoke`.
-   */
-  readonly workload: (client: MachineClient) => Promise<void>;
-  /** The final calls, made by one client after all faults have been healed. */
-  readonly finish?: (client: MachineClient) => Promise<void>;
-  /**
-   * Checks the history: a function that describes a violation in one sentence, or a checker, such
-   * as `linearizability(model)`.
-   */
-  readonly check?: CheckHistory | Checker;
+export interface MachineTest<Shared = void> extends MachineCode, TestSteps<MachineClient, Shared> {
   /**
    * The earlier version of the code. The nodes begin with it, and are upgraded one after another
    * while faults occur.
@@ -55,9 +43,8 @@ export interface MachineModule<Test = MachineTest> {
 /** How long a client's call waits for its result, in ms. */
 const CALL_TIMEOUT_MS = 5_000;
 
-export function workloadOf({ workload, finish, check }: MachineTest): MachineWorkload {
-  const checkers = check === undefined ? [] : [checkerOf(check)];
-  return new MachineWorkload({ run: workload, finish, checkers, timeoutMs: CALL_TIMEOUT_MS });
+export function workloadOf(test: MachineTest): MachineWorkload {
+  return new MachineWorkload({ ...stepsOfRun(test), timeoutMs: CALL_TIMEOUT_MS });
 }
 
 /**
@@ -67,8 +54,9 @@ export function workloadOf({ workload, finish, check }: MachineTest): MachineWor
 export async function loadMachineTest(file: string): Promise<MachineTest | ClusterTest> {
   // Load with the clock and other inputs patched, so that a captured reference such as `Date.now`
   // stays watched.
-  const test = await whilePatched(() => importTest<MachineTest | ClusterTest>(file));
-  checkMachineTest(`'${file}'`, test);
+  const given = await whilePatched(() => importTest<MachineTest | ClusterTest>(file));
+  checkMachineTest(`'${file}'`, given);
+  const test = withMachines(given);
   if (isClusterTest(test)) {
     checkClusterTest(test);
     return test;

@@ -15,12 +15,59 @@ export interface Complaint {
 }
 
 /** A user's check: describes a violation in the history, or returns undefined if there is none. */
-export type CheckHistory = (history: readonly Operation[]) => string | Complaint | undefined;
+export type CheckHistory<Shared = void> = (
+  history: readonly Operation[],
+  shared: Shared,
+) => string | Complaint | undefined;
 
-export interface MachineWorkloadParts {
-  readonly run: (client: MachineClient) => Promise<void>;
-  readonly finish: ((client: MachineClient) => Promise<void>) | undefined;
+/** What the clients of a test do, and how the result is checked. */
+export interface TestSteps<Client, Shared = void> {
+  /**
+   * Called once in each run, before the clients start and before any fault. `workload`, `finish`
+   * and `check` receive its result. Create here whatever they share, such as the resource that a
+   * lock guards: a variable of the module would keep its value from one run to the next.
+   */
+  readonly setup?: (client: Client) => Shared | Promise<Shared>;
+  /**
+   * The calls of each client until `stopped()`. The history contains those made through `invoke`.
+   */
+  readonly workload: (client: Client, shared: Shared) => Promise<void>;
+  /** The final calls, made by one client after all faults have been healed. */
+  readonly finish?: (client: Client, shared: Shared) => Promise<void>;
+  /**
+   * Checks the history: a function that describes a violation in one sentence, or a checker, such
+   * as `linearizability(model)`.
+   */
+  readonly check?: CheckHistory<Shared> | Checker;
+}
+
+/** The steps of a test for one run. Each passes on what `setup` returned in this run. */
+export interface RunSteps<Client> {
+  readonly setup: ((client: Client) => Promise<void>) | undefined;
+  readonly run: (client: Client) => Promise<void>;
+  readonly finish: ((client: Client) => Promise<void>) | undefined;
   readonly checkers: readonly Checker[];
+}
+
+export function stepsOfRun<Client>(test: TestSteps<Client>): RunSteps<Client> {
+  const { setup, workload, finish, check } = test;
+  let shared: void;
+  return {
+    setup:
+      setup &&
+      (async (client) => {
+        shared = await setup(client);
+      }),
+    run: (client) => workload(client, shared),
+    finish: finish && ((client) => finish(client, shared)),
+    checkers:
+      check === undefined
+        ? []
+        : [checkerOf(typeof check === 'object' ? check : (history) => check(history, shared))],
+  };
+}
+
+export interface MachineWorkloadParts extends RunSteps<MachineClient> {
   readonly timeoutMs: number;
 }
 
@@ -35,14 +82,15 @@ export class MachineWorkload implements Workload {
   /** The number of successful commands, including those that `invoke` did not record. */
   writes = 0;
   readonly #parts: MachineWorkloadParts;
+  readonly setup?: (context: MachineContext) => Promise<void>;
   readonly finish?: (context: MachineContext) => Promise<void>;
 
   constructor(parts: MachineWorkloadParts) {
     this.#parts = parts;
     this.checkers = parts.checkers;
-    const { finish } = parts;
-    if (finish === undefined) return;
-    this.finish = (context) => finish(this.#clientOf(context, 0));
+    const { setup, finish } = parts;
+    if (setup !== undefined) this.setup = (context) => setup(this.#clientOf(context, 0));
+    if (finish !== undefined) this.finish = (context) => finish(this.#clientOf(context, 0));
   }
 
   async run(context: MachineContext, client: number): Promise<void> {

@@ -131,7 +131,8 @@ export async function runBeside(
   const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
   // Without machine writes or failing calls, the clients may have used only the registry. Writes
   // are then counted from the history.
-  const isKnown = writes > 0 || failingCalls(simulated.record.history).length > 0;
+  const isKnown =
+    writes > 0 || (logs.size > 0 && failingCalls(simulated.record.history).length > 0);
   const result = isKnown ? changed(simulated, { writes }) : simulated;
   const ofMachine = async ([machine, log]: [string, HostedLog]): Promise<RunEvidence> => {
     const earlier = test.earlier?.machines[machine];

@@ -3,6 +3,7 @@ import { z } from 'zod';
 import { HoldfastError, messageOf } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
 import { optionsSchema } from '../../src/protocol/index.ts';
+import { SIMULATED_GROUPS } from '../faults/simulated-groups.ts';
 import { parseSeeds } from '../simulation/seeds.ts';
 import { workloads } from '../workloads/index.ts';
 import { callable, checkOptions, isCheck, upTo } from './option-rules.ts';
@@ -30,11 +31,13 @@ function named(rule: string): z.ZodType {
   return z.string(rule).min(1, rule).optional();
 }
 
+const GROUPS = `a list with some of ${SIMULATED_GROUPS.join(', ')}`;
 const choice = {
   seeds: readable((seeds) => parseSeeds(String(seeds))),
   time: readable((time) => parseDuration(time, 'it')),
   nodes: upTo(MAX_NODES),
   clients: upTo(MAX_CLIENTS),
+  faults: z.array(z.enum(SIMULATED_GROUPS, GROUPS), GROUPS).min(1, GROUPS).optional(),
   shrink: readable((time) => Number(time) === 0 || parseDuration(time, 'it')),
   replay: named('the name of a file that was saved, or its text'),
   save: named('the name of a folder'),
@@ -48,27 +51,35 @@ const code = {
 };
 const test = {
   ...code,
+  setup: callable('a function that returns what the clients of a run share').optional(),
   workload: callable('an asynchronous function that takes a client'),
   finish: callable('an asynchronous function that takes a client').optional(),
   check: z.custom(isCheck, 'a function that takes a history, or a checker').optional(),
   earlier: optionsSchema(code).optional(),
   harmless: z.array(z.string(HARMLESS), HARMLESS).optional(),
 };
+const ownChoice = { ...choice, clocks: z.enum(['good', 'bad'], 'good or bad').optional() };
 const machineTest = optionsSchema(test);
-const machineOptions = optionsSchema({ ...test, ...choice });
+const machineOptions = optionsSchema({ ...test, ...ownChoice });
 
 const { stateMachine: _, ...shared } = test;
 const definitions = z.custom((value) => {
-  return typeof value === 'object' && value !== null && Object.keys(value).length > 0;
+  return typeof value === 'object' && value !== null;
 }, 'what Holdfast.start takes, such as { orders }');
 const clusterCode = { machines: definitions, onStart: code.onStart };
-const cluster = { ...shared, ...clusterCode, earlier: optionsSchema(clusterCode).optional() };
+const cluster = {
+  ...shared,
+  ...clusterCode,
+  machines: definitions.optional(),
+  earlier: optionsSchema(clusterCode).optional(),
+};
 const clusterTest = optionsSchema(cluster);
-const clusterOptions = optionsSchema({ ...cluster, ...choice });
+const clusterOptions = optionsSchema({ ...cluster, ...ownChoice });
 
-/** Whether the test has state machines beside the registry. */
-function hasMachines(given: unknown): boolean {
-  return typeof given === 'object' && given !== null && 'machines' in given;
+/** Whether the nodes of the test have the registry, and not a state machine in its place. */
+export function hasRegistry(given: unknown): boolean {
+  const isObject = typeof given === 'object' && given !== null;
+  return isObject && ('machines' in given || !('stateMachine' in given));
 }
 
 const isWorkload = (name: unknown): boolean =>
@@ -83,7 +94,7 @@ const storeOptions = optionsSchema({
 
 /** @throws HoldfastError `invalid-argument` */
 export function checkMachineOptions(options: unknown): void {
-  checkOptions('simulate', hasMachines(options) ? clusterOptions : machineOptions, options);
+  checkOptions('simulate', hasRegistry(options) ? clusterOptions : machineOptions, options);
 }
 
 /**
@@ -91,7 +102,7 @@ export function checkMachineOptions(options: unknown): void {
  * @throws HoldfastError `invalid-argument`
  */
 export function checkMachineTest(what: string, given: unknown): void {
-  checkOptions(what, hasMachines(given) ? clusterTest : machineTest, given);
+  checkOptions(what, hasRegistry(given) ? clusterTest : machineTest, given);
 }
 
 /** @throws HoldfastError `invalid-argument` */

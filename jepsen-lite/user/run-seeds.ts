@@ -1,8 +1,9 @@
 /** Runs simulated clusters with a user's state machine or log store, one seed after another. */
 import { HoldfastError } from '../../src/base/index.ts';
 import { parseDuration } from '../../src/client/index.ts';
+import type { SimulatedGroup } from '../faults/simulated-groups.ts';
 import { hadEffect } from '../report/fault-text.ts';
-import type { RunOverrides } from '../simulation/configuration.ts';
+import type { OwnWorkload, RunOverrides } from '../simulation/configuration.ts';
 import { formatReplay, type ReplayFile, type ReplayFound } from '../simulation/replay-file.ts';
 import { outcomeOf } from '../simulation/outcome.ts';
 import type { Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
@@ -13,6 +14,7 @@ import { shrink, type ShrinkRun } from '../simulation/shrink.ts';
 import { countsOf, Tally } from '../simulation/tally.ts';
 import type { Lack } from '../simulation/vacuity.ts';
 import { prepareFolders, readReplay, reportIfWanted, saveReplay } from './failure-files.ts';
+import { badClockLines, LostLocks } from './lock-summary.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
 
 /** Which runs to make, and what to do about one that fails. */
@@ -25,6 +27,11 @@ export interface RunChoice {
   readonly nodes?: number;
   /** The number of clients, up to 100; by default the seed decides. */
   readonly clients?: number;
+  /**
+   * The faults to choose from, such as `['pause-holder', 'kill']`. By default your own workload
+   * gets all of them.
+   */
+  readonly faults?: readonly SimulatedGroup[];
   /**
    * How long a failing run is shrunk, in real time: `20s`, or milliseconds. 20 s by default; 0
    * skips it. A run given as `replay` is shrunk only if this is set.
@@ -59,6 +66,12 @@ export interface RunsResult {
    */
   readonly testedNothing?: readonly Lack[];
   readonly runs: number;
+  /**
+   * How many locks passed to another client before their holders could know, in runs of your own
+   * workload without a violation. With 0, nothing is known about a holder that loses its lock.
+   * Absent if no lock was held.
+   */
+  readonly lostLocks?: number;
   /** A human-readable summary of the runs and their results. */
   readonly summary: string;
   readonly failure?: RunFailure;
@@ -75,7 +88,7 @@ const DEFAULT_SHRINK = '20s';
 export interface RunCaller {
   readonly name: 'simulate' | 'testLogStoreUnderFaults';
   readonly workload: string | undefined;
-  readonly hasMachines?: boolean;
+  readonly own?: OwnWorkload;
   /** Finds out why a run failed. It is called once, with the shrunk run. */
   readonly explain?: (record: RunRecord) => Promise<readonly Explanation[]>;
 }
@@ -91,6 +104,7 @@ export async function runSeeds(
 ): Promise<RunsResult> {
   prepareFolders(choice);
   const tally = new Tally();
+  const lostLocks = new LostLocks();
   let unknown: RunRecord | undefined;
   let last: RunRecord | undefined;
   const notes: string[] = [];
@@ -99,6 +113,7 @@ export async function runSeeds(
     const replay = callText(caller, seedText(options.seed));
     last = { ...result.record, replay };
     tally.add(countsOf(last));
+    if (caller.own !== undefined) lostLocks.add(last);
     notes.push(...sameLines(options, last));
     if (outcomeOf(last) === 'unknown') unknown ??= last;
     if (last.violation !== undefined) {
@@ -107,10 +122,15 @@ export async function runSeeds(
   }
   if (last !== undefined) await reportIfWanted(last, choice);
   const found = unknown === undefined ? [] : [outcomeLine(unknown)];
-  const lines = [...found, ...tally.lines(), ...notes];
+  const lines = [...found, ...tally.lines(), ...lostLocks.lines(), ...notes];
   const { outcome, runs, lacks } = tally;
-  const result = { passed: outcome === 'passed', runs, summary: lines.join('\n') };
-  return lacks.length === 0 ? result : { ...result, testedNothing: lacks };
+  return {
+    passed: outcome === 'passed',
+    runs,
+    summary: lines.join('\n'),
+    ...(lacks.length > 0 && { testedNothing: lacks }),
+    ...(lostLocks.count !== undefined && { lostLocks: lostLocks.count }),
+  };
 }
 
 interface ChosenRun extends SimulationOptions {
@@ -126,7 +146,8 @@ function* optionsOf(choice: RunChoice, caller: RunCaller): Iterable<ChosenRun> {
   const { from, to } = parseSeeds(String(choice.seeds ?? DEFAULT_SEEDS));
   const overrides: RunOverrides = {
     workload: caller.workload,
-    hasMachines: caller.hasMachines,
+    own: caller.own,
+    faults: choice.faults,
     faultsMs: parseDuration(choice.time ?? DEFAULT_TIME),
     nodes: choice.nodes,
     clients: choice.clients,
@@ -141,7 +162,7 @@ function replayFor({ name }: RunCaller, replay: string): ReplayFile {
   const isMachines = workload === OWN_WORKLOAD;
   if (isMachines === (name === 'simulate')) return saved;
   const what = isMachines
-    ? 'this run has a state machine: pass it to simulate({ ..., replay: FILE })'
+    ? 'this run has your own workload: pass it to simulate({ ..., replay: FILE })'
     : `this run has the registry (${workload}): use npx jepsen-lite replay FILE, ` +
       'or for your own log store testLogStoreUnderFaults({ ..., replay: FILE })';
   throw new HoldfastError('invalid-argument', `replay: ${what}`);
@@ -180,6 +201,7 @@ async function failed(
     outcomeLine(result.record),
     ...explanation(record, violation),
     ...explanationLines(violation),
+    ...(caller.own === undefined ? [] : badClockLines(record, schedule)),
     ...tally.sizeLines(),
     ...notes,
     `to repeat the shrunk run: ${record.replay}`,

@@ -1,18 +1,33 @@
-/** Runs a user's state machine in simulated clusters. */
+/** Runs a user's clients and state machines in simulated clusters. */
 import { withBreakpoints } from '../explain/ambient/breakpoints.ts';
 import { explainRun, violationByRepetition, type RunEvidence } from '../explain/explain-run.ts';
-import type { Explanation, RunRecord } from '../simulation/run-record.ts';
-import { checkClusterTest, isClusterTest, type ClusterTest } from './cluster-test.ts';
+import type { Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
+import { checkClusterTest, isClusterTest, withMachines } from './cluster-test.ts';
+import type { ClusterTest, RegistryTest } from './cluster-test.ts';
 import type { MachineTest } from './machine-test.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
 import { runBeside, runInPlace, type ObservedRun } from './observed-runs.ts';
 import { checkMachineOptions, MACHINE_METHODS, mustHave } from './options.ts';
 import { runSeeds, type RunChoice, type RunOne, type RunsResult } from './run-seeds.ts';
 
-export interface SimulateOptions extends RunChoice, MachineTest {}
+/** Which runs to make with your own workload. */
+export interface SimulateChoice extends RunChoice {
+  /**
+   * `good`, the default: clocks drift by at most 1/64, as sessions and leases assume. `bad`: they
+   * drift by up to 50%, and jump. A holder's signal may then abort too late.
+   */
+  readonly clocks?: 'good' | 'bad';
+}
+
+export interface SimulateOptions<Shared = void> extends SimulateChoice, MachineTest<Shared> {}
+
+/** Clients of the registry, with or without state machines beside it. */
+export interface SimulateRegistryOptions<Shared = void>
+  extends SimulateChoice, RegistryTest<Shared> {}
 
 /** State machines beside the registry, with clients that call both. */
-export interface SimulateClusterOptions extends RunChoice, ClusterTest {}
+export interface SimulateClusterOptions<Shared = void>
+  extends SimulateChoice, ClusterTest<Shared> {}
 
 /**
  * Runs clusters of real nodes with your state machine on virtual time, under faults drawn from each
@@ -25,8 +40,9 @@ export interface SimulateClusterOptions extends RunChoice, ClusterTest {}
  * It stops at the first run that fails, shrinks it and saves it. `summary` describes what was
  * found, and how to repeat the run.
  *
- * With `machines` in place of `stateMachine`, the nodes have the registry and these state machines,
- * and each client calls `machine(definition)` and `registry`. In these, `apply` may throw.
+ * Without `stateMachine`, the nodes have the registry, and each client calls `registry`. Clients
+ * that hold a lock are paused until they have lost it. `machines` adds state machines beside the
+ * registry, which clients call with `machine(definition)`. In these, `apply` may throw.
  *
  * @throws HoldfastError `invalid-argument` for invalid options; the message names every broken rule
  *
@@ -41,20 +57,29 @@ export interface SimulateClusterOptions extends RunChoice, ClusterTest {}
  *   check: (history) => (history.length > 0 ? undefined : 'no client made a call'),
  * });
  */
-export async function simulate(options: SimulateClusterOptions): Promise<RunsResult>;
-export async function simulate(options: SimulateOptions): Promise<RunsResult>;
+export async function simulate<Shared = void>(
+  options: SimulateRegistryOptions<Shared>,
+): Promise<RunsResult>;
+export async function simulate<Shared = void>(
+  options: SimulateOptions<Shared>,
+): Promise<RunsResult>;
 export async function simulate(
-  options: SimulateOptions | SimulateClusterOptions,
+  options: SimulateOptions | SimulateRegistryOptions,
 ): Promise<RunsResult> {
   checkMachineOptions(options);
-  if (isClusterTest(options)) checkClusterTest(options);
-  else mustHave('stateMachine', options.stateMachine(), MACHINE_METHODS);
-  const { run, explain } = new MachineRuns(options);
-  const hasMachines = isClusterTest(options);
+  const test = withMachines<MachineTest>(options);
+  if (isClusterTest(test)) checkClusterTest(test);
+  else mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);
+  const { run, explain } = new MachineRuns(test);
+  const own = {
+    hasRegistry: isClusterTest(test),
+    hasSetup: test.setup !== undefined,
+    trustsClocks: options.clocks !== 'bad',
+  };
   return await runSeeds(run, options, {
     name: 'simulate',
     workload: OWN_WORKLOAD,
-    hasMachines,
+    own,
     explain,
   });
 }
@@ -76,8 +101,8 @@ const BREAKPOINTS_GROWTH = 4;
 /** Executes runs, and replays their commands on single replicas to find a violation's cause. */
 class MachineRuns {
   readonly #test: MachineTest | ClusterTest;
-  /** What is known of the machines of each run that failed. */
-  readonly #evidence = new WeakMap<RunRecord, ObservedRun['evidence']>();
+  /** What is known of the machines of each run that failed. Shrinking copies the record. */
+  readonly #evidence = new WeakMap<Violation, ObservedRun['evidence']>();
   #repetitions = 0;
   #nextWithBreakpoints = 1;
 
@@ -86,7 +111,7 @@ class MachineRuns {
   }
 
   readonly explain = async (record: RunRecord): Promise<readonly Explanation[]> => {
-    const evidence = await this.#evidence.get(record)?.();
+    const evidence = record.violation && (await this.#evidence.get(record.violation)?.());
     if (evidence === undefined) return [];
     const isUnfinished = record.violation?.check === 'liveness';
     const hint = isUnfinished && this.#test.onStart !== undefined ? [NO_HANDLERS] : [];
@@ -107,9 +132,8 @@ class MachineRuns {
       violation = await this.#repeat(result.record, await evidence());
     }
     if (violation === undefined) return result;
-    const failed = { ...result.record, violation };
-    this.#evidence.set(failed, evidence);
-    return { ...result, record: failed };
+    this.#evidence.set(violation, evidence);
+    return { ...result, record: { ...result.record, violation } };
   };
 
   #repeat(record: RunRecord, evidence: readonly RunEvidence[]): Promise<RunRecord['violation']> {

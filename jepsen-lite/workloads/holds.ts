@@ -54,7 +54,12 @@ export const holdsWorkload: CreateWorkload = () => {
       context.note('healed', {});
       const breaksIn = pick(context, PROGRAM_KINDS);
       for (const kind of PROGRAM_KINDS) {
-        const running = await start(context as ProgramContext, kind);
+        let running = await start(context as ProgramContext, kind);
+        // A sole node may still be starting, or host the last program of another client.
+        for (let ms = 0; running === undefined && ms < STUCK_MS; ms += POLL_MS) {
+          await context.pause(POLL_MS);
+          running = await start(context as ProgramContext, kind);
+        }
         if (running === undefined) throw new Error(`all is healed, but no ${kind} starts`);
         if (kind === breaksIn) await breakCalmly(running);
         await stopCalmly(running);

@@ -59,8 +59,10 @@ test('[CHECK-7] a bank: a stale read is found by the search', () => {
   assertIllegal(
     bank,
     [accounts, transfer(3, 4, 9, 2), stale],
-    'no order explains it: after 2 operations the state is [["a",7],["b",13]], and read ' +
-      'by process 2 (12.000 ms to 13.000 ms: {"a":10,"b":10}) fits nowhere',
+    'no order explains it: accounts {"a":10,"b":10} by process 0 (0.000 ms to 1.000 ms: ok), ' +
+      'transfer {"from":"a","to":"b","amount":3} by process 1 (4.000 ms to 9.000 ms: true) and ' +
+      'read by process 2 (12.000 ms to 13.000 ms: {"a":10,"b":10}) contradict each other, ' +
+      'whatever the other calls did',
   );
 });
 

@@ -37,7 +37,7 @@ const deletes = (output: number | null) => at(40, 'delete', { caller: 1, token: 
 const writes = (program: string, output: number, revision: number): Operation =>
   at(output, 'unawaited', program, { output, revision });
 const leads = (ms: number, hold: number, node: string, term: number): Operation =>
-  at(ms, 'lead', { hold, node, term, electionTimeoutMs: LOOK_MS });
+  at(ms, 'lead', { hold, node, term });
 const looks = (length: number) => Array.from({ length }, (_, i) => look(5_000 + i * LOOK_MS, 8));
 const fault = (ms: number, output: string): Operation => at(ms, 'fault', 'p1', { output });
 
@@ -127,10 +127,10 @@ test('[CHECK-473] the writes of one program take effect in the order of their ca
   illegal(message, IN_TURN, writes('p1', 1, 12), writes('p2', 2, 13), writes('p1', 3, 11));
 });
 
-test('[CHECK-474] a deposed leader stops soon, not counting its pauses', () => {
+test('[CHECK-474] a leader stops before another node leads', () => {
   const both = [...IN_TURN, leads(0, 8, 'n1', 1), leads(100, 9, 'n2', 2)];
-  legal(both, looks(4));
-  illegal(/n1 led term 1 for 200 ms after n2 had begun to lead term 2/, both, looks(5));
+  legal(both, looks(0));
+  illegal(/n1 led term 1 .* after n2 had begun to lead term 2/, both, looks(1));
   illegal(/n2 and n3 both led term 2/, both, leads(100, 10, 'n3', 2));
 });
 

@@ -289,14 +289,14 @@ test('[CHECK-15] without tokens it is a mutex: from lock to unlock there is one 
   assertIllegal(
     lock,
     [...first, plain(2, 'lock', 3, 9)],
-    'l: no order explains it: after one operation the state is held by process 1, and ' +
-      'lock l by process 2 (3.000 ms to 9.000 ms: ok) fits nowhere',
+    'l: no order explains it: lock l by process 1 (0.000 ms to 5.000 ms: ok) and lock l by ' +
+      'process 2 (3.000 ms to 9.000 ms: ok) contradict each other, whatever the other calls did',
   );
   assertIllegal(
     lock,
     [plain(1, 'lock', 0, 5), plain(2, 'unlock', 10, 20)],
-    'l: no order explains it: after one operation the state is held by process 1, and ' +
-      'unlock l by process 2 (10.000 ms to 20.000 ms: ok) fits nowhere',
+    'l: no order explains it: unlock l by process 2 (10.000 ms to 20.000 ms: ok) is impossible, ' +
+      'whatever the other calls did',
   );
   // A rejection that was returned as a result, and a lock of unknown outcome, exclude no other
   // holder.

@@ -107,8 +107,9 @@ test('[CHECK-24] only one of two swaps of the same value succeeds', () => {
   assertIllegal(
     register,
     [first, swap(1, [1, 2], 2, false)],
-    'x: no order explains it: after one operation the state is 1, and cas x [1,2] by ' +
-      'process 1 (2.000 ms to 3.000 ms: false) fits nowhere',
+    'x: no order explains it: write x 1 by process 0 (0.000 ms to 1.000 ms: ok) and cas x [1,2] ' +
+      'by process 1 (2.000 ms to 3.000 ms: false) contradict each other, whatever the other ' +
+      'calls did',
   );
 });
 
@@ -123,8 +124,9 @@ test('[CHECK-424] text grows by what is appended, and a key may have a value at 
   assertIllegal(
     register,
     [...both, first, second],
-    'x: no order explains it: after 3 operations the state is "a\\"b", and get x by process 9 ' +
-      '(8.000 ms to 9.000 ms: "\\"ba") fits nowhere',
+    'x: no order explains it: get x by process 9 (6.000 ms to 7.000 ms: "a\\"b") and get x by ' +
+      'process 9 (8.000 ms to 9.000 ms: "\\"ba") contradict each other, whatever the other ' +
+      'calls did',
   );
 });
 

@@ -11,7 +11,7 @@ import { runJepsenLite } from './support/run-jepsen-lite.ts';
 
 const COMPARE = fileURLToPath(new URL('support/compare-texts.js', import.meta.url));
 const LIMITS = { ms: 3_600_000, bytes: 2 ** 30 };
-const skip = process.env['HOLDFAST_LONG'] === undefined;
+const skip = process.env['HOLDFAST_LONG'] === undefined || process.env['TEST_QUICK'] === '1';
 
 /** What a budget reaches changes only with the core, or with what counts as a step. */
 const SIZES: readonly (readonly [Plan, number])[] = [

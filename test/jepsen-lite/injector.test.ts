@@ -81,6 +81,7 @@ const FAULTS: Readonly<Record<Fault['type'], readonly Fault[]>> = {
     { type: 'membership', ...when, node: 'n4', how: 'join' },
   ],
   // These have their own tests.
+  holderPause: [],
   move: [],
   copy: [],
   certificate: [],

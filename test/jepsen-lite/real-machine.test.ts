@@ -100,7 +100,7 @@ const MISTAKES: readonly (readonly [flags: readonly string[], complaint: RegExp]
   [[fileURLToPath(import.meta.url)], /--machine: '.*' has no default export: it has to `export de/],
   [
     [fileURLToPath(new URL('./support/no-test.js', import.meta.url))],
-    /--machine: '.*': stateMachine: a function that returns a new state machine; workload: /,
+    /--machine: '.*': workload: an asynchronous function that takes a client/,
   ],
 ];
 

@@ -26,15 +26,15 @@ test('[JEPSEN-470] the workload holds passes, and reaches all of its situations'
 const skip = process.env['HOLDFAST_LONG'] === undefined;
 
 test(
-  '[JEPSEN-470] it finds a nested release, a missing fence and a reorder',
+  '[JEPSEN-470] it finds a nested release, a missing fence, two leaders and a reorder',
   { skip },
   async () => {
-    const only = ['--only', 'hold-nested,hold-unfenced,write-order'];
+    const only = ['--only', 'hold-nested,hold-unfenced,leader-unleased,write-order'];
     const options = [...only, '--time', '8s', '--no-shrink', '-w', 'json'];
     const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
     const lines = stdout.trim().split('\n').slice(0, -1);
     const found = lines.map((line) => JSON.parse(line).outcome.check);
-    assert.deepEqual(found, ['holds', 'holds', 'holds'], stderr);
+    assert.deepEqual(found, ['holds', 'holds', 'holds', 'holds'], stderr);
     assert.equal(code, 0);
   },
 );

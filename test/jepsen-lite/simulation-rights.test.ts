@@ -32,7 +32,7 @@ test('[JEPSEN-440] a restored cluster has the rights of its backup', async () =>
 /** `npm run test:long` runs it. */
 const skip = process.env['HOLDFAST_LONG'] === undefined;
 /** A seed takes about 6 s. For more: `jepsen-lite simulate --workload rights --seeds 1..40`. */
-const SEEDS = 10;
+const SEEDS = process.env['TEST_QUICK'] === '1' ? 2 : 10;
 
 test('[JEPSEN-440] rights count under all faults, restores and upgrades', { skip }, async () => {
   let rejected = 0;

@@ -6,7 +6,7 @@ import { rerun } from '../../jepsen-lite/simulation/rerun.ts';
 import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
 import { simulatedWorkloads } from '../../jepsen-lite/workloads/index.ts';
 
-const FAULTS_MS = 4_000;
+const FAULTS_MS = process.env['TEST_QUICK'] === '1' ? 1_500 : 4_000;
 
 Object.keys(simulatedWorkloads).forEach((workload, position, { length }) => {
   // Each extra fault runs with one workload.

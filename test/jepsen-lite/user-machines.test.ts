@@ -24,7 +24,7 @@ test('[KIT-420] clients call machines and registry, and replicas are compared', 
 test('[KIT-420] machines that a node would reject are rejected before a run', async () => {
   const { machines, ...rest } = stockTest();
   const cases: readonly (readonly [RegExp, object])[] = [
-    [/machines: what Holdfast\.start takes, such as \{ orders \}/, { machines: {} }],
+    [/machines: what Holdfast\.start takes, such as \{ orders \}/, { machines: 'stock' }],
     [
       /machines\.goods: the state machine has the name stock/,
       { machines: { goods: machines.stock } },

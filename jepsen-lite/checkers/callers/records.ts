@@ -66,7 +66,6 @@ export interface Lead {
   readonly hold: number;
   readonly node: string;
   readonly term: number;
-  readonly electionTimeoutMs: number;
 }
 
 export interface Guarded {

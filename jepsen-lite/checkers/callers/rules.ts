@@ -1,17 +1,12 @@
 /** The rules for holds, as the programs see them. */
 import type { Operation } from '../../history/operation.ts';
 import type { Contradiction, Rule } from '../rules.ts';
-import { LOOK_MS, type Guarded } from './records.ts';
+import type { Guarded } from './records.ts';
 import { hasOutput, outlastsStop, type CallerHold, type HoldsView, type Seen } from './view.ts';
 
 const NS_PER_MS = 1e6;
 /** In a healed cluster, the signal of a broken lock aborts within this time. */
 export const BREAK_NOTICED_MS = 500;
-/**
- * A deposed leader's signal aborts within this many election timeouts in which its program runs. A
- * leader checks its quorum once in each, and may have heard from it just after the last check.
- */
-const LEAD_TIMEOUTS = 3;
 
 function nameOf({ take, by, token }: CallerHold): string {
   return `${take.f} of caller ${by.caller} in ${by.program} (token ${token})`;
@@ -154,23 +149,24 @@ export const writesKeepOrder: Rule<HoldsView> = (view) => {
   );
 };
 
-/** A term has one leader, whose signal aborts soon after a later term has one. */
+/** A term has one leader, whose signal aborts before another node leads a later term. */
 export const oneLeader: Rule<HoldsView> = ({ leads }) =>
   first(leads, (one) => {
-    const { node, term, looks, electionTimeoutMs } = one;
+    const { node, term, looks } = one;
     const twin = leads.find((other) => other.term === term && other.node !== node);
     if (twin !== undefined) {
       const message = `${node} and ${twin.node} both led term ${term}`;
       return { message, operations: [one.lead, twin.lead] };
     }
     const next = leads.find((other) => other.term > term);
-    // Counting looks leaves out the time for which the program was paused.
-    const late = looks.filter(({ call }) => call > (next?.lead.call ?? Infinity));
-    if (late.length * LOOK_MS <= LEAD_TIMEOUTS * electionTimeoutMs + LOOK_MS) return undefined;
-    const message = `the program of ${node} led term ${term} for ${late.length * LOOK_MS} ms`;
+    // The only voter has no deadline, and may start again before its dead Worker is noticed.
+    if (next === undefined || next.node === node) return undefined;
+    const late = looks.find(({ call }) => call > next.lead.call);
+    if (late === undefined) return undefined;
+    const message = `the program of ${node} led term ${term} ${msText(late.call - next.lead.call)}`;
     return {
-      message: `${message} after ${next!.node} had begun to lead term ${next!.term}`,
-      operations: [one.lead, next!.lead, late.at(-1)!],
+      message: `${message} after ${next.node} had begun to lead term ${next.term}`,
+      operations: [one.lead, next.lead, late],
     };
   });
 

@@ -16,7 +16,7 @@ export interface Found {
 }
 
 /** Steps between two checks of the time limit. */
-const STEPS_PER_CHECK = 4096;
+export const STEPS_PER_CHECK = 4096;
 /** The choice number of a step that had no alternative. */
 const FORCED = -1;
 
@@ -24,6 +24,7 @@ const FORCED = -1;
 export class OrderSearch {
   readonly #operations: readonly Operation[];
   readonly #rules: Rules;
+  readonly #isOptional: (operation: number) => boolean;
   readonly #pending: PendingList;
   readonly #used = new UsedCalls();
   readonly #met = new VisitedPositions();
@@ -46,8 +47,16 @@ export class OrderSearch {
    */
   #shared = 0;
 
-  /** `operations` are sorted by the time of their calls. */
-  constructor(operations: readonly Operation[], rules: Rules) {
+  /**
+   * @param operations sorted by the time of their calls
+   * @param isOptional whether a completed operation may also be placed without any effect
+   */
+  constructor(
+    operations: readonly Operation[],
+    rules: Rules,
+    isOptional: (operation: number) => boolean = () => false,
+  ) {
+    this.#isOptional = isOptional;
     this.#operations = operations;
     this.#rules = rules;
     this.#pending = new PendingList(operations);
@@ -70,8 +79,8 @@ export class OrderSearch {
         !this.#isBack &&
         this.#met.covers(this.#rules.futureOf(this.#state), this.#pending, this.#used);
       const choice = isKnown ? undefined : this.#nextChoice();
-      if (choice !== undefined) {
-        this.#place(choice, this.#tried);
+      if (choice !== undefined) this.#place(choice, this.#tried);
+      if (choice !== undefined || (!isKnown && this.#omitNext())) {
         [this.#tried, this.#isBack] = [0, false];
         continue;
       }
@@ -89,6 +98,16 @@ export class OrderSearch {
       if (this.#rules.isFree(this.#state, operation)) node = this.#place(operation, FORCED);
       else node = pending.after(node);
     }
+  }
+
+  /** The last choice: places the operation that returns next without effect, if it is optional. */
+  #omitNext(): boolean {
+    const operation = this.#pending.operationAt(this.#pending.firstReturn);
+    if (!this.#isOptional(operation)) return false;
+    const state = this.#state;
+    this.#place(operation, FORCED);
+    this.#state = state;
+    return true;
   }
 
   #nextChoice(): number | undefined {

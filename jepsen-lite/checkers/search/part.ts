@@ -1,10 +1,12 @@
 /** Checks the operations of one object, by the fastest method that applies to them. */
 import { describeOperation } from '../../history/describe.ts';
 import type { Operation } from '../../history/operation.ts';
+import { timeText } from '../../history/unit.ts';
 import type { Model } from '../model.ts';
 import type { Contradiction } from '../rules.ts';
 import { byCall } from '../values.ts';
 import { Accesses } from './accesses.ts';
+import { conflictOf, type Conflict } from './conflict.ts';
 import { checkDistinct } from './distinct-values.ts';
 import { ModelRules } from './model-rules.ts';
 import { OrderSearch } from './order-search.ts';
@@ -85,6 +87,13 @@ export class PartSearch<State> {
     }
     return { type };
   }
+
+  /** Narrows what `run` found to the calls that contradict each other, as far as time allows. */
+  narrowed(found: Contradiction, isOver: () => boolean): Contradiction {
+    const conflict = conflictOf(this.#model, this.#operations, isOver);
+    if (conflict === undefined) return found;
+    return { message: conflictText(conflict), operations: conflict.calls };
+  }
 }
 
 function searchOf<State>(
@@ -123,6 +132,20 @@ function explained<State>(model: Model<State>, { order, stuck }: LongestOrder): 
     `no order explains it: ${whenPlaced(order.length)} the state is ${model.textOf(state)}, ` +
     `and ${describeOperation(stuck)} fits nowhere`;
   return { type: 'none', message, operations: byCall([...order.slice(-SHOWN_BEFORE), stuck]) };
+}
+
+function conflictText({ calls, presumed }: Conflict): string {
+  const texts = calls.map(describeOperation);
+  const last = texts.pop()!;
+  const what =
+    texts.length === 0
+      ? `${last} is impossible`
+      : `${texts.join(', ')} and ${last} contradict each other`;
+  const others =
+    presumed === undefined
+      ? 'whatever the other calls did'
+      : `given the calls that returned by ${timeText(presumed.return!)}`;
+  return `no order explains it: ${what}, ${others}`;
 }
 
 function whenPlaced(operations: number): string {

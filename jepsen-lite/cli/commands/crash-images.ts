@@ -1,6 +1,7 @@
 /** The `crash-images` command: checks that a store recovers from a crash at any moment. */
 import type { Command } from 'commander';
 import { numberOption } from '../../../src/cli/option-values.ts';
+import { usageError } from '../../../src/cli/exit.ts';
 import { examples } from '../../../src/cli/help.ts';
 import { counted } from '../../report/numbers.ts';
 import { printJson, printText } from '../../../src/cli/output.ts';
@@ -8,9 +9,11 @@ import { startProgress } from '../../../src/cli/progress.ts';
 import { crashImages } from '../../real/crash-images/crash-images.ts';
 import type { CrashImagesResult } from '../../real/crash-images/crash-images.ts';
 import type { RecorderKind } from '../../real/crash-images/recorder.ts';
+import { isStoreModule } from '../../real/store-module.ts';
 import { endWith } from '../exit.ts';
 import { Interruption } from '../interruption.ts';
 import { formatOf, oneOf } from '../options.ts';
+import { STORE_MODULE_HELP, storeOf } from '../store-flag.ts';
 
 interface CrashFlags {
   readonly store: string;
@@ -20,12 +23,12 @@ interface CrashFlags {
   readonly unsafe?: boolean;
 }
 
-const STORES = { sqlite: 'sqlite', level: 'level', file: 'file' } as const;
 const ANY = 'any';
 const RECORDER_NAMES = { [ANY]: ANY, strace: 'strace', library: 'library' } as const;
 const SHOWN_FAILURES = 10;
 const EXAMPLES = examples(
   'jepsen-lite crash-images --store level --images 500',
+  'jepsen-lite crash-images --store my-store.js',
   'jepsen-lite crash-images --unsafe   # must find a violation',
 );
 
@@ -35,7 +38,7 @@ export function addCrashImagesCommand(program: Command): void {
     .description(
       'simulate what crashes leave on disk, and check that no acknowledged write is lost',
     )
-    .option('--store <kind>', 'sqlite, level or file', 'sqlite')
+    .option('--store <kind>', 'sqlite, level, file, or a module with your own', 'sqlite')
     .option('--images <number>', 'how many crashes to simulate', '500')
     .option('--seed <number>', 'decides the writes and the crashes', '1')
     .option('--recorder <name>', 'strace, library, or any: the first that works', ANY)
@@ -48,17 +51,24 @@ or if that does not work, by a preloaded library, which needs a C compiler. Each
 disk holds everything that was synced. Other changes are kept, dropped, torn or reordered, sector by
 sector.
 
-Exit codes: 0 all recovered; 1 an image did not recover; 2 bad usage; 3 no recorder works here, or
-the command was interrupted.
+${STORE_MODULE_HELP} Writes that the recorder cannot follow,
+such as writev or memory maps, end the command without a verdict.
+
+Exit codes: 0 all recovered; 1 an image did not recover; 2 bad usage; 3 no recorder works here or
+follows the store, or the command was interrupted.
 ${EXAMPLES}`,
     )
     .action(async (flags: CrashFlags, self: Command) => {
       const format = formatOf(self);
       const images = numberOption('--images', flags.images);
+      if (flags.unsafe === true && isStoreModule(flags.store)) {
+        throw usageError('--unsafe is for the built-in stores: remove a sync from yours instead');
+      }
+      const store = await storeOf(flags.store);
       using interruption = new Interruption();
       const progress = startProgress();
       const result = await crashImages({
-        store: oneOf('--store', flags.store, STORES),
+        store,
         images,
         seed: numberOption('--seed', flags.seed),
         ...recorderOf(flags),

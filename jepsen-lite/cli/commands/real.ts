@@ -12,6 +12,8 @@ import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-gr
 import { stagesOfAll, type Stage } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
+import { NOT_FOR_STORE_MODULES } from '../../real/not-tested.ts';
+import { isStoreModule } from '../../real/store-module.ts';
 import { runReal } from '../../real/run-real.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
@@ -31,6 +33,7 @@ import { Interruption } from '../interruption.ts';
 import { machineTestOf, checkNotWithMachine } from '../machine-flag.ts';
 import { formatOf, groupsOf, numberUpTo, oneOf, type Format } from '../options.ts';
 import { prepareFile, reportIfWanted, writeHistory } from '../output-files.ts';
+import { STORE_MODULE_HELP, storeOf } from '../store-flag.ts';
 
 interface RealFlags {
   readonly seed: string;
@@ -47,7 +50,6 @@ interface RealFlags {
   readonly report?: string;
 }
 
-const STORES = { sqlite: 'sqlite', level: 'level', file: 'file' } as const;
 const MAX_NODES = 9;
 const MAX_CLIENTS = 100;
 const ALL = 'all';
@@ -55,6 +57,7 @@ const EXAMPLES = examples(
   'jepsen-lite real --time 2m',
   'jepsen-lite real --store level --workload lock --faults kill,pause --report run.html',
   'jepsen-lite real --machine counter-test.js --time 1m',
+  'jepsen-lite real --store my-store.js --time 1m',
   'jepsen-lite real --nodes 5 --time 10m --workload all --history run.jsonl',
 );
 
@@ -63,7 +66,10 @@ export function addRealCommand(program: Command): void {
     .command('real')
     .description('run a cluster of real processes under faults and check every guarantee')
     .option('--seed <number>', 'decides the faults, their times, and the calls of clients', '1')
-    .option('--store <kind>', 'sqlite, level or file (default: sqlite, or file without its driver)')
+    .option(
+      '--store <kind>',
+      'sqlite, level, file, or your own module (default: sqlite, or file without its driver)',
+    )
     .option('--time <duration>', 'how long faults occur', '60s')
     .option('--round <duration>', 'how often all faults are healed and the nodes compared', '20s')
     .option('--nodes <number>', 'number of initial members', '3')
@@ -96,6 +102,8 @@ With --machine the nodes run your own state machines. The file's default export 
 { stateMachine, ... } for one that replaces it. In the latter case, faults that need the registry
 are skipped.
 
+${STORE_MODULE_HELP} No journal is torn or deleted then.
+
 Exit codes: 0 passed; 1 a violation was found; 2 bad usage; 3 the run was inconclusive, tested
 nothing, or was interrupted.
 ${EXAMPLES}`,
@@ -108,7 +116,7 @@ ${EXAMPLES}`,
 
 async function real(flags: RealFlags, format: Format): Promise<void> {
   const test = flags.machine === undefined ? undefined : await machineTestOf(flags.machine);
-  const options = optionsOf(flags, test);
+  const options = await optionsOf(flags, test);
   const stages = stagesOf(flags, options, test);
   prepareFile('--history', flags.history);
   prepareFile('--report', flags.report);
@@ -128,6 +136,9 @@ async function real(flags: RealFlags, format: Format): Promise<void> {
     await writeHistory(record, historyFile(record, flags));
     printResult(record, format, signal.aborted);
     if (test !== undefined && format !== 'json') printMachineNote(record, test);
+    if (isStoreModule(options.store) && format !== 'json') {
+      printText(`  left out: ${NOT_FOR_STORE_MODULES}`);
+    }
     if (signal.aborted || (record.violation !== undefined && flags.keepGoing !== true)) break;
   }
   progress.end(`${tally.runs} of ${counted(stages.length, 'run')} done`);
@@ -160,12 +171,12 @@ function printMachineNote(record: RunRecord, test: MachineTest | ClusterTest): v
 
 type OwnTest = MachineTest | ClusterTest | undefined;
 
-function optionsOf(
+async function optionsOf(
   flags: RealFlags,
   test: OwnTest,
-): Omit<RealOptions, keyof Stage> & { readonly roundMs: number } {
+): Promise<Omit<RealOptions, keyof Stage> & { readonly roundMs: number }> {
   return {
-    store: oneOf('--store', flags.store ?? usualStoreKind(undefined), STORES),
+    store: await storeOf(flags.store ?? usualStoreKind(undefined)),
     roundMs: durationOption('--round', flags.round),
     nodes: numberUpTo('--nodes', flags.nodes, MAX_NODES),
     clients: numberUpTo('--clients', flags.clients, MAX_CLIENTS),

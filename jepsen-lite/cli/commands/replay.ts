@@ -96,7 +96,7 @@ function optionsOf(flags: ReplayFlags): SimulationOptions {
   return { seed: from, overrides: overridesOf(flags) };
 }
 
-const OF_SEEDS = ['seed', 'time', 'nodes', 'clients', 'workload'] as const;
+const OF_SEEDS = ['seed', 'time', 'nodes', 'clients', 'workload', 'faults'] as const;
 
 async function replayFileOf(file: string, command: Command): Promise<ReplayFile> {
   const given = OF_SEEDS.find((name) => command.getOptionValueSource(name) === 'cli');

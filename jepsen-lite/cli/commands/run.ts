@@ -9,8 +9,10 @@ import { startProgress } from '../../../src/cli/progress.ts';
 import { loadPlan } from '../../plan/check-plan.ts';
 import { PLAN_GROUPS } from '../../plan/draw-faults.ts';
 import { runPlan, type PlanResult } from '../../plan/run-plan.ts';
-import type { PlanOptions } from '../../plan/plan-options.ts';
+import type { PlanFaultName, PlanOptions } from '../../plan/plan-options.ts';
 import { servedShare, describeViolation } from '../../plan/violation-text.ts';
+import { isLost, neverLostLines } from '../../report/hold-text.ts';
+import { counted } from '../../report/numbers.ts';
 import { outcomeOf } from '../../simulation/outcome.ts';
 import {
   explanationLines,
@@ -36,6 +38,7 @@ interface RunFlags {
   readonly report?: string;
 }
 
+const FAULTS: readonly PlanFaultName[] = [...PLAN_GROUPS, 'pause-holder'];
 const MAX_CLIENTS = 100;
 /**
  * The minimum share of time in which calls must succeed. Below it, the command warns that little
@@ -54,6 +57,7 @@ const DEFAULTS = {
 const EXAMPLES = examples(
   'jepsen-lite run redis.js',
   'jepsen-lite run redis.js --faults kill --time 10s --report run.html',
+  'jepsen-lite run my-locks.js --faults pause-holder',
   'jepsen-lite run etcd.js --time 2m --every 5s',
 );
 
@@ -72,7 +76,7 @@ export function addRunCommand(program: Command): void {
       DEFAULTS.every,
     )
     .option('--clients <number>', 'number of clients', DEFAULTS.clients)
-    .option('--faults <list>', `all, or some of ${PLAN_GROUPS.join(',')}`, DEFAULTS.faults)
+    .option('--faults <list>', `all, or some of ${FAULTS.join(',')}`, DEFAULTS.faults)
     .option(
       '--ready <duration>',
       'how long the program may take to serve, at its start and after faults',
@@ -102,6 +106,9 @@ everything is healed, and each node has to serve again. At the end, and after Ct
 and their files are removed; after a violation, logs and data are kept. The seed repeats the
 schedule, but not the timing of the program. A fault counts only if it had an observable effect.
 
+With lockTtl in the plan, pause-holder pauses a process beyond that TTL after it has printed
+'jepsen-lite: acquired NAME', and before it has printed 'jepsen-lite: released NAME'.
+
 Exit codes: 0 passed; 1 a violation was found; 2 the plan is invalid, or its program does not run;
 3 the run was inconclusive, tested nothing, or was interrupted.
 ${EXAMPLES}`,
@@ -118,7 +125,7 @@ async function run(file: string, flags: RunFlags, format: Format): Promise<void>
     faultsMs: durationOption('--time', flags.time),
     everyMs: durationOption('--every', flags.every),
     clients: numberUpTo('--clients', flags.clients, MAX_CLIENTS),
-    faults: groupsOf(flags.faults, PLAN_GROUPS),
+    faults: groupsOf(flags.faults, FAULTS),
     readyMs: durationOption('--ready', flags.ready),
     save: flags.save,
     replay: replayOf(file, flags),
@@ -130,7 +137,7 @@ async function run(file: string, flags: RunFlags, format: Format): Promise<void>
   using interruption = new Interruption();
   const { signal } = interruption;
   const onProgress = (line: string): void => progress.update(() => line);
-  const result = await resultOf({ ...chosen, signal, onProgress });
+  const result = await resultOf({ ...chosen, signal, onProgress }, flags.faults === 'all');
   const { record } = result;
   progress.clear();
   await writeHistory(record, flags.history);
@@ -140,9 +147,17 @@ async function run(file: string, flags: RunFlags, format: Format): Promise<void>
   endWith(interruption.hasCome && outcome === 'passed' ? 'unknown' : outcome);
 }
 
-async function resultOf(options: PlanOptions): Promise<PlanResult> {
+/** @param isAll whether `--faults` is `all`, which leaves out what the plan cannot have */
+async function resultOf(options: PlanOptions, isAll: boolean): Promise<PlanResult> {
   try {
-    return await runPlan(await loadPlan(options.file), options);
+    const plan = await loadPlan(options.file);
+    if (plan.lockTtl !== undefined || !options.faults.includes('pause-holder')) {
+      return await runPlan(plan, options);
+    }
+    if (isAll) return await runPlan(plan, { ...options, faults: PLAN_GROUPS });
+    throw usageError(
+      "--faults pause-holder needs the TTL of the locks in the plan: lockTtl: '15s'",
+    );
   } catch (error) {
     if (error instanceof HoldfastError) throw usageError(error.message);
     throw error;
@@ -157,8 +172,11 @@ function replayOf(file: string, flags: RunFlags): string {
 }
 
 function printResult({ record, kept }: PlanResult, format: Format, isInterrupted: boolean): void {
+  const { holds = [] } = record;
+  const lostLocks = holds.filter(isLost).length;
   if (format === 'json') {
-    printJson({ type: 'run', ...runJson(record), kept: kept ?? null, interrupted: isInterrupted });
+    const more = { lostLocks, kept: kept ?? null, interrupted: isInterrupted };
+    printJson({ type: 'run', ...runJson(record), ...more });
     return;
   }
   printText(`${outcomeLine(record)}${isInterrupted ? ' (interrupted)' : ''}`);
@@ -168,6 +186,20 @@ function printResult({ record, kept }: PlanResult, format: Format, isInterrupted
   if (story.length > 0) printText('How it came about:');
   for (const line of story) printText(line);
   for (const line of idleFaultLines(record)) printText(line);
+  if (holds.length > 0) {
+    const all = counted(holds.length, 'hold');
+    printText(
+      lostLocks === 0
+        ? `No holder lost its lock in ${all}, so that case was not tested.`
+        : `${lostLocks} of ${all} ended with the loss of the lock.`,
+    );
+  }
+  if (lostLocks > 0) {
+    const [held, lost] = [holds, holds.filter(isLost)].map(
+      (all) => new Set(all.map(({ lock }) => lock)),
+    );
+    for (const line of neverLostLines(held!, lost!)) printText(line);
+  }
   const failing = failingCalls(record.history);
   if (failing.length > 0) printText(`These calls never succeeded: ${failing.join(', ')}.`);
   const served = servedShare(record);

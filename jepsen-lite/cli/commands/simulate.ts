@@ -14,7 +14,7 @@ import { printSavedRun, saveFailingRun, type FailingRunOptions } from '../failin
 import { seedRuns } from '../seed-runs.ts';
 import { Interruption } from '../interruption.ts';
 import { checkNotWithMachine } from '../machine-flag.ts';
-import { formatOf, type Format } from '../options.ts';
+import { formatOf, oneOf, type Format } from '../options.ts';
 import { prepareDirectory, prepareFile, reportIfWanted } from '../output-files.ts';
 import { withProgress } from '../progress.ts';
 import { runJson } from '../../simulation/run-text.ts';
@@ -26,7 +26,7 @@ import {
 } from '../simulation-flags.ts';
 import type { SimulationFlags } from '../simulation-flags.ts';
 import { Tally } from '../../simulation/tally.ts';
-import type { RunChoice } from '../../user/run-seeds.ts';
+import type { SimulateChoice } from '../../user/simulate.ts';
 import { simulateMachine } from '../simulate-machine.ts';
 
 interface SimulateFlags extends SimulationFlags {
@@ -38,13 +38,17 @@ interface SimulateFlags extends SimulationFlags {
   readonly save: string;
   readonly report?: string;
   readonly machine?: string;
+  readonly clocks?: string;
 }
+
+const CLOCKS = { good: 'good', bad: 'bad' } as const;
 
 const EXAMPLES = examples(
   'jepsen-lite simulate',
   'jepsen-lite simulate --seeds 1..1000 --workload lock --nodes 5 --twice',
   'jepsen-lite simulate --seeds 1..10000 --jobs 4 --twice 5% --keep-going -w json',
   'jepsen-lite simulate --seeds 7 --report seed-7.html',
+  'jepsen-lite simulate --machine counter-test.js --faults pause-holder,kill',
 );
 
 export function addSimulateCommand(program: Command): void {
@@ -53,7 +57,11 @@ export function addSimulateCommand(program: Command): void {
     .description('run simulated clusters under faults and check every guarantee')
     .option('--seeds <range>', 'the seeds to run, each in a separate run', '1..200');
   withSimulationOptions(command)
-    .option('--machine <file>', 'a module with your own state machines and their test; see below')
+    .option(
+      '--machine <file>',
+      'a module with your own test, of locks or state machines; see below',
+    )
+    .option('--clocks <kind>', 'with --machine: good (the default), or bad: up to 50% off')
     .option(
       '--twice [share]',
       'check determinism: run each seed (or a share such as 5%) twice, and compare every step',
@@ -77,9 +85,12 @@ A seed decides everything: the cluster's size and timing, the faults, the calls 
 every delivery. A run with a violation is shrunk to fewer faults and operations, and saved as a file
 for jepsen-lite replay.
 
-With --machine the nodes run your own state machines. The file's default export is the argument of
-the function \`simulate\` in holdfast/jepsen-lite: { machines, workload, finish, check } for
-machines that run alongside the registry, or { stateMachine, ... } for one that replaces it.
+With --machine the clients run your own workload. The file's default export is the argument of the
+function \`simulate\` in holdfast/jepsen-lite: { setup, workload, finish, check } for locks and
+keys, with \`machines\` for state machines beside the registry, or \`stateMachine\` for one that
+replaces it.
+
+A run whose --faults leave out a group has no upgrades, and no extras but those of --extras.
 
 Ctrl-C ends the command and prints the results so far. A second Ctrl-C ends it immediately.
 
@@ -95,6 +106,9 @@ ${EXAMPLES}`,
 }
 
 async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
+  if (flags.clocks !== undefined) {
+    throw usageError('--clocks needs --machine: each built-in workload chooses its own clocks');
+  }
   const { from, to } = seedsOption('--seeds', flags.seeds);
   const order = {
     overrides: overridesOf(flags),
@@ -140,9 +154,9 @@ async function simulate(flags: SimulateFlags, format: Format): Promise<void> {
   endWith(isCutShort && tally.outcome === 'passed' ? 'unknown' : tally.outcome);
 }
 
-function choiceOf(flags: SimulateFlags): RunChoice {
-  const { seeds, time, save, report, shrink } = flags;
-  const { nodes, clients } = overridesOf(flags);
+function choiceOf(flags: SimulateFlags): SimulateChoice {
+  const { seeds, time, save, report, shrink, clocks } = flags;
+  const { nodes, clients, faults } = overridesOf(flags);
   return {
     seeds,
     time,
@@ -150,6 +164,8 @@ function choiceOf(flags: SimulateFlags): RunChoice {
     shrink: typeof shrink === 'string' ? shrink : 0,
     ...(nodes !== undefined && { nodes }),
     ...(clients !== undefined && { clients }),
+    ...(faults !== undefined && { faults }),
+    ...(clocks !== undefined && { clocks: oneOf('--clocks', clocks, CLOCKS) }),
     ...(report !== undefined && { report }),
   };
 }

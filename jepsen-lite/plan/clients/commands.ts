@@ -4,6 +4,7 @@ import { HoldfastError } from '../../../src/base/index.ts';
 import { ManagedProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
+  holderOf,
   missingCall,
   variablesOf,
   type Call,
@@ -29,22 +30,28 @@ export class CommandClient implements Connection {
     const { f } = call;
     const line = Object.hasOwn(this.#commands, f) ? this.#commands[f] : undefined;
     if (line === undefined) throw missingCall(f, Object.keys(this.#commands));
-    const { cwd, target, guard } = this.#location;
+    const { cwd, target, guard, client, holders } = this.#location;
     const env = { ...process.env, ...variablesOf(target), ...wordsOf(call) };
     const child = spawn(line, { shell: true, detached: true, cwd, env });
     child.stdin.end();
     const printed = { stdout: [] as string[], stderr: [] as string[] };
     return new Promise((resolve, reject) => {
-      this.#running = new ManagedProcess(child, {
+      const holder = holderOf(client, () => running);
+      const running: ManagedProcess = new ManagedProcess(child, {
         guard,
         leadsGroup: true,
-        onLine: (text, from) => printed[from].push(text),
+        onLine: (text, from) => {
+          printed[from].push(text);
+          if (from === 'stderr') holders.printed(holder, text);
+        },
         onExit: (code) => {
+          holders.ended(holder);
           const text = printed.stdout.join('\n');
           if (code === 0) resolve(f === 'get' && text === '' ? null : text);
           else reject(failure(f, code, [...printed.stderr, ...printed.stdout].join(' ')));
         },
       });
+      this.#running = running;
     });
   }
 

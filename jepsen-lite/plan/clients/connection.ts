@@ -1,7 +1,10 @@
 /** The calls, arguments and variables that all kinds of clients share. */
 import { HoldfastError } from '../../../src/base/index.ts';
 import type { Guard } from '../../real/guard.ts';
+import type { ManagedProcess } from '../../real/managed-process.ts';
+import type { Holder, Holders } from '../holders.ts';
 import type { PlanCall, PlanTarget } from '../plan.ts';
+import { signalAll } from '../processes.ts';
 
 /** A call as every kind of client takes it. */
 export interface Call {
@@ -21,6 +24,10 @@ export interface ClientLocation {
   readonly cwd: string;
   readonly target: PlanTarget;
   readonly guard: Guard;
+  /** The number of the client. */
+  readonly client: number;
+  /** Gets each line that the client's processes print to stderr, and their ends. */
+  readonly holders: Holders;
 }
 
 /**
@@ -42,4 +49,18 @@ export function missingCall(f: string, there: readonly string[]): HoldfastError 
 /** The variables available in a client's command lines. */
 export function variablesOf({ port, ports }: PlanTarget): Record<string, string> {
   return { PORT: String(port), PORTS: ports.join(',') };
+}
+
+/** A process of a client, as a holder of locks. */
+export function holderOf(client: number, running: () => ManagedProcess): Holder {
+  return {
+    id: client,
+    pause: () => {
+      // Stop the group first: a short hold may end during the search for descendants.
+      running().kill('SIGSTOP');
+      signalAll(running(), 'SIGSTOP');
+      return true;
+    },
+    resume: () => signalAll(running(), 'SIGCONT'),
+  };
 }

@@ -5,6 +5,7 @@ import { parseExactly } from '../../history/large-numbers.ts';
 import { ManagedProcess, NOT_FOUND } from '../../real/managed-process.ts';
 import {
   argumentsOf,
+  holderOf,
   variablesOf,
   type Call,
   type ClientLocation,
@@ -30,7 +31,8 @@ export class JsonLinesClient implements Connection {
   #said = 'it said nothing';
   #end: Error | undefined = undefined;
 
-  constructor(line: string, { cwd, target, guard }: ClientLocation) {
+  constructor(line: string, { cwd, target, guard, client, holders }: ClientLocation) {
+    const holder = holderOf(client, () => this.#process);
     const env = { ...process.env, ...variablesOf(target) };
     this.#child = spawn(line, { shell: true, detached: true, cwd, env, stdio: 'pipe' });
     this.#child.stdin?.on('error', () => undefined);
@@ -38,10 +40,14 @@ export class JsonLinesClient implements Connection {
       guard,
       leadsGroup: true,
       onLine: (text, from) => {
-        if (from === 'stdout') this.#onResponse(text);
-        else this.#said = text;
+        if (from === 'stdout') return this.#onResponse(text);
+        this.#said = text;
+        holders.printed(holder, text);
       },
-      onExit: (code) => this.#ended(code),
+      onExit: (code) => {
+        holders.ended(holder);
+        this.#ended(code);
+      },
     });
   }
 

@@ -1,18 +1,19 @@
 /** Builds images of a store's disk after crashes, and opens each with the real store. */
-import { mkdirSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { dirname, join, relative } from 'node:path';
 import { messageOf } from '../../../src/base/index.ts';
-import { createStore } from '../../../src/cli/store-choice.ts';
 import { crashScript, type Script } from '../../../src/log-store/conformance/crash-script.ts';
 import { assertModel } from '../../../src/log-store/conformance/model.ts';
 import type { LogStore } from '../../../src/log-store/index.ts';
 import { RandomSource, randomFor } from '../../simulation/random.ts';
+import { isStoreModule, loadStoreModule, tryStore, type StoreModule } from '../store-module.ts';
 import { imageAt, type CrashImage } from './image.ts';
 import { LOSSES, type Loss } from './loss.ts';
 import { record, type Recording } from './record.ts';
 import { findRecorder, type Recorder, type RecorderKind } from './recorder.ts';
+import { checkRecording } from './recording-check.ts';
 import { loadStores, type StoreKind, type StoreSafety } from './stores.ts';
 
 /** Enough operations for SQLite to checkpoint its log, and for LevelDB to switch to a new one. */
@@ -23,9 +24,11 @@ const IMAGES_PER_RECORDING = 125;
  * another owner if the crash tore its owner file.
  */
 const AT_ONCE = 16;
+/** The directory in which the store is tried out first. */
+const TRIAL = 'trial';
 
 export interface CrashImagesOptions {
-  readonly store: StoreKind;
+  readonly store: StoreKind | StoreModule;
   readonly images: number;
   readonly seed?: number;
   /**
@@ -50,7 +53,7 @@ export interface CrashFailure {
 }
 
 export interface CrashImagesResult {
-  readonly store: StoreKind;
+  readonly store: StoreKind | StoreModule;
   readonly recorder: RecorderKind;
   readonly images: number;
   /** The number of images, by what happened to unsynced changes. */
@@ -66,8 +69,7 @@ export interface CrashImagesResult {
 export async function crashImages(options: CrashImagesOptions): Promise<CrashImagesResult> {
   const home = await mkdtemp(join(tmpdir(), 'holdfast-crash-'));
   try {
-    // Check first whether the driver is installed.
-    await createStore(options.store, join(home, 'driver'));
+    await tryStore(options.store, join(home, TRIAL));
     const recorder = findRecorder(home, options.recorder);
     return await new CrashImages(options, home, recorder).run();
   } finally {
@@ -123,7 +125,9 @@ class CrashImages {
     const recorder = this.#recorder;
     const work = { recorder, kind, safety, seed, operations: OPERATIONS, home };
     const recording = await record(work);
-    const create = await loadStores(kind);
+    if (isStoreModule(kind)) checkRecording(recording);
+    const create = await (isStoreModule(kind) ? loadStoreModule(kind) : loadStores(kind));
+    const folders = isStoreModule(kind) ? foldersIn(join(this.#home, TRIAL)) : [];
     const dice = new RandomSource(randomFor(seed, 'crashes'));
     for (let i = 0; i < IMAGES_PER_RECORDING && !this.#isOver(); i += AT_ONCE) {
       const count = Math.min(AT_ONCE, IMAGES_PER_RECORDING - i, images - this.#images);
@@ -133,6 +137,7 @@ class CrashImages {
         const image = imageAt(recording.steps, step, loss, dice);
         const directory = join(home, `image-${i + at}`);
         lay(image, recording.directory, directory);
+        for (const folder of folders) mkdirSync(join(directory, folder), { recursive: true });
         return { seed, loss, step, image, directory, store: create(directory, 'safe') };
       });
       await Promise.all(crashes.map((crash) => this.#check(crash)));
@@ -161,6 +166,16 @@ function crashPoint({ steps }: Recording, dice: RandomSource): number {
     return i >= at && step.type === 'progress' && step.done === step.begun;
   });
   return next < 0 ? steps.length : next + 1;
+}
+
+/**
+ * Returns the subdirectories of a new store. A recording has only files, so an image would lack
+ * those that are still empty.
+ */
+function foldersIn(directory: string): string[] {
+  return readdirSync(directory, { recursive: true, withFileTypes: true })
+    .filter((entry) => entry.isDirectory())
+    .map((entry) => relative(directory, join(entry.parentPath, entry.name)));
 }
 
 function lay(image: CrashImage, from: string, to: string): void {

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { once } from 'node:events';
 import type { ChildTask } from '../../../src/log-store/conformance/child.ts';
+import { exportOf, isStoreModule, type StoreModule } from '../store-module.ts';
 import type { Recorder } from './recorder.ts';
 import type { StoreKind, StoreSafety } from './stores.ts';
 import { parseTrace, type Step } from './trace.ts';
@@ -13,7 +14,7 @@ const PROGRAM = new URL('../../../src/log-store/conformance/crash-child.js', imp
 
 export interface RecordOptions {
   readonly recorder: Recorder;
-  readonly kind: StoreKind;
+  readonly kind: StoreKind | StoreModule;
   readonly safety: StoreSafety;
   /** Seed of the script of operations. */
   readonly seed: number;
@@ -38,13 +39,15 @@ export async function record(options: RecordOptions): Promise<Recording> {
   writeFileSync(progressFile, '      0       0\n');
   const task: ChildTask = {
     type: 'work',
-    module: new URL(`./${kind}-child.js`, import.meta.url).href,
-    exportName: safety,
+    ...(isStoreModule(kind)
+      ? exportOf(kind)
+      : { module: new URL(`./${kind}-child.js`, import.meta.url).href, exportName: safety }),
     directory,
     seed,
     count: operations,
     from: 0,
-    closeAtEnd: false,
+    // The files of a user's store are compared with the recording, so no write may be under way.
+    closeAtEnd: isStoreModule(kind),
     progressFile,
   };
   const paths = { directory, progressFile, traceFile };

@@ -68,6 +68,17 @@ const CALL = /^(\d+) +(\w+)\((.*)\) += (-?\d+)/s;
 const UNFINISHED = /^(\d+) +(\w+)\((.*) <unfinished \.\.\.>$/s;
 const RESUMED = /^(\d+) +<\.\.\. (\w+) resumed>(.*)$/s;
 
+/** SQLite's shared-memory index is rebuilt by the first process that opens the database. */
+export function isScratchFile(path: string): boolean {
+  return path.endsWith('-shm');
+}
+
+/** The error for a store that changes its files in a way that a recording cannot follow. */
+export function unsupported(reason: string): Error {
+  const remedy = 'The power cuts of holdfast/conformance follow more system calls';
+  return new Error(`crash-images cannot test this store: ${reason}. ${remedy}`);
+}
+
 interface Call {
   readonly name: string;
   readonly text: string;
@@ -140,8 +151,7 @@ class Steps {
   }
 
   #isOurs(path: string): boolean {
-    // SQLite's shared-memory index is rebuilt by the first process that opens the database.
-    return path.startsWith(`${this.#options.directory}/`) && !path.endsWith('-shm');
+    return path.startsWith(`${this.#options.directory}/`) && !isScratchFile(path);
   }
 
   add({ name, text, begunAt }: Call, result: string): void {
@@ -199,7 +209,7 @@ class Steps {
       this.#change(path, { type: 'write', at, bytes });
       if (this.#syncing.has(descriptorOf(text))) this.#syncedItself(path);
     } else {
-      throw new Error(`a store's file is changed by ${name}, which is not supported`);
+      throw unsupported(`a file is changed by ${name}, which is not supported`);
     }
   }
 

@@ -1,6 +1,7 @@
 /**
- * The process of a node with state machines. It takes the arguments that a `ProcessCluster` gives
- * to `holdfast serve`, and these:
+ * The process of a node with state machines or a user's store. It takes the arguments that a
+ * `ProcessCluster` gives to `holdfast serve`, and these:
+ * - `--store FILE`: use the store of that module;
  * - `--machine FILE`: run the state machine of a user's test, which the harness calls over IPC;
  * - `--workload NAME`: run that workload's machines alongside the registry;
  * - `--besides FILE`: run those of a user's test alongside the registry;
@@ -11,7 +12,7 @@ import { HoldfastError, messageOf } from '../../../src/base/index.ts';
 import { errorLine } from '../../../src/cli/exit.ts';
 import { parseSettings } from '../../../src/cli/node-settings.ts';
 import { parsePeers } from '../../../src/cli/peers.ts';
-import { createStore, parseStoreKind } from '../../../src/cli/store-choice.ts';
+import { parseStoreKind } from '../../../src/cli/store-choice.ts';
 import { tuneCollector } from '../../../src/cli/v8-options.ts';
 import {
   Holdfast,
@@ -23,6 +24,7 @@ import {
 import type { ClusterTest } from '../../user/cluster-test.ts';
 import { importTest } from '../../user/import-test.ts';
 import type { MachineTest } from '../../user/machine-test.ts';
+import { createChosenStore, isStoreModule } from '../store-module.ts';
 import { NotedMachine, type MachineNote } from './machine-notes.ts';
 import type { RpcResponse, RpcCall, RpcOpened, NodeRpc } from './node-rpc.ts';
 
@@ -38,6 +40,8 @@ const { values } = parseArgs({
     store: text,
     data: text,
     set: { type: 'string', multiple: true, default: [] },
+    etcd: text,
+    'hold-level': { type: 'boolean', default: false },
     machine: text,
     workload: text,
     besides: text,
@@ -104,12 +108,12 @@ function fail(error: unknown): never {
 
 async function start(): Promise<StateMachineNode | HoldfastNode> {
   tuneCollector();
-  const { id, listen, cluster: clusterName, workload, besides, peers } = values;
+  const { id, listen, cluster: clusterName, workload, besides, peers, store, data } = values;
   const options = {
     id,
     listen,
     peers: values.join ? {} : parsePeers(peers),
-    store: await createStore(parseStoreKind(values.store), values.data),
+    store: await createChosenStore(isStoreModule(store) ? store : parseStoreKind(store), data),
     clusterName,
     settings: parseSettings(values.set),
     log: (level: LogLevel, line: string): void => {
@@ -126,7 +130,8 @@ async function start(): Promise<StateMachineNode | HoldfastNode> {
   if (workload === '') return await startOwnMachine(options);
   const { workloads } = await import('../../workloads/index.ts');
   const { machines = {} } = workloads[workload]!();
-  return await Holdfast.start({ ...options, machines });
+  const { 'hold-level': holdLevel, etcd } = values;
+  return await Holdfast.start({ ...options, machines, holdLevel, etcd: etcd === 'on' });
 }
 
 async function startOwnMachine(options: RegistryNodeOptions): Promise<StateMachineNode> {

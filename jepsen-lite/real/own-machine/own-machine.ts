@@ -9,6 +9,7 @@ import type { RunRecord } from '../../simulation/run-record.ts';
 import type { RealOptions } from '../options.ts';
 import type { ProcessCluster, ProcessClusterOptions } from '../process-cluster.ts';
 import { RecordingContext, type ContextParts } from '../recorder.ts';
+import { isStoreModule } from '../store-module.ts';
 import { RpcAccess } from './rpc-access.ts';
 import type { RpcResponse, RpcOpened } from './node-rpc.ts';
 import type { MachineNote } from './machine-notes.ts';
@@ -25,9 +26,9 @@ interface ProgramRun {
   startsEarlier(id: string): boolean;
 }
 
-/** The program that nodes with state machines run instead of `holdfast serve`. */
+/** The program that nodes with state machines or a user's store run instead of `holdfast serve`. */
 export function programOf(
-  { machine, besides, workload }: Pick<RealOptions, 'machine' | 'besides' | 'workload'>,
+  { machine, besides, workload, store }: RealOptions,
   run: () => ProgramRun | undefined,
 ): Pick<ProcessClusterOptions, 'cliOf' | 'argumentsOf' | 'onMessage'> {
   const version = (id: string): string[] => (run()?.startsEarlier(id) ? ['--earlier'] : []);
@@ -42,7 +43,8 @@ export function programOf(
     return { cliOf, argumentsOf: (id) => ['--besides', besides.file, ...version(id)] };
   }
   const { name, machines } = workload();
-  return machines === undefined ? {} : { cliOf, argumentsOf: () => ['--workload', name] };
+  if (machines === undefined && !isStoreModule(store)) return {};
+  return { cliOf, argumentsOf: () => ['--workload', name] };
 }
 
 export interface OwnMachineParts {

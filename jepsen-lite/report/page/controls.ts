@@ -74,7 +74,12 @@ function followLinks(stage: Stage): void {
 function goTo(stage: Stage, where: string | undefined, position: number): void {
   if (where === 'fault') {
     const fault = stage.run.record.faults[position];
-    if (fault !== undefined) stage.goToFaultAt(fault.fromMs, fault.toMs);
+    if (fault !== undefined) stage.goToSpan(fault.fromMs, fault.toMs);
+    return;
+  }
+  if (where === 'hold') {
+    const hold = stage.run.record.holds?.[position];
+    if (hold !== undefined) stage.goToSpan(hold.fromMs, hold.actedUntilMs ?? hold.toMs);
     return;
   }
   stage.goToViolation();

@@ -1,5 +1,6 @@
 /** Draws a lane for each node: role, term, commit and applied index, disk, up or down. */
 import type { Changes, NodeTimeline } from '../../simulation/run-record.ts';
+import { rateText, skewedClocks } from '../clock-rates.ts';
 import { GUTTER, NODE_HEIGHT } from './layout.ts';
 import { clipped, fitted, heading, plotWidth, xOf, type Scene } from './scene.ts';
 import { indexAt, valueAt } from './search.ts';
@@ -16,6 +17,7 @@ export function drawNodes(scene: Scene): void {
   if (run.record.nodes.length === 0) return;
   heading(scene, 'Nodes', layout.nodes.top - 7);
   const range = indexRange(scene);
+  const rates = skewedClocks(run.record);
   run.record.nodes.forEach((timeline, i) => {
     const top = layout.nodes.top + i * NODE_HEIGHT;
     context.globalAlpha = filter.node !== undefined && filter.node !== timeline.node ? 0.25 : 1;
@@ -26,6 +28,14 @@ export function drawNodes(scene: Scene): void {
     context.textBaseline = 'alphabetic';
     context.textAlign = 'left';
     context.fillText(fitted(context, timeline.node, GUTTER - 12), 0, top + 18);
+    const rate = rates.get(timeline.node);
+    if (rate !== undefined) {
+      context.font = `10.5px ${theme.text}`;
+      context.fillStyle = theme.families.clock;
+      context.textAlign = 'right';
+      context.fillText(`clock ${rateText(rate)}`, GUTTER - 8, top + 18);
+      context.textAlign = 'left';
+    }
     clipped(scene, () => {
       if (timeline.commit.length > 0) drawProgress(scene, timeline, top, range);
       drawRoles(scene, timeline, top);

@@ -1,5 +1,6 @@
 /** The panel with everything about one moment: every node, active faults, open operations. */
 import { faultDetail, faultName, FAULT_FAMILIES } from '../fault-text.ts';
+import { holdDetail } from '../hold-text.ts';
 import type { NodeTimeline } from '../../simulation/run-record.ts';
 import { operationText } from './draw-operations.ts';
 import { find, make } from './element.ts';
@@ -15,6 +16,7 @@ export class Inspector {
   readonly #cells: readonly (readonly HTMLElement[])[];
   readonly #time = find('moment');
   readonly #faults = find('moment-faults');
+  readonly #holds = find('moment-holds');
   readonly #open = find('moment-operations');
   readonly #chosen = find('chosen');
 
@@ -36,6 +38,7 @@ export class Inspector {
       showNode(timeline, atMs, this.#cells[i]!);
     });
     this.#faults.replaceChildren(...this.#faultsAt(atMs));
+    this.#holds.replaceChildren(...this.#holdsAt(atMs));
     this.#open.replaceChildren(...this.#operationsAt(atMs));
     this.#showChosen(selected);
   }
@@ -51,6 +54,18 @@ export class Inspector {
       const detail = faultDetail(fault);
       const more = detail === '' ? '' : ` (${detail})`;
       return make('li', '', dot, `${faultName(fault)}: ${targets.join(' ')}${more}`);
+    });
+  }
+
+  #holdsAt(atMs: number): HTMLElement[] {
+    const { holds = [] } = this.#run.record;
+    const open = holds.filter(({ fromMs, toMs, actedUntilMs = toMs }) => {
+      return fromMs <= atMs && atMs <= actedUntilMs;
+    });
+    if (open.length === 0) return [make('li', 'none', 'none')];
+    return open.slice(0, MAX_OPEN).map((hold) => {
+      const detail = atMs > hold.toMs ? 'has lost it' : holdDetail(hold);
+      return make('li', '', `${hold.lock}: ${hold.holder}${detail === '' ? '' : ` (${detail})`}`);
     });
   }
 

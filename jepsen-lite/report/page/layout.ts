@@ -5,6 +5,7 @@ import type { Run } from './run.ts';
 export const GUTTER = 132;
 export const RIGHT_MARGIN = 12;
 export const NODE_HEIGHT = 50;
+export const HOLD_ROW = 20;
 const FAULT_ROW = 17;
 const MAX_FAULT_ROWS = 8;
 const SECTION_GAP = 22;
@@ -23,6 +24,7 @@ export interface Layout {
   readonly axis: Band;
   readonly faults: Band;
   readonly nodes: Band;
+  readonly holds: Band;
   readonly clients: Band;
   readonly latency: Band;
   readonly rate: Band;
@@ -45,6 +47,8 @@ export function layOut(run: Run, width: number): Layout {
   const axis = take(36, 8);
   const faults = take(Math.max(1, count) * FAULT_ROW, 4);
   const nodes = take(run.record.nodes.length * NODE_HEIGHT, SECTION_GAP);
+  const holdRows = run.holdRows.shown.length;
+  const holds = take(holdRows * HOLD_ROW, holdRows === 0 ? 0 : SECTION_GAP + 6);
   const clients = take(run.rows.length * clientRow, SECTION_GAP + 6);
   const latency = take(112, SECTION_GAP + 4);
   const rate = take(64, SECTION_GAP);
@@ -55,6 +59,7 @@ export function layOut(run: Run, width: number): Layout {
     axis,
     faults,
     nodes,
+    holds,
     clients,
     latency,
     rate,

@@ -1,6 +1,7 @@
 /** Draws the layers, from back to front. */
 import { drawAxis, drawPhases } from './draw-axis.ts';
 import { drawFaultBars, drawFaultTints } from './draw-faults.ts';
+import { drawHolds } from './draw-holds.ts';
 import { drawMessages, drawnMessages, type DrawnMessage } from './draw-messages.ts';
 import { drawNodes } from './draw-nodes.ts';
 import { drawOperations } from './draw-operations.ts';
@@ -22,6 +23,7 @@ export function paint(scene: Scene): readonly DrawnMessage[] {
   drawNodes(scene);
   const messages = drawnMessages(scene);
   drawMessages(scene, messages);
+  drawHolds(scene);
   drawOperations(scene);
   drawOrders(scene);
   drawPlots(scene);

@@ -3,6 +3,7 @@ import type { DrawnOrder, PageData } from '../encoding.ts';
 import type { Operation } from '../../history/operation.ts';
 import type { Message, RunRecord } from '../../simulation/run-record.ts';
 import { kindColors } from '../kinds.ts';
+import { holdRowsOf, type HoldRows } from './hold-rows.ts';
 import { drawnPoints } from './points.ts';
 
 const NS_PER_MS = 1e6;
@@ -42,6 +43,7 @@ export interface Run {
   /** The colour of the call, as an index into the theme's colours. */
   readonly kind: Uint8Array;
   readonly rows: readonly ClientRow[];
+  readonly holdRows: HoldRows;
   readonly latencies: Latencies;
   /** The median transit time of messages, in ms; 0 if none is known. */
   readonly flightMs: number;
@@ -98,6 +100,7 @@ export function prepareRun({ record, orders }: PageData): Run {
     row,
     kind: Uint8Array.from(history, ({ f }) => colorOf.get(f)!),
     rows,
+    holdRows: holdRowsOf(record.holds ?? []),
     latencies: latenciesOf(callMs, returnMs),
     flightMs: flightOf(record.messages.kept),
     paths,

@@ -137,10 +137,10 @@ export class Stage {
       direction === 1
         ? faults.find(({ fromMs }) => fromMs > this.cursorMs + 1e-6)
         : faults.findLast(({ fromMs }) => fromMs < this.cursorMs - 1e-6);
-    if (next !== undefined) this.goToFaultAt(next.fromMs, next.toMs);
+    if (next !== undefined) this.goToSpan(next.fromMs, next.toMs);
   }
 
-  goToFaultAt(fromMs: number, toMs: number): void {
+  goToSpan(fromMs: number, toMs: number): void {
     const aroundMs = Math.max(LEAST_AROUND_MS * 4, (toMs - fromMs) * 0.6);
     this.selected = -1;
     this.pin(fromMs);

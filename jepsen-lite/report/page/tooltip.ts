@@ -1,6 +1,9 @@
-/** The tooltip for the operation, fault or message under the pointer. */
+/** The tooltip for the operation, fault, hold or message under the pointer. */
 import { faultDetail, faultName } from '../fault-text.ts';
+import { END_TEXTS } from '../hold-text.ts';
+import type { LockHold } from '../../simulation/run-record.ts';
 import { faultAt } from './draw-faults.ts';
+import { holdAt } from './draw-holds.ts';
 import { messageAt } from './draw-messages.ts';
 import { operationAt } from './draw-operations.ts';
 import { find, make } from './element.ts';
@@ -55,6 +58,8 @@ export class Tooltip {
       if (fault.note !== undefined) rows.push(['note', fault.note]);
       return rows;
     }
+    const hold = holdAt(scene, x, y);
+    if (hold !== undefined) return holdRows(hold);
     const { nodes } = scene.layout;
     if (y < nodes.top || y > nodes.top + nodes.height) return undefined;
     const message = messageAt(this.#stage.messages, x, y);
@@ -82,4 +87,18 @@ export class Tooltip {
     const isAbove = y > offsetHeight + SPACE_ABOVE_PX;
     element.style.top = `${isAbove ? y - OFFSET_PX - offsetHeight : y + OFFSET_PX}px`;
   }
+}
+
+function holdRows({ lock, holder, token, session, fromMs, toMs, end }: LockHold): Rows {
+  const rows: [string, string][] = [
+    ['lock', lock],
+    ['holder', holder],
+    ['held', `${secondsText(fromMs)} to ${secondsText(toMs)}`],
+    ['end', END_TEXTS[end]],
+  ];
+  if (token !== undefined) rows.push(['token', String(token)]);
+  if (session !== undefined) {
+    rows.push(['session', `${session.id}, with a TTL of ${durationText(session.ttlMs)}`]);
+  }
+  return rows;
 }

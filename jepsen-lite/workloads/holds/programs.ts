@@ -32,8 +32,6 @@ export interface Program {
 }
 
 export interface Programs {
-  /** The longest election timeout that a node may have in this run. */
-  readonly electionTimeoutMs: number;
   /**
    * Starts a program. Resolves to undefined if the cluster is not at the newest level yet, or if
    * the program needs a node and none is free.

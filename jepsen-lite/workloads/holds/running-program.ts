@@ -96,9 +96,8 @@ export class RunningProgram {
   }
 
   async #followLeaderships(): Promise<void> {
-    const { electionTimeoutMs } = this.context.programs;
     for await (const { term, signal } of this.program.leaderships() ?? []) {
-      const lead: Lead = { hold: this.newId(), node: this.program.node!, term, electionTimeoutMs };
+      const lead: Lead = { hold: this.newId(), node: this.program.node!, term };
       this.note('lead', { value: lead });
       this.watch(lead.hold, { key: undefined, signal, isOfSession: false });
     }

@@ -8,6 +8,8 @@ import { fileURLToPath } from 'node:url';
 export const START: string = commandOf('./small-store.js');
 /** Starts the store that tears its values. */
 export const START_TORN: string = commandOf('./torn-store.js');
+/** Starts a holder of a lock. */
+export const START_HOLDER: string = commandOf('./lock-holder.js');
 
 function commandOf(program: string): string {
   return `'${process.execPath}' '${fileURLToPath(new URL(program, import.meta.url))}'`;

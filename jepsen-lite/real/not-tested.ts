@@ -1,0 +1,29 @@
+/** What a run on real processes leaves out, for its report. */
+import type { RealOptions } from './options.ts';
+import { NOT_FOR_MACHINES } from './own-machine/own-machine.ts';
+import { isStoreModule } from './store-module.ts';
+
+const NOT_TESTED: string[] = [
+  'power loss: a killed process loses nothing that the system caches (crash images do that)',
+  'messages lost, doubled or overtaking: TCP allows none of it, so connections break instead',
+  'clusters whose nodes run different releases of Holdfast',
+];
+
+/** The faults that a run on a user's store omits. */
+export const NOT_FOR_STORE_MODULES =
+  'torn ends and the loss of a journal (it is not known which file of your store is one)';
+
+/** @param noDiskFaults why disk faults cannot be injected, if they cannot */
+export function notTested(
+  { machine, store }: RealOptions,
+  noDiskFaults: string | undefined,
+): string[] {
+  return [
+    ...NOT_TESTED,
+    ...(machine === undefined ? [] : NOT_FOR_MACHINES),
+    ...(isStoreModule(store) ? [NOT_FOR_STORE_MODULES] : []),
+    ...(noDiskFaults === undefined
+      ? []
+      : [`disks that are slow, stuck, full or fail: ${noDiskFaults}`]),
+  ];
+}
