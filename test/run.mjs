@@ -9,6 +9,10 @@
  * Both flags set HOLDFAST_LONG, which gives tests their full length. Property tests draw the same
  * values in each run; `PROPERTY_SEED=17` draws others.
  *
+ * `--quick` selects the short form for CI. It sets TEST_QUICK, which shortens the longest sweeps.
+ * With either flag it leaves out the files that `npm test` runs too, and with `--extremes` it does
+ * not set HOLDFAST_LONG. With words, a file in `LONG` runs only if a word ends with its name.
+ *
  * A process that exceeds its time limit is killed. `TEST_TIMEOUT_S=60` sets another limit,
  * and 0 removes it.
  */
@@ -21,10 +25,13 @@ import { spec } from 'node:test/reporters';
 import { writeEntry } from './runner/entries.mjs';
 import { TimeLimit } from './runner/time-limit.mjs';
 
-const wanted = process.argv.slice(2).filter((one) => !['--long', '--extremes'].includes(one));
-const isLong = process.argv.includes('--long');
-const isExtreme = process.argv.includes('--extremes');
-if (isLong || isExtreme) process.env.HOLDFAST_LONG = '1';
+const FLAGS = ['--long', '--extremes', '--quick'];
+const wanted = process.argv.slice(2).filter((one) => !FLAGS.includes(one));
+const [isLong, isExtreme, isQuick] = FLAGS.map((flag) => process.argv.includes(flag));
+if (isLong || (isExtreme && !isQuick)) process.env.HOLDFAST_LONG = '1';
+if (isQuick) process.env.TEST_QUICK = '1';
+// No test leaves the machine, and reading these certificates makes `node -e 0` four times slower.
+delete process.env.NODE_EXTRA_CA_CERTS;
 /** Slow files, which `npm test` leaves out. */
 const LONG = [
   'test/cli/access.test.ts',
@@ -38,6 +45,7 @@ const LONG = [
   'test/cli/debug.test.ts',
   'test/cli/first-leader.test.ts',
   'test/cli/import.test.ts',
+  'test/cli/interrupted-fills.test.ts',
   'test/cli/limit-rejections.test.ts',
   'test/cli/lock-command.test.ts',
   'test/cli/locks.test.ts',
@@ -92,6 +100,7 @@ const LONG = [
   'test/jepsen-lite/explore.test.ts',
   'test/jepsen-lite/injector.test.ts',
   'test/jepsen-lite/mutants.test.ts',
+  'test/jepsen-lite/own-store.test.ts',
   'test/jepsen-lite/plan-evidence.test.ts',
   'test/jepsen-lite/plan-parts.test.ts',
   'test/jepsen-lite/plan.test.ts',
@@ -225,10 +234,12 @@ function planned(paths) {
 
 function isWanted(path) {
   if (wanted.length > 0 && !wanted.some((part) => path.includes(part))) return false;
-  if (isExtreme) return EXTREMES.includes(path);
+  if (isExtreme) return EXTREMES.includes(path) && (!isQuick || LONG.includes(path));
   if (isLong && EXTREMES.includes(path)) return false;
-  if (isLong) return LONG.includes(path) || readFileSync(path, 'utf8').includes('HOLDFAST_LONG');
-  return wanted.length > 0 || !LONG.includes(path);
+  if (!LONG.includes(path)) {
+    return !isLong || (!isQuick && readFileSync(path, 'utf8').includes('HOLDFAST_LONG'));
+  }
+  return isLong || wanted.some((part) => !isQuick || path.endsWith(`${part}.test.ts`));
 }
 
 function limitMsFor(paths) {

@@ -42,6 +42,7 @@ const AREAS = [
   'HTTP2',
   'CONN',
   'REPLICA',
+  'SHUTDOWN',
 ];
 const ID = new RegExp(`\\[((?:${AREAS.join('|')})-\\d+|[LMTBH]\\d+)\\]`, 'g');
 

@@ -66,6 +66,8 @@ if (chosen.length === 0) {
   process.exit(2);
 }
 
+// No program leaves the machine, and reading these certificates slows the start of each.
+delete process.env.NODE_EXTRA_CA_CERTS;
 const project = createProject();
 /** Goes with the project, also what a program leaves that was killed. */
 const temporary = join(project, 'tmp');

@@ -253,7 +253,10 @@ const SETUP = {
   serviceLimits: { maxBacklogBytes: MAX_BACKLOG_BYTES },
 } as const;
 
-for (const { name, connections, sends, reads, keys = 0, logs } of FLOODS) {
+const STEP = process.env['TEST_QUICK'] === '1' ? 2 : 1;
+const TRIED = FLOODS.filter((_, at) => at % STEP === 0);
+
+for (const { name, connections, sends, reads, keys = 0, logs } of TRIED) {
   test(`[CONN-3] [CONN-4] the leader stays and serves others beside ${name}`, async () => {
     const bytes = sends();
     await using cluster = await SmallCluster.start(SETUP);

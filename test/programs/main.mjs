@@ -29,6 +29,7 @@ const RUNS = [
   // A follower that lags briefly also returns stale values, so no fault has to precede it.
   ['etcd.mjs', MANY_READS, 1, /violation of register: .*How it came about:/s, STALE],
   ['holdfast.mjs', [], 0, PASSED],
+  ['locks.mjs', ['--faults', 'pause-holder'], 1, /contradict .* lost the lock /s],
 ];
 
 function run(command, ...options) {

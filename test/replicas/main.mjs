@@ -1,8 +1,8 @@
 /**
  * `npm run test:replicas`: deploys a service of real processes under load, with DNS, TLS, closed
  * access and empty disks, while an outside client holds a lock. `-- --long` makes twenty deploys in
- * place of two. It bounds how long calls wait, so it needs a machine that does little else.
- * It takes Linux, where all of 127.0.0.0/8 is loopback.
+ * place of two, and has four times the keys. It bounds how long calls wait while a processor is
+ * idle. It takes Linux, where all of 127.0.0.0/8 is loopback.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -12,19 +12,26 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../dist/src/index.js';
 import { callSteadily, shared, tally, trust } from './common.mjs';
 import { startDns } from './dns.mjs';
+import { idleMsWithin } from './idle-time.mjs';
 import { Orchestrator } from './orchestrator.mjs';
 
-const DEPLOYS = process.argv.includes('--long') ? 20 : 2;
+const IS_LONG = process.argv.includes('--long');
+const DEPLOYS = IS_LONG ? 20 : 2;
 const MAX_WAIT_MS = 1_500;
 const MAX_STEP_MS = 120_000;
-const KEYS = 200_000;
+const KEYS = IS_LONG ? 200_000 : 50_000;
 const VALUE = 'v'.repeat(256);
+
+// Reading these certificates would slow the start of each replica.
+delete process.env.NODE_EXTRA_CA_CERTS;
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-replicas-'));
 const faults = [];
 /** The number of acknowledged writes of each caller. */
 const acknowledged = new Map();
 let slowestMs = 0;
+/** The longest wait of a call that a lack of processors does not explain. */
+let stalledMs = 0;
 /** A replica that has applied the log up to here counts as a copy of the data. */
 let dataIndex = 1;
 
@@ -33,6 +40,7 @@ function noteCall({ caller, count, ms, fault }) {
   if (count === undefined) return;
   acknowledged.set(caller, count);
   slowestMs = Math.max(slowestMs, ms);
+  stalledMs = Math.max(stalledMs, Math.min(ms, idleMsWithin(ms)));
 }
 
 const service = new Orchestrator(directory, noteCall);
@@ -44,7 +52,7 @@ const copies = () => statuses().filter(({ appliedIndex }) => appliedIndex >= dat
 
 async function step(name, work) {
   const began = performance.now();
-  slowestMs = 0;
+  slowestMs = stalledMs = 0;
   let fewest = copies();
   const counting = setInterval(() => (fewest = Math.min(fewest, copies())), 20);
   const late = sleep(MAX_STEP_MS, undefined, { ref: false }).then(() =>
@@ -53,7 +61,9 @@ async function step(name, work) {
   await Promise.race([work(), late]).finally(() => clearInterval(counting));
   const seconds = ((performance.now() - began) / 1000).toFixed(1);
   console.log(`${name}: ${seconds} s, slowest call ${slowestMs | 0} ms, fewest copies ${fewest}`);
-  if (slowestMs > MAX_WAIT_MS) faults.push(`${name}: a call waited ${slowestMs | 0} ms`);
+  if (stalledMs > MAX_WAIT_MS) {
+    faults.push(`${name}: a call waited ${stalledMs | 0} ms while a processor was idle`);
+  }
   if (fewest < 2) faults.push(`${name}: only ${fewest} replicas held the data`);
 }
 

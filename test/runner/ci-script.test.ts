@@ -15,7 +15,7 @@ const NPM = `#!/bin/sh
 name=\${2:-$1}
 echo "$name" >>"$STAND_IN/calls"
 echo "output of $name"
-case " $FAILS " in *" $name "*) exit 1 ;; esac
+case " $FAILS " in *" $name "*) echo "FAILED: a check"; exit 1 ;; esac
 case " $HANGS " in *" $name "*)
   (trap '' TERM; exec sleep 120) &
   echo $! >>"$STAND_IN/children"
@@ -84,6 +84,7 @@ describe('.ci/run', { concurrency: true, skip: process.platform !== 'linux' }, (
       output,
       /test:deploy\.log <==\noutput of test:deploy\n[^]*FAILED .* test:deploy\n/,
     );
+    assert.match(output, /^test:deploy\.log:FAILED: a check$/m);
     assert.ok(calls.includes('test:long') && calls.includes('test:browser'));
   });
 

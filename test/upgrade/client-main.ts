@@ -15,6 +15,7 @@ import {
   type ToClients,
 } from './client-messages.ts';
 import { workloadsOf } from './load.ts';
+import { pause } from './pace.ts';
 
 /** The number of clients of each workload in each process. */
 const CLIENTS = 2;
@@ -63,7 +64,7 @@ async function contextOf(recorder: Recorder, at: number): Promise<RecordingConte
     client: {
       registry: client.registry,
       machine: (definition) => client.machine(definition),
-      pause: sleep,
+      pause: (ms) => (isStopped ? sleep(ms) : pause(ms)),
     },
     node: endpoints[0]!,
     random: Math.random,

@@ -20,6 +20,7 @@ import {
 import type { Finding } from './findings.ts';
 import { upgradeMachines } from './machines/run.ts';
 import type { Store } from './nodes.ts';
+import { slowLoadBy } from './pace.ts';
 import { RELEASES, type Release } from './releases.ts';
 import { DISKS, FIRST_WITH_REPLICAS, upgradeReplicas } from './replicas/run.ts';
 import { CAUSES } from './stuck/causes.ts';
@@ -65,6 +66,8 @@ interface Run {
 }
 
 const isQuick = values.quick === true;
+// At full pace the load fills two slow cores, where the start of a node then takes 20 s.
+if (isQuick) slowLoadBy(4);
 const releases = RELEASES.filter(({ version }) => (values.from ?? version) === version);
 
 /** The releases from this version on. With `--quick` only the last of them. */
@@ -116,7 +119,7 @@ function embeddedRun(release: Release): Run {
 
 function replicaRuns(release: Release): readonly Run[] {
   const builds = buildsOf(release);
-  return DISKS.map((disks) => ({
+  return DISKS.slice(0, isQuick ? 1 : undefined).map((disks) => ({
     title: `replicas of ${release.version} on ${disks}`,
     act: (directory, report) => upgradeReplicas({ ...builds, disks, directory }, report),
   }));
@@ -164,6 +167,8 @@ const waiting = [
   ]),
 ];
 const stuck = part('stuck', values.store, () => releases.flatMap(stuckRuns));
+// Nothing is installed from here on, and reading these certificates slows the start of each node.
+delete process.env['NODE_EXTRA_CA_CERTS'];
 
 // Two lanes share the runs after the rolling ones. Stuck nodes fill their heaps, and so run alone.
 const shared = waiting.values();

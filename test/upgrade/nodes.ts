@@ -29,7 +29,7 @@ export interface NodesParts {
 const NODES = 3;
 /** Snapshots come often, so that each release restores those of the other, and is sent them. */
 const SETTINGS = ['snapshotEveryEntries=300', 'trailingEntries=50', 'snapshotChunkBytes=4096'];
-const PATIENCE_MS = 20_000;
+const PATIENCE_MS = 60_000;
 const LOOK_PATIENCE_MS = 1_000;
 const POLL_MS = 50;
 const LINES_SHOWN = 5;

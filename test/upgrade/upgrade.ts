@@ -20,7 +20,7 @@ export interface UpgradeOptions {
 
 /** How long clients work between two steps. */
 const CALM_MS = 1_000;
-const READY_MS = 20_000;
+const READY_MS = 60_000;
 const END_MS = 40_000;
 
 export async function upgrade(options: UpgradeOptions): Promise<void> {

@@ -17,10 +17,16 @@ const SHOWN_CHARACTERS = 1_000;
 
 /** This many tests run concurrently. They mostly wait. */
 const PARTS = cpus().length + 1;
+/**
+ * This test hashes 100 passwords within its own limit of 60 s, which takes 40 s on a slow machine.
+ * So it runs alone, and not with `--quick`.
+ */
+const BUSY = 'TestCtlV3AuthCertCNWithWithConcurrentOperation';
 
 export const ETCD_TESTS: Suite = { name: 'etcd-tests', packages: PACKAGES, check: runSuite };
 
-async function runSuite({ directory, guard, report, only }: SuiteContext): Promise<void> {
+async function runSuite(context: SuiteContext): Promise<void> {
+  const { directory, guard, report, only, isQuick } = context;
   const program = await buildTests(directory, await programsIn(directory));
   const { stdout } = await run(program.file, ['-test.list', only ?? '.']);
   const names = stdout.split('\n').filter((name) => name.startsWith('Test') && !isNotMeant(name));
@@ -36,9 +42,10 @@ async function runSuite({ directory, guard, report, only }: SuiteContext): Promi
     else excepted += 1;
   };
   const shares = Array.from({ length: PARTS }, (_, i) =>
-    names.filter((_name, n) => n % PARTS === i),
+    names.filter((name, n) => n % PARTS === i && name !== BUSY),
   );
   await Promise.all(shares.map((share) => runTests(program, share, guard, onOutcome)));
+  if (names.includes(BUSY) && !isQuick) await runTests(program, [BUSY], guard, onOutcome);
   report(`${passed} of etcd's own tests pass; ${excepted} are exceptions`, passed > 0);
 }
 
@@ -53,7 +60,10 @@ async function programsIn(directory: string): Promise<string> {
   const output = ['--file', command, '--inlineDynamicImports'];
   await run('node_modules/.bin/rollup', [COMMAND, ...output, '--silent']);
   const etcd = join(programs, 'etcd');
-  writeFileSync(etcd, `#!/bin/sh\nexec '${process.execPath}' '${command}' "$@"\n`);
+  writeFileSync(
+    etcd,
+    `#!/bin/sh\nunset NODE_EXTRA_CA_CERTS\nexec '${process.execPath}' '${command}' "$@"\n`,
+  );
   chmodSync(etcd, 0o755);
   return programs;
 }

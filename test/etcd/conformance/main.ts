@@ -5,6 +5,7 @@
  * - `--judges a,b`: only these suites
  * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
+ * - `--quick`: the short form for CI, with 8,000 random calls, and without one of etcd's tests
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
@@ -33,7 +34,10 @@ const SUITES: readonly Suite[] = [
 ];
 
 const text = { type: 'string' } as const;
-const { values } = parseArgs({ options: { judges: text, calls: text, seed: text, only: text } });
+const { values } = parseArgs({
+  options: { judges: text, calls: text, seed: text, only: text, quick: { type: 'boolean' } },
+});
+const isQuick = values.quick === true;
 const names = values.judges?.split(',') ?? SUITES.map(({ name }) => name);
 const suites = SUITES.filter(({ name }) => names.includes(name));
 if (suites.length < names.length) {
@@ -68,9 +72,10 @@ try {
     const { name } = suite;
     const directory = join(root, name);
     mkdirSync(directory);
-    const [calls, seed] = [Number(values.calls ?? 100_000), Number(values.seed ?? 1)];
+    const calls = Number(values.calls ?? (isQuick ? 8_000 : 100_000));
+    const seed = Number(values.seed ?? 1);
     await suite
-      .check({ directory, guard, report, calls, seed, only: values.only })
+      .check({ directory, guard, report, calls, seed, isQuick, only: values.only })
       .catch((error: unknown) => {
         console.error(error);
         report(`${name} could not judge`, false);

@@ -20,6 +20,7 @@ export interface SuiteContext {
   /** How many random calls are compared with those of etcd. */
   readonly calls: number;
   readonly seed: number;
+  readonly isQuick: boolean;
   /** Chooses some of etcd's own tests: a regular expression. */
   readonly only: string | undefined;
 }

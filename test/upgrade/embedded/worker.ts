@@ -1,7 +1,7 @@
 /** A client of one release that adds jobs, and follows their events. */
 import assert from 'node:assert/strict';
-import { setTimeout as sleep } from 'node:timers/promises';
 import type { HoldfastClient, TypedMachine } from '../../../src/index.ts';
+import { pause } from '../pace.ts';
 import type { Until } from './chore-rounds.ts';
 import { HANDLED, jobsOf, type Counts, type JobCommand, type Release } from './jobs.ts';
 
@@ -66,7 +66,7 @@ export class JobWorker {
       const rolledBack = this.#jobs.propose({ type: 'throw', worker });
       await assert.rejects(rolledBack, { code: 'invalid-command' });
       await between();
-      await sleep(PAUSE_MS);
+      await pause(PAUSE_MS);
     }
   }
 

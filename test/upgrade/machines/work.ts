@@ -1,6 +1,6 @@
 /** Clients that use a cluster all the time, and the checks of their results. */
-import { setTimeout as sleep } from 'node:timers/promises';
 import { connect, HoldfastError, type HoldfastClient } from '../../../src/index.ts';
+import { pause } from '../pace.ts';
 import { counterOf, type Counted } from './counter.ts';
 
 const WORKERS = 4;
@@ -45,7 +45,7 @@ export class Work {
       } catch (error) {
         this.#failed(error);
       }
-      await sleep(PACE_MS);
+      await pause(PACE_MS);
     }
   }
 

@@ -4,11 +4,11 @@
  */
 import assert from 'node:assert/strict';
 import { randomUUID } from 'node:crypto';
-import { setTimeout as sleep } from 'node:timers/promises';
 import { Worker } from 'node:worker_threads';
 import type { HoldfastNode } from '../../../src/index.ts';
 import { handleChores } from '../embedded/chores.ts';
 import { handleJobs, type Release } from '../embedded/jobs.ts';
+import { pause } from '../pace.ts';
 import { machinesOf, optionsOf, type Machines, type ReplicaSettings } from './settings.ts';
 
 const THREAD = new URL('./thread-main.js', import.meta.url);
@@ -33,7 +33,7 @@ async function work({ registry }: HoldfastNode, stopping: AbortSignal): Promise<
     for (let count = 1; !stopping.aborted; count++) {
       assert.equal(await registry.increment(`count/${name}`), count);
       signal.throwIfAborted();
-      await sleep(PAUSE_MS);
+      await pause(PAUSE_MS);
     }
   });
 }

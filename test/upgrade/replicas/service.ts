@@ -9,6 +9,7 @@ import { choresOf } from '../embedded/chores.ts';
 import type { Release } from '../embedded/jobs.ts';
 import { JobWorker } from '../embedded/worker.ts';
 import type { Ending } from '../nodes.ts';
+import { pause } from '../pace.ts';
 import type { Fleet, Placement, Replica } from './fleet.ts';
 import { LEVEL_DELAY_MS } from './settings.ts';
 
@@ -48,7 +49,7 @@ export class Service {
       const client = await release.connect({ discover, requestTimeout: '60s', sessionTtl: '60s' });
       this.#clients.push(client);
       machines.push(client.machine(choresOf(release)));
-      const between = (): Promise<void> => this.#countUnderLock(client).then(() => sleep(PAUSE_MS));
+      const between = (): Promise<void> => this.#countUnderLock(client).then(() => pause(PAUSE_MS));
       this.#workers.push(await JobWorker.begin(`worker-${at}`, release, client, between));
     }
     this.#chores = new ChoreRounds(machines, this.#fleet.until);
