@@ -1,6 +1,6 @@
 /** Opens the HTTP servers that a node's options ask for. */
 import type { ConnectionTracker } from '../connections/index.ts';
-import { hostOf } from '../wire/index.ts';
+import { hostOf, type HostAndPort } from '../wire/index.ts';
 import type {
   HttpApiOptions,
   MountedApi,
@@ -8,7 +8,7 @@ import type {
   HttpNode,
   OwnPort,
 } from '../gateways/http/index.ts';
-import type { NodeLogger, RaftNode } from '../node/index.ts';
+import type { NodeLogger } from '../node/index.ts';
 import { reportedEtcdVersion } from '../protocol/index.ts';
 import { trackConnections, type ServerTls, type ServiceLimits } from '../server/index.ts';
 import type { HttpHandler } from '../transport/index.ts';
@@ -32,8 +32,15 @@ export interface HttpListener {
   readonly connections: ConnectionTracker;
   /** Receives HTTP connections on the node's own port; undefined if it serves none. */
   readonly onHttp: HttpHandler | undefined;
-  /** Called when the node begins to start; `unhealthy` in its status reports the progress. */
-  starting(node: Pick<RaftNode, 'status'>): void;
+  /** Called when a step of the start begins; `progress` completes the sentence "it ...". */
+  starting(progress: () => string | undefined): void;
+  /**
+   * Called when a replica has found its address.
+   * @throws HoldfastError `invalid-argument` if HTTP has a separate port there
+   */
+  foundAddress(listen: string, advertise: string): void;
+  /** Serves HTTP on the node's own port before the node listens there, if it serves any. */
+  openInterimPort(where: HostAndPort): Promise<OwnPort | undefined>;
   /** Called once the node takes part in its cluster. */
   started(node: HttpNode): void;
   close(): void;
@@ -53,7 +60,7 @@ export async function openHttpListener(
   const { listen, advertise = listen } = options;
   const binding = httpBinding(options.http, listen);
   const etcdVersion = reportedEtcdVersion(options.etcdVersion);
-  const names = [listen, advertise].flatMap((address) => hostOf(address) ?? []);
+  const names = hostsOf([listen, advertise]);
   const connections = trackConnections(log, limits);
   const servers: HttpApiServer[] = [];
   const openServer = async (more: Partial<HttpApiOptions>): Promise<HttpHandler> => {
@@ -79,8 +86,17 @@ export async function openHttpListener(
   return {
     connections,
     onHttp,
-    starting: (node) => {
-      for (const server of servers) server.starting(() => node.status().unhealthy);
+    starting: (progress) => {
+      for (const server of servers) server.starting(progress);
+    },
+    foundAddress: (...found) => {
+      httpBinding(options.http, found[0]);
+      names.splice(0, names.length, ...hostsOf(found));
+    },
+    openInterimPort: async (where) => {
+      if (binding.type !== 'node') return undefined;
+      const { openPort } = await gateways.http();
+      return await openPort(where, options.tls, connections, (socket) => servers[0]!.serve(socket));
     },
     started: (node) => {
       for (const server of servers) server.started(node);
@@ -91,4 +107,8 @@ export async function openHttpListener(
       connections.flushLog();
     },
   };
+}
+
+function hostsOf(addresses: readonly string[]): string[] {
+  return addresses.flatMap((address) => hostOf(address) ?? []);
 }

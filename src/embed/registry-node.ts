@@ -154,7 +154,7 @@ export async function serveRegistry(
     diagnose: diagnoseOf(options, { tls, log }, () => started),
     onLeadership: leaderships.changed,
     onHttp: listener.onHttp,
-    onStarting: (node: RaftNode) => listener.starting(node),
+    onStarting: (node: RaftNode) => listener.starting(() => node.status().unhealthy),
     ...ofReplica,
   });
   void server.stopped.then(() => etcd?.close());

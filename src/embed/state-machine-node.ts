@@ -169,7 +169,7 @@ class MachineNode extends NodeControls implements StateMachineNode {
   }
 
   begin(listener: HttpListener): Promise<void> {
-    listener.starting(this.#node);
+    listener.starting(() => this.#node.status().unhealthy);
     return this.#node.start();
   }
 

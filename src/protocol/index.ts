@@ -38,6 +38,8 @@ export {
   describeIssues,
   nodeIdSchema,
   optionsSchema,
+  parseCreate,
+  parseSwitch,
   serverNameSchema,
   tlsFault,
 } from './validation.ts';

@@ -42,6 +42,22 @@ export const serverNameSchema: z.ZodType<string> = z
     'serverName is a host name, not an IP address; without it the dialed address is checked',
   );
 
+/** Reads a setting that is on or off; undefined if the text means neither. */
+export function parseSwitch(typed: string): boolean | undefined {
+  if (/^(?:true|yes|on|1)$/i.test(typed)) return true;
+  return /^(?:false|no|off|0)$/i.test(typed) ? false : undefined;
+}
+
+/**
+ * Reads the text form of a replica's `create`; undefined if it is malformed. A time needs a time
+ * zone, so that it means the same in every replica. A plain date is midnight UTC.
+ */
+export function parseCreate(typed: string): boolean | Date | undefined {
+  const withSeconds = typed.replace(/(T\d\d:\d\d)(?=[Z+-])/, '$1:00');
+  const date = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
+  return date.safeParse(withSeconds).success ? new Date(withSeconds) : parseSwitch(typed);
+}
+
 type Pem = string | Uint8Array | undefined;
 
 /** Returns why these PEM texts cannot be used for TLS; undefined if they can. */

@@ -1,6 +1,7 @@
 import { connect as connectTcp, type Socket } from 'node:net';
 import { connect as connectTls, type ConnectionOptions } from 'node:tls';
 import type { HostAndPort } from './address.ts';
+import { lookupOptions } from './host-lookup.ts';
 
 /** After this much silence the operating system sends TCP keepalive probes. */
 export const KEEP_ALIVE_DELAY_MS = 10_000;
@@ -14,8 +15,8 @@ export function openSocket(
   // NODE_TLS_REJECT_UNAUTHORIZED cannot disable the certificate check.
   const socket =
     tls === undefined
-      ? connectTcp({ host, port })
-      : connectTls({ ...tls, host, port, rejectUnauthorized: true });
+      ? connectTcp({ host, port, ...lookupOptions() })
+      : connectTls({ ...tls, host, port, ...lookupOptions(), rejectUnauthorized: true });
   // Set both on the socket, because `tls.connect` ignores them as options in Node.js 20 and 22.
   // Nagle's algorithm is off, since it delays a small message until the previous one is
   // acknowledged.

@@ -76,6 +76,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/transport/tcp/renewable-tls.ts': 'dateNow dateNow dateNow dateNow',
     'src/wire/certificate-trust.ts': 'dateNow dateNow dateNow setTimeout randomBytes',
     'src/wire/failure-text.ts': 'dateNow',
+    'src/wire/host-lookup.ts': 'setTimeout',
     'src/wire/join-token.ts': 'dateNow',
   },
   'it only yields to the event loop, whose immediates run in a fixed order': {

@@ -18,6 +18,8 @@ import {
   ETCD_VERSION,
   ETCD_VERSION_FORM,
   nodeIdSchema,
+  parseCreate,
+  parseSwitch,
 } from '../../protocol/index.ts';
 import { SETTING_TABLES } from '../../setting-tables.ts';
 import { ambiguousNumberError } from '../node-settings.ts';
@@ -27,22 +29,19 @@ import { FLAGS, type Flag, type FlagValues, type RuleValues } from './flags.ts';
 
 const text = z.string('it must be a single value, not a table');
 
-const ON: ReadonlySet<string> = new Set(['true', 'yes', 'on', '1']);
-const OFF: ReadonlySet<string> = new Set(['false', 'no', 'off', '0']);
-
 const yesOrNo = text.transform((typed, context) => {
-  const lower = typed.toLowerCase();
-  if (!ON.has(lower) && !OFF.has(lower)) {
+  const isOn = parseSwitch(typed);
+  if (isOn === undefined) {
     context.addIssue(`it must be true or false, not '${typed}'`);
   }
-  return ON.has(lower);
+  return isOn === true;
 });
 
 /** Normalizes where HTTP listens: `on`, `off`, `host:port` or `http://host:port`. */
 function httpBinding(typed: string): string {
-  const lower = typed.toLowerCase();
-  if (ON.has(lower)) return 'on';
-  return OFF.has(lower) ? 'off' : typed.replaceAll(/^https:\/\/|\/$/g, '');
+  const isOn = parseSwitch(typed);
+  if (isOn !== undefined) return isOn ? 'on' : 'off';
+  return typed.replaceAll(/^https:\/\/|\/$/g, '');
 }
 
 function isAddress(typed: string): boolean {
@@ -65,17 +64,9 @@ const discover = text.superRefine((typed, context) => {
   }
 });
 
-/**
- * A date or time for `--create`. A time needs a time zone, so that it means the same in every
- * replica. A plain date is midnight UTC.
- */
-const DATE = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
-
 const create = text.transform((typed, context) => {
-  const lower = typed.toLowerCase();
-  if (ON.has(lower) || OFF.has(lower)) return ON.has(lower);
-  const withSeconds = typed.replace(/(T\d\d:\d\d)(?=[Z+-])/, '$1:00');
-  if (DATE.safeParse(withSeconds).success) return new Date(withSeconds).toISOString();
+  const when = parseCreate(typed);
+  if (when !== undefined) return when instanceof Date ? when.toISOString() : when;
   const date = 'a date such as 2030-01-31 or 2030-01-31T18:00Z';
   context.addIssue(`it must be true, false, or ${date}, not '${typed}'`);
   return z.NEVER;

@@ -92,7 +92,7 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
  * - `dns:NAME:PORT`: the addresses of a name, from the system resolver.
  * - `srv:NAME`: the SRV records of a name, which include ports.
  * - `dns://SERVER/NAME:PORT` and `srv://SERVER/NAME` query that DNS server, such as
- *   `10.0.0.2:8600`.
+ *   `10.0.0.2:8600`. The targets of SRV records are resolved there too, or else by the system.
  * - A list of `host:port`, or a function that returns one. The function is called repeatedly.
  */
 export type Discover =

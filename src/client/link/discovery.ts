@@ -1,7 +1,7 @@
 /** Turns the option `discover` into a function that returns addresses. */
 import { lookup, Resolver } from 'node:dns/promises';
 import { HoldfastError, oneLine } from '../../base/index.ts';
-import { formatAddress, hostOf, parseAddress } from '../../wire/index.ts';
+import { formatAddress, hostOf, parseAddress, resolverAt, useDnsServer } from '../../wire/index.ts';
 import type { Discover } from '../api/connect.ts';
 
 export type Discovery = () => Promise<readonly string[]>;
@@ -23,10 +23,13 @@ export function discoveryOf(discover: Discover): Discovery {
   if (name === undefined || (hostOf(name) === undefined) === (scheme === 'dns')) {
     throw invalid(`${RULE}; not '${oneLine(discover, 100)}'`);
   }
-  const resolver = server ? resolverAt(server) : undefined;
+  const resolver = server ? checkedResolver(server) : undefined;
   if (scheme === 'srv') {
+    if (server) useDnsServer(server);
     return async () => {
       const records = await orNone((resolver ?? new Resolver()).resolveSrv(name));
+      const targets = records.map((record) => record.name);
+      if (server) useDnsServer(server, targets);
       return checked(records.map(({ name: host, port }) => formatAddress({ host, port })));
     };
   }
@@ -55,14 +58,12 @@ async function addressesOf(
   return found.map(({ address }) => address);
 }
 
-function resolverAt(server: string): Resolver {
-  const resolver = new Resolver({ timeout: 1_000, tries: 2 });
+function checkedResolver(server: string): Resolver {
   try {
-    resolver.setServers([server]);
+    return resolverAt(server);
   } catch {
     throw invalid(`discover: the DNS server '${oneLine(server, 100)}' is no IP address`);
   }
-  return resolver;
 }
 
 /** Treats a DNS name without records as an empty list: no replica is registered yet. */

@@ -3,7 +3,7 @@ import { z } from 'zod';
 import { HoldfastError } from '../../base/index.ts';
 import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
 import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
-import { addressSchema, describeIssues, plainRules } from '../../protocol/index.ts';
+import { addressSchema, describeIssues, parseCreate, plainRules } from '../../protocol/index.ts';
 import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
@@ -15,9 +15,10 @@ export interface DiscoveryOptions {
   /**
    * Whether a new, empty cluster may be bootstrapped when none is found; with a date, only until
    * then. With `true`, a service that has lost all its stores starts empty. That suits locks and
-   * caches. For data that matter, give a date shortly after the first deploy.
+   * caches. For data that matter, give a date shortly after the first deploy. Text, as in an
+   * environment variable, is read like `--create`: `'true'`, `'false'` or `'2030-01-31T18:00Z'`.
    */
-  readonly create: boolean | Date;
+  readonly create: boolean | Date | string;
   /** How many replicas vote: 3 by default, or 5 to survive the loss of two at once. */
   readonly voters?: number;
   /** The zone or host of this replica. The voters are spread over as many zones as possible. */
@@ -52,12 +53,16 @@ export interface ResolvedDiscovery {
 const ANY_ADDRESS = 'replica.invalid:1';
 const MAX_ZONE_CHARS = 255;
 const CREATE_RULE =
-  'create is true, false, or the Date until which a new cluster may be bootstrapped. With true, ' +
-  'a service that has lost all its stores begins empty';
+  'create is true, false, or the Date until which a new cluster may be bootstrapped, also as ' +
+  "text such as 'false' or '2030-01-31T18:00Z'. With true, a service that has lost all its " +
+  'stores begins empty';
 
 const ownAddress = addressSchema.refine((one) => !/:0+$/.test(one), 'nobody can discover port 0');
 const schema = z.object({
-  create: z.union([z.boolean(), z.date()], CREATE_RULE),
+  create: z.preprocess(
+    (given) => (typeof given === 'string' ? parseCreate(given) : given),
+    z.union([z.boolean(), z.date()], CREATE_RULE),
+  ),
   voters: z.literal([1, 3, 5, 7], 'voters is 3 or 5; 1 and 7 work, too').default(3),
   zone: z
     .string('zone is text')

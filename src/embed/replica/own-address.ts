@@ -1,23 +1,39 @@
 /** Finds the address of this replica among those that discovery lists. */
-import { createServer } from 'node:net';
+import { createServer, isIP } from 'node:net';
 import { HoldfastError, messageOf } from '../../base/index.ts';
 import { systemClientEnvironment } from '../../client/index.ts';
 import type { Discovery } from '../../client/link/discovery.ts';
 import { pause, WaitEnd } from '../../client/time/waiting.ts';
 import type { Environment } from '../../node/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
-import { isAnyInterface, parseAddress } from '../../wire/index.ts';
+import { formatAddress, hostOf, isAnyInterface, isLocalhost } from '../../wire/index.ts';
+import { isLoopback, lookupHost, parseAddress, type HostAndPort } from '../../wire/index.ts';
+import type { HttpListener } from '../http-listener.ts';
 import type { ReplicaSetup } from './options.ts';
 
 const RETRY_MS = 500;
 const DISCOVERY_TIMEOUT_MS = 10_000;
 const FIRST_WARNING_MS = 8_000;
 const NEXT_WARNING_MS = 30_000;
+const NO_ADDRESS = 'does not know its address';
+const NOT_LISTED =
+  'discovery lists no free address of this machine. It must list an address for each replica, ' +
+  'ready or not: in Kubernetes, use a headless service with publishNotReadyAddresses. Or set ' +
+  'advertise';
 
 export interface OwnAddress {
   readonly listen: string;
   readonly advertise: string;
 }
+
+export interface AddressSearch {
+  readonly discovery: Discovery;
+  readonly environment: Environment;
+  /** Its readiness probe reports why the search still lasts. */
+  readonly http: HttpListener;
+}
+
+type Given = Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>;
 
 /**
  * Calls `open` with this replica's address. If the options name none, waits until discovery lists
@@ -25,19 +41,45 @@ export interface OwnAddress {
  * first.
  */
 export async function openAtOwnAddress<T>(
-  { listen, advertise, signal }: Pick<ReplicaSetup, 'listen' | 'advertise' | 'signal'>,
-  discovery: Discovery,
-  environment: Environment,
+  given: Given,
+  search: AddressSearch,
   open: (own: OwnAddress) => Promise<T>,
 ): Promise<T> {
+  const openAt = async (own: OwnAddress): Promise<T> => {
+    search.http.foundAddress(own.listen, own.advertise);
+    const opened = await open(own);
+    const { host } = parseAddress(given.listen ?? own.advertise);
+    warnOfLoopback(host, parseAddress(own.listen), search).catch(() => undefined);
+    return opened;
+  };
+  const { listen, advertise } = given;
   const where = listen === undefined ? undefined : parseAddress(listen);
-  if (advertise !== undefined) return await open({ listen: listen ?? advertise, advertise });
-  if (listen !== undefined && !isAnyInterface(where!.host)) {
-    return await open({ listen, advertise: listen });
+  if (advertise !== undefined || (where !== undefined && !isAnyInterface(where.host))) {
+    const own = { listen: listen ?? advertise!, advertise: advertise ?? listen! };
+    // If the name does not resolve, `open` reports that.
+    return await openAt({ ...own, listen: await resolved(own.listen).catch(() => own.listen) });
   }
+  const interim = where && (await search.http.openInterimPort(where));
+  try {
+    return await openWhenListed(given, search, (own) => {
+      interim?.close();
+      return openAt(own);
+    });
+  } finally {
+    interim?.close();
+  }
+}
+
+async function openWhenListed<T>(
+  { listen, signal }: Given,
+  { discovery, environment, http }: AddressSearch,
+  open: (own: OwnAddress) => Promise<T>,
+): Promise<T> {
+  const port = listen === undefined ? undefined : parseAddress(listen).port;
   let warnAtMs = environment.now() + FIRST_WARNING_MS;
+  http.starting(() => `${NO_ADDRESS}: discovery has no result yet`);
   for (;;) {
-    let why = 'discovery lists no free address of this machine';
+    let why = NOT_LISTED;
     const listed = await discoverInTime(discovery, signal).catch((error: unknown) => {
       if (error instanceof HoldfastError && error.code === 'invalid-argument') throw error;
       why = `discovery fails: ${messageOf(error)}`;
@@ -45,29 +87,59 @@ export async function openAtOwnAddress<T>(
     });
     checkNotAborted(signal);
     for (const address of listed) {
-      if (where !== undefined && parseAddress(address).port !== where.port) continue;
-      const fault = await tryListening(address);
+      if (port !== undefined && parseAddress(address).port !== port) continue;
+      const local = await resolved(address).catch((error: unknown) => {
+        why = `${address} does not resolve (${messageOf(error)}), and otherwise ${NOT_LISTED}`;
+      });
+      if (local === undefined) continue;
+      const fault = await tryListening(local);
       // Skip an address at which this process cannot listen. But with the option `listen` the port
       // is fixed, so let `open` report that it is in use.
       if (fault !== undefined && (listen === undefined || fault !== 'EADDRINUSE')) continue;
       try {
-        return await open({ listen: listen ?? address, advertise: address });
+        return await open({ listen: listen ?? local, advertise: address });
       } catch (error) {
         const isTaken = error instanceof HoldfastError && error.code === 'address-in-use';
-        if (listen !== undefined || !isTaken || (await tryListening(address)) === undefined)
+        if (listen !== undefined || !isTaken || (await tryListening(local)) === undefined)
           throw error;
       }
     }
+    http.starting(() => `${NO_ADDRESS}: ${why}`);
     if (environment.now() >= warnAtMs) {
       warnAtMs = environment.now() + NEXT_WARNING_MS;
-      const remedy =
-        'Discovery must list an address for each replica, ready or not: in Kubernetes, use a ' +
-        'headless service with publishNotReadyAddresses. Or set advertise';
-      environment.log('warn', `this replica does not know its address: ${why}. ${remedy}`);
+      environment.log('warn', `this replica ${NO_ADDRESS}: ${why}`);
     }
     await pause(RETRY_MS, systemClientEnvironment, signal);
     checkNotAborted(signal);
   }
+}
+
+/** Replaces the host of an address by its first IP address, at which a server would listen. */
+async function resolved(address: string): Promise<string> {
+  const { host, port } = parseAddress(address);
+  if (isIP(host) !== 0) return address;
+  const [first] = await lookupHost(host);
+  return formatAddress({ host: first!.address, port });
+}
+
+/**
+ * Warns if this replica's host name has made it listen on loopback, while other replicas are on
+ * other machines. Debian and Ubuntu map a machine's own name to 127.0.1.1.
+ */
+async function warnOfLoopback(
+  name: string,
+  { host: ip, port }: HostAndPort,
+  search: AddressSearch,
+): Promise<void> {
+  if (!isLoopback(ip) || isIP(name) !== 0 || isLocalhost(name)) return;
+  const listed = await Promise.allSettled((await search.discovery()).map(resolved));
+  const hosts = listed.flatMap((one) => (one.status === 'fulfilled' ? [hostOf(one.value)!] : []));
+  if (hosts.every(isLoopback)) return;
+  search.environment.log(
+    'warn',
+    `this replica listens for ${name} on the loopback address ${ip}, which other machines cannot ` +
+      `reach. Correct that name in /etc/hosts, or set listen to 0.0.0.0:${port}`,
+  );
 }
 
 /** Runs discovery with a timeout, since a user's function may never settle. */

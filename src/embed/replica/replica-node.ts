@@ -50,19 +50,19 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
     const stored = await readStoredMember(given.store, environment);
     if (stored.clusterId === '') await lock.take();
     const id = stored.id ?? newId(environment);
-    node = await openAtOwnAddress(given, discovery.discovery, environment, async (own) => {
+    const common = { ...given, id, peers: {}, listen: given.listen ?? '', ...(tls && { tls }) };
+    // Open the HTTP port first: the probes must not depend on discovery.
+    const listeners = await openListeners(common, discovery.node.serviceLimits, log);
+    const around = { discovery, environment, listeners, lock, storedClusterId: stored.clusterId };
+    const search = { discovery: discovery.discovery, environment, http: listeners.http };
+    node = await openAtOwnAddress(given, search, async (own) => {
       checkNotAborted(signal);
-      const setup = { ...given, ...own, id, peers: {}, ...(tls && { tls }) };
-      const listeners = await openListeners(setup, discovery.node.serviceLimits, log);
-      const around = { discovery, environment, listeners, lock, storedClusterId: stored.clusterId };
-      try {
-        const process = new ReplicaProcess({ ...around, node: setup, registry });
-        await process.open();
-        return new ReplicaNode(process, listeners, discovery, registry);
-      } catch (error) {
-        listeners.http.close();
-        throw error;
-      }
+      const process = new ReplicaProcess({ ...around, node: { ...common, ...own }, registry });
+      await process.open();
+      return new ReplicaNode(process, listeners, discovery, registry);
+    }).catch((error: unknown) => {
+      listeners.http.close();
+      throw error;
     });
     checkNotAborted(signal);
     addAbortListener(signal, abort);

@@ -31,6 +31,8 @@ export interface StartedNode {
   readonly status: NodeStatus;
   readonly clusterName: string;
   readonly tls: (CertificateTexts & { readonly serverName?: string }) | undefined;
+  /** The DNS servers at which the node resolves the names of members. */
+  readonly dnsServers: readonly string[];
   /** The option `handOver` of a replica; undefined for a node with fixed peers. */
   readonly handOverMs: number | undefined;
   /** The node's settings of these names. The program enforces them if the Worker is stuck. */

@@ -4,6 +4,7 @@ import { HoldfastError } from '../../base/index.ts';
 import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { callGuarded } from '../../system/index.ts';
+import { dnsServersInUse } from '../../wire/index.ts';
 import { ClientNode } from '../client-node.ts';
 import type { LeadingNode } from '../leaderships.ts';
 import type { EffectLimits, LocalDefinition } from '../local-machines.ts';
@@ -81,7 +82,8 @@ export class NodeHost implements NodeCalls {
       requestTimeoutMs: this.#setting('requestTimeoutMs'),
       stopTimeoutMs: this.#setting('stopTimeoutMs'),
     };
-    return { id, address, status: node.status(), clusterName, tls, ...timeouts };
+    const dnsServers = dnsServersInUse();
+    return { id, address, status: node.status(), clusterName, tls, dnsServers, ...timeouts };
   }
 
   #setting(name: 'electionTimeoutMs' | 'requestTimeoutMs' | 'stopTimeoutMs'): number {

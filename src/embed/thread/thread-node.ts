@@ -6,6 +6,7 @@ import type { Metric } from '../../metrics/index.ts';
 import type { LogLevel, NodeStatus } from '../../node/index.ts';
 import { MAX_TIMER_MS, type TimerSource } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
+import { useDnsServer } from '../../wire/index.ts';
 import { ClientNode, type NodeClient } from '../client-node.ts';
 import { callOptions, type WaitOptions } from '../embedded-node.ts';
 import { Leaderships } from '../leaderships.ts';
@@ -62,6 +63,7 @@ export class ThreadNode extends ClientNode {
     this.#link = link;
     this.#timers = environment.timers;
     this.#tls = tls;
+    for (const server of started.dnsServers) useDnsServer(server);
     this.#requestTimeoutMs = started.requestTimeoutMs;
     this.stopTimes = { handOverMs: handOverMs ?? 0, stopTimeoutMs: started.stopTimeoutMs };
     if (handOverMs === undefined) {

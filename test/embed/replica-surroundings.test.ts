@@ -1,0 +1,149 @@
+/** Replicas with late DNS, DNS servers of their own, and settings from the environment. */
+import assert from 'node:assert/strict';
+import dns from 'node:dns';
+import { readFileSync } from 'node:fs';
+import { syncBuiltinESMExports } from 'node:module';
+import { describe, test } from 'node:test';
+import type { HttpListener } from '../../src/embed/http-listener.ts';
+import { resolveDiscovery } from '../../src/embed/replica/options.ts';
+import { openAtOwnAddress } from '../../src/embed/replica/own-address.ts';
+import { connect, Holdfast, MemoryLogStore, type ReplicaOptions } from '../../src/index.ts';
+import type { Environment } from '../../src/node/index.ts';
+import { freeAddresses, until } from './support/cluster.ts';
+import { startDnsServer } from './support/dns-server.ts';
+import { nodeWorker } from './support/thread-parts.ts';
+
+/** Stands in for the system resolver, so that no query leaves this machine. */
+const SYSTEM_HOSTS = new Map([
+  ['m1.node.test', '127.0.1.1'],
+  ['system.test', '127.0.0.1'],
+  ['own.test', '127.0.1.1'],
+  ['other.test', '192.0.2.2'],
+]);
+Reflect.set(dns.promises, 'lookup', async (host: string) => {
+  const address = SYSTEM_HOSTS.get(host);
+  if (address === undefined) throw new Error(`getaddrinfo ENOTFOUND ${host}`);
+  return [{ address, family: 4 }];
+});
+syncBuiltinESMExports();
+
+const FIXTURE = new URL('../../../test/transport/fixtures/names/target.pem', import.meta.url);
+const pem = readFileSync(FIXTURE, 'utf8');
+const freePort = async () => (await freeAddresses(1))[0]!.split(':')[1]!;
+
+function start(options: Partial<ReplicaOptions> & Pick<ReplicaOptions, 'discover'>) {
+  const store = new MemoryLogStore();
+  return Holdfast.start({ create: true, store, handOver: 0, log: () => {}, ...options });
+}
+
+async function probe(address: string, path: string): Promise<string> {
+  const response = await fetch(`http://${address}${path}`).catch(() => undefined);
+  return response === undefined ? 'no response' : `${response.status} ${await response.text()}`;
+}
+
+function createUntil(create: string): number {
+  const store = new MemoryLogStore();
+  return resolveDiscovery({ discover: ['127.0.0.1:1'], create, store }).createUntil;
+}
+
+void test('[REPLICA-110] create takes the text of an environment variable', () => {
+  assert.deepEqual(['true', 'False', '0', '2030-01-31', '2030-01-31T18:00Z'].map(createUntil), [
+    Infinity,
+    -Infinity,
+    -Infinity,
+    Date.UTC(2030, 0, 31),
+    Date.UTC(2030, 0, 31, 18),
+  ]);
+  for (const wrong of ['', 'undefined', '2', '2030-01-31T18:00']) {
+    assert.throws(() => createUntil(wrong), { code: 'invalid-argument', message: /also as text/ });
+  }
+});
+
+/** Returns the warnings of a replica that takes the first address. It opens no socket. */
+async function warningsAt(...listed: string[]): Promise<string[]> {
+  const lines: string[] = [];
+  const environment = { log: (_level, line) => void lines.push(line) } as Environment;
+  const http = { foundAddress: () => {} } as unknown as HttpListener;
+  const search = { discovery: () => Promise.resolve(listed), environment, http };
+  await openAtOwnAddress({ listen: listed[0]! }, search, () => Promise.resolve());
+  await new Promise(setImmediate);
+  return lines;
+}
+
+// This runs before any test names a DNS server, so all lookups settle at once.
+void test('[REPLICA-113] a host name on loopback is named, if others are elsewhere', async () => {
+  const [warning = ''] = await warningsAt('own.test:7400', 'other.test:7400');
+  assert.match(warning, /own\.test on the loopback address 127\.0\.1\.1.*0\.0\.0\.0:7400/);
+  assert.deepEqual(await warningsAt('own.test:7400', 'own.test:7401'), []);
+  assert.deepEqual(await warningsAt('other.test:7400', 'own.test:7400'), []);
+});
+
+void describe('with real replicas', { concurrency: true }, () => {
+  for (const port of ['separate', "replica's"]) {
+    void test(`[REPLICA-111] probes on the ${port} port respond before discovery`, async () => {
+      const [own = '', separate = ''] = await freeAddresses(2);
+      const listen = own.replace('127.0.0.1', '0.0.0.0');
+      const probes = port === 'separate' ? separate : own;
+      const options = port === 'separate' ? { http: { listen: separate } } : { http: true, listen };
+      let list!: (addresses: string[]) => void;
+      let listed = new Promise<string[]>((resolve) => (list = resolve));
+      const starting = start({ discover: () => listed, ...options });
+      const gives = (path: string, pattern: RegExp) =>
+        until(String(pattern), async () => pattern.test(await probe(probes, path)));
+      try {
+        await gives('/livez', /^200/);
+        await gives('/readyz', /^503 .*discovery has no result yet/);
+        list(['nowhere.test:' + own.split(':')[1]]);
+        await gives('/readyz', /^503 .*nowhere\.test:\d+ does not resolve/);
+      } finally {
+        list([]);
+        listed = Promise.resolve([own]);
+        await using _ = await starting;
+        await gives('/readyz', /^200/);
+      }
+    });
+  }
+
+  void test('[REPLICA-111] a start that fails closes the port of the probes', async () => {
+    const [listen = ''] = await freeAddresses(1);
+    const starting = start({ discover: () => ['127.0.0.1:0'], http: { listen } });
+    await assert.rejects(starting, { code: 'invalid-argument' });
+    assert.equal(await probe(listen, '/livez'), 'no response');
+  });
+
+  void test('[REPLICA-112] the server resolves targets, and TLS verifies their names', async () => {
+    using server = await startDnsServer();
+    const port = await freePort();
+    server.hosts.set('m1.node.test', '127.0.0.1').set('alias.node.test', '127.0.0.1');
+    server.targets.push(`m1.node.test:${port}`);
+    const discover = `srv://${server.address}/app.service.test`;
+    const tls = { ca: pem, cert: pem, key: pem };
+    await using node = await start({ discover, tls });
+    assert.equal(node.address, `m1.node.test:${port}`);
+    await node.registry.put('k', 'v');
+    await using client = await connect({ discover, tls });
+    assert.equal((await client.registry.get('k'))?.text(), 'v');
+    await assert.rejects(connect({ endpoints: [`alias.node.test:${port}`], tls }), {
+      code: 'wrong-certificate',
+    });
+  });
+
+  void test('[REPLICA-112] the system resolves what the server does not', async () => {
+    using server = await startDnsServer();
+    server.targets.push(`system.test:${await freePort()}`);
+    await using node = await start({ discover: `srv://${server.address}/app.service.test` });
+    server.isSilent = true;
+    await using client = await connect({ endpoints: [node.address] });
+    await client.registry.put('k', 'v');
+  });
+
+  void test('[REPLICA-112] a program reaches its Worker by the name of a target', async () => {
+    using server = await startDnsServer();
+    server.hosts.set('worker.node.test', '127.0.0.1');
+    server.targets.push(`worker.node.test:${await freePort()}`);
+    const discover = `srv://${server.address}/app.service.test`;
+    const thread = nodeWorker({ discover, create: 'true', handOver: 0 });
+    await using node = await Holdfast.start({ thread, log: () => {} });
+    await node.registry.put('k', 'v');
+  });
+});
