@@ -49,6 +49,15 @@ test('[REPLICA-30] signals show an expired session before any timer has fired', 
   });
 });
 
+test('[LOCK-189] withLock rejects after a break just before its function blocked', async () => {
+  await using node = await Holdfast.start({ ...alone, store: new MemoryLogStore(), log() {} });
+  const call = node.registry.withLock('k', {}, async ({ token }) => {
+    await node.registry.breakLock('k', token, 'test');
+    block(250);
+  });
+  await assert.rejects(call, { code: 'not-held' });
+});
+
 test('[REPLICA-31] log and status name a blocked event loop, and not the disk', async () => {
   const store: LogStore = new MemoryLogStore();
   const write = store.write.bind(store);

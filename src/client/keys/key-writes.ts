@@ -21,7 +21,10 @@ export type PutCommand = Extract<KeyCommand, { type: 'put' }>;
 /** The client's locks, as the writes of keys use them. */
 interface KeyLocks {
   readonly fences: {
-    ofKey<Command extends KeyCommand>(command: Command, session: SessionRef | undefined): Command;
+    ofKey<Command extends KeyCommand>(
+      command: Command,
+      session: SessionRef | undefined,
+    ): Command | Promise<never>;
   };
   /** Sends a put with `lock`, and counts its hold. */
   put(
@@ -50,6 +53,7 @@ export function putKey(
     const deadline = calls.deadline(options, 'put');
     const { session } = options;
     const fenced = locks.fences.ofKey(command, session);
+    if (fenced instanceof Promise) return fenced;
     if (command.lock) return locks.put(fenced, session, deadline).then(putRecord);
     return calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
   } catch (error) {
@@ -73,6 +77,7 @@ export async function changeKey(
   const command = { type, key: encodeKey(key) } as const;
   const deadline = calls.deadline(options, 'write');
   const fenced = locks.fences.ofKey(command, options.session);
+  if (fenced instanceof Promise) return await fenced;
   try {
     const { result } = await calls.propose(fenced, options.session, deadline, false);
     return viewToReadRecord(resultOf(result, 'key').view);

@@ -18,6 +18,7 @@ import type { ActingSession } from '../calls/acting-session.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { KeyCommand } from '../keys/key-writes.ts';
 import { ClientSession } from '../sessions/client-session.ts';
+import { pause } from '../time/waiting.ts';
 import { sessionIdOf } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 
@@ -45,7 +46,7 @@ export class Fence implements QueueEntryRef {
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
   removal: HoldfastError | undefined = undefined;
-  /** Whether the rejection of a write has reported the loss. */
+  /** Whether the program has received the rejection of a write, which reports the loss. */
   wasReported = false;
   readonly #opened: ClientSession | undefined;
 
@@ -132,7 +133,7 @@ export class Fences {
    * are not binding. Returns `surplus` for the `unlock` of a put whose hold has ended already.
    */
   unlocked({ name, session, token }: QueueEntryRef): 'surplus' | undefined {
-    const fence = this.#byName.get(name)?.find((one) => one.token === token);
+    const fence = this.#withToken(name, token);
     if (fence?.session !== session) return undefined;
     if (fence.unmatchedPuts > 0) {
       fence.unmatchedPuts--;
@@ -145,32 +146,57 @@ export class Fences {
     return undefined;
   }
 
+  /** Counts a put whose hold was ended in flight. It may still get its own `unlock`. */
+  putEnded({ name, token }: QueueEntryRef): void {
+    const fence = this.#withToken(name, token);
+    if (fence !== undefined) fence.unmatchedPuts++;
+  }
+
   /**
-   * Adds the fence to a write of one key in the session `ref`.
-   * @throws HoldfastError if the key's lock is known to be lost
+   * Adds the fence to a write of one key in the session `ref`. Returns the write's rejection
+   * instead if the key's lock is known to be lost.
    */
-  ofKey<Command extends KeyCommand>(command: Command, ref: SessionRef | undefined): Command {
+  ofKey<Command extends KeyCommand>(
+    command: Command,
+    ref: SessionRef | undefined,
+  ): Command | Promise<never> {
     const fence = this.#count === 0 ? undefined : this.#find(command.key, ref);
     if (fence === undefined) return command;
     // A put with `lock` is the way in which the caller of an earlier one locks the key again. A put
     // has no signal, so a rejection must have reported the loss first.
     const locksAgain = command.type === 'put' && command.lock && fence.wasReported;
     if (locksAgain && fence.handles + fence.functions === 0) return command;
-    return this.#carries(fence) ? { ...command, fence: fence.token } : command;
+    const { loss } = fence;
+    if (loss !== undefined) return this.#report(fence, fencedError(fence, loss));
+    return this.#isCarried(fence) ? { ...command, fence: fence.token } : command;
   }
 
-  /** Records that the cluster has rejected a write because of its fence. */
-  rejected({ key, fence: token }: KeyCommand): void {
-    const fence = this.#byName.get(key)?.find((one) => one.token === token);
-    if (fence !== undefined) fence.wasReported = true;
+  /** Rejects with the error by which the cluster has reported the loss of a write's lock. */
+  rejected({ key, fence: token }: KeyCommand, error: unknown): Promise<never> {
+    const fence = this.#withToken(key, token);
+    return fence === undefined ? Promise.reject(error) : this.#report(fence, error);
+  }
+
+  /**
+   * Rejects a write in a later turn of the event loop, in which only the program's handlers of that
+   * rejection run. So a put that was called without knowledge of the loss still meets the fence.
+   */
+  async #report(fence: Fence, error: unknown): Promise<never> {
+    const { loss } = fence;
+    await pause(0, this.#calls.environment, undefined);
+    // The same grant may have been confirmed meanwhile.
+    if (loss === undefined || fence.loss !== undefined) fence.wasReported = true;
+    throw error;
   }
 
   /** Like `ofKey`, for all keys that a branch of the transaction may change. */
-  ofTxn(txn: TxnCommand, ref: SessionRef | undefined): TxnCommand {
+  ofTxn(txn: TxnCommand, ref: SessionRef | undefined): TxnCommand | Promise<never> {
     if (this.#count === 0) return txn;
     const fences = new Map<ByteString, FencingToken>();
     for (const fence of this.#within(txn, ref)) {
-      if (this.#carries(fence)) fences.set(fence.name, fence.token);
+      const { loss } = fence;
+      if (loss !== undefined) return this.#report(fence, fencedError(fence, loss));
+      if (this.#isCarried(fence)) fences.set(fence.name, fence.token);
     }
     return fences.size === 0 ? txn : { ...txn, fences };
   }
@@ -211,15 +237,13 @@ export class Fences {
     return undefined;
   }
 
-  /** Whether a write can carry the fence to the cluster. Throws if the lock is known to be lost. */
-  #carries(fence: Fence): boolean {
-    const { loss } = fence;
-    if (loss === undefined) return fence.isChecked || this.#isChecked;
-    fence.wasReported = true;
-    const text = `lock '${textOf(fence.name)}' is lost, so its former holder cannot change its key`;
-    const remedy = 'unlock it or return from withLock, take it again, and read the key again';
-    const code = loss.code === 'session-expired' ? loss.code : 'not-held';
-    throw new HoldfastError(code, `${text}: ${remedy} (${loss.message})`, { cause: loss });
+  #withToken(name: ByteString, token: FencingToken | undefined): Fence | undefined {
+    return this.#byName.get(name)?.find((one) => one.token === token);
+  }
+
+  /** Whether a write can carry the fence to the cluster. */
+  #isCarried(fence: Fence): boolean {
+    return fence.isChecked || this.#isChecked;
   }
 
   get #isChecked(): boolean {
@@ -260,6 +284,13 @@ export class Fences {
     for (const fence of lost.slice(0, -MAX_LOST)) this.#endHolds(fence);
     this.#sweepAt = this.#count + Math.max(SWEEP_STEP, this.#count >> 1);
   }
+}
+
+function fencedError({ name }: Fence, loss: HoldfastError): HoldfastError {
+  const text = `lock '${textOf(name)}' is lost, so its former holder cannot change its key`;
+  const remedy = 'unlock it or return from withLock, take it again, and read the key again';
+  const code = loss.code === 'session-expired' ? loss.code : 'not-held';
+  return new HoldfastError(code, `${text}: ${remedy} (${loss.message})`, { cause: loss });
 }
 
 /** Whether `compare.held` built this comparison, for the grant or a later one in its session. */

@@ -39,6 +39,8 @@ export class Hold implements Lock {
   readonly mode: LockMode;
   readonly entry: HeldEntry;
   readonly fence: Fence;
+  /** Set if the release has proved that the lock was gone before. */
+  lossAtRelease: HoldfastError | undefined = undefined;
   readonly #host: HoldHost;
   readonly #acting: ActingSession;
   readonly #claim: Claim;
@@ -201,6 +203,9 @@ export class Hold implements Lock {
         this.#claim.gone();
         this.#leaveSession();
         if (mayBeReleased) return;
+        // The end of the session proves nothing: it may have followed the end of the hold.
+        const isProof = error.code === 'not-held' && error.outcome === 'not-applied';
+        if (isProof) this.lossAtRelease = error;
       }
       if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
       throw error;
@@ -285,11 +290,11 @@ export class Hold implements Lock {
 }
 
 /** Whether an error means that the session's queue entry is gone, and so needs no release. */
-export function isOver(error: unknown): boolean {
+export function isOver(error: unknown): error is HoldfastError {
   return isGone(error) || (error instanceof HoldfastError && error.code === 'not-held');
 }
 
-function lostError(loss: HoldfastError, failure: unknown): HoldfastError {
+export function lostError(loss: HoldfastError, failure: unknown): HoldfastError {
   const message = `the lock was lost while its body ran: ${loss.message}`;
   return new HoldfastError(loss.code, message, { cause: failure ?? loss, outcome: 'unknown' });
 }

@@ -23,15 +23,17 @@ import { wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import type { Fences } from './fences.ts';
-import { Hold, isOver } from './hold.ts';
+import { Hold, isOver, lostError } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
 import { PutHolds } from './put-holds.ts';
 
-/** How long `withLock` waits for the release of its lock. */
+/** How long `withLock` waits for the cluster after its function has ended. */
 const RELEASE_MS = 500;
+/** A function of `withLock` that runs this long before its first `await` counts as blocking. */
+const BLOCKING_MS = 20;
 /** How long `close` waits for the functions of `withLock`, after it has aborted their signals. */
 const FUNCTIONS_MS = 2_000;
 /** How long `close` waits for the cluster to release locks. The others are left to expire. */
@@ -86,13 +88,39 @@ export class LockCalls {
     const lockSession = this.#lockSessions.find(hold.entry.session);
     if (lockSession !== undefined) hold.keepOpen(lockSession);
     this.#running.add(hold);
+    const { environment } = this.#calls;
+    const begunAtMs = environment.now();
+    const running = hold.run(body);
+    const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
+    let failure: unknown;
     try {
-      return await this.#functions.add(hold.run(body).finally(() => this.#running.delete(hold)));
+      return await this.#functions.add(running.finally(() => this.#running.delete(hold)));
+    } catch (error) {
+      failure = error;
+      throw error;
     } finally {
-      // Without a response the release continues in the background, and the lock ends with its
-      // session at the latest.
-      await settledWithin(hold[Symbol.asyncDispose](), RELEASE_MS, this.#calls.environment);
+      const wasBlocked = beganBlocking || (environment.stallSince?.(begunAtMs) ?? 0) > 0;
+      await this.#endAfterFunction(hold, wasBlocked, failure);
     }
+  }
+
+  /**
+   * Ends the hold of a function, and rejects if the cluster reports a loss that its signal missed.
+   * A blocked event loop receives no events, and neither the close of a session nor the end of a
+   * nested hold reports a loss, so a read precedes the release in that case.
+   */
+  async #endAfterFunction(hold: Hold, wasBlocked: boolean, failure: unknown): Promise<void> {
+    const { environment } = this.#calls;
+    const deadlineMs = environment.now() + RELEASE_MS;
+    const isKnownLost = hold.signal.aborted;
+    const read =
+      wasBlocked && !isKnownLost ? await this.locks.readLoss(hold.entry, deadlineMs) : undefined;
+    // Without a response the release continues in the background, and the lock ends with its
+    // session at the latest.
+    const leftMs = Math.max(0, deadlineMs - environment.now());
+    await settledWithin(hold[Symbol.asyncDispose](), leftMs, environment);
+    const loss = read ?? hold.lossAtRelease;
+    if (loss !== undefined && !isKnownLost) throw lostError(loss, failure);
   }
 
   /**
@@ -165,6 +193,7 @@ export class LockCalls {
     const claim =
       this.locks.claims.enterNow(name, acting.session) ??
       (await this.locks.claimAfterRelease(name, acting, deadline));
+    claim.isOfPut = true;
     try {
       const applied = await this.#calls.proposeAs(command, acting, deadline);
       const { lock } = resultOf(applied.result, 'key').view;
@@ -173,13 +202,17 @@ export class LockCalls {
       return applied;
     } catch (error) {
       claim.leave();
-      if (isOver(error)) this.fences.rejected(command);
+      if (isOver(error)) return await this.fences.rejected(command, error);
       throw error;
     }
   }
 
   /** Counts the hold of a put, if this client opened its session. */
   #heldByPut(entry: QueueEntryRef, acting: ActingSession, claim: Claim): void {
+    if (claim.unlockedToken === entry.token) {
+      this.fences.putEnded(entry);
+      return claim.leave();
+    }
     claim.queued(entry.token);
     try {
       claim.holds();
@@ -218,8 +251,11 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
-    if (this.fences.unlocked(entry) === 'surplus') return;
-    const ofPut = this.#putHolds.take(key, session, token);
+    const isSurplus = this.fences.unlocked(entry) === 'surplus';
+    const ofPut = isSurplus ? undefined : this.#putHolds.take(key, session, token);
+    // All puts of a session are one hold, which includes those that have no result yet.
+    if (isSurplus || ofPut !== undefined) this.locks.claims.endPutsInFlight(entry);
+    if (isSurplus) return;
     if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
     const release = async (): Promise<void> => {
       await this.#calls.inSession(undefined, deadline, false, (acting) =>

@@ -21,6 +21,10 @@ export class Claim {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined = undefined;
   isHeld = false;
+  /** Whether the caller is a put with `lock`. */
+  isOfPut = false;
+  /** The token with which `unlock` has ended the hold of this put before its result arrived. */
+  unlockedToken: FencingToken | undefined = undefined;
   readonly #entry: ClaimedEntry;
   #isCounted = true;
   /** The token of an entry that the session had before, and that this client did not take. */
@@ -148,6 +152,7 @@ export class Claim {
 
   /** Whether this caller may refer to the same queue entry. An unknown token counts as a match. */
   #mayUse({ token }: Pick<Removal, 'token'>): boolean {
+    if (token !== undefined && token === this.unlockedToken) return false;
     const mayMatch = token === undefined || this.token === undefined || token === this.token;
     return this.#isCounted && mayMatch;
   }
@@ -248,6 +253,13 @@ export class LockClaims {
       if (other !== session && (!isHeld || entry.holders.length > 0)) return true;
     }
     return false;
+  }
+
+  /** Ends the holds that the session's puts in flight get with this token. */
+  endPutsInFlight({ name, session, token }: QueueEntryRef): void {
+    for (const claim of this.#entries.get(name)?.get(session)?.claims ?? []) {
+      if (claim.isOfPut && !claim.isHeld) claim.unlockedToken = token;
+    }
   }
 
   /** The queue entries that hold their locks. */

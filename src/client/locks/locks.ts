@@ -5,7 +5,7 @@ import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
 import { throwAsUnknown } from '../link/errors.ts';
 import { textOf } from '../values/records.ts';
 import { Fences } from './fences.ts';
-import { Hold, type HoldHost } from './hold.ts';
+import { Hold, type HoldHost, isOver } from './hold.ts';
 import { type Claim, LockClaims } from './lock-claims.ts';
 import { queuedToken } from './lock-reads.ts';
 import type { LockRequest } from './lock-values.ts';
@@ -292,6 +292,20 @@ export class Locks implements HoldHost {
       if (end.error === undefined) lost(asLoss(error, name));
     });
     return end;
+  }
+
+  /** Reads why a lock is lost. Returns undefined if it is held, or without a response. */
+  async readLoss(entry: QueueEntryRef, deadlineMs: number): Promise<HoldfastError | undefined> {
+    const { name, session, token } = entry;
+    // A client that closes releases its locks, which is no loss.
+    const { signal } = this.#closing;
+    const query = { type: 'lockPlace', name, session, token } as const;
+    try {
+      await this.#calls.query(query, 'linearizable', { deadlineMs, signal });
+    } catch (error) {
+      if (isOver(error)) return error;
+    }
+    return undefined;
   }
 
   /**
