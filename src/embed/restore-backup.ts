@@ -124,8 +124,8 @@ export function restoreBackup(options: RestoreOptions): Promise<RestoredBackup> 
 }
 
 /**
- * `restoreBackup` for a replica. The new cluster's revisions always start at the current time in
- * microseconds since 1970. Empty clusters of replicas start that way too, and one may have run
+ * `restoreBackup` for a replica. The new cluster's revisions start no lower than the current time
+ * in microseconds since 1970. Empty clusters of replicas start that way too, and one may have run
  * since the backup was taken.
  */
 export function restoreForReplica(options: RestoreOptions): Promise<RestoredBackup> {
@@ -158,7 +158,7 @@ async function restore(
     peers: new Map(Object.entries(peers).map(([peer, at]) => [peer as NodeId, at])),
     index: index as Seed['index'],
     time: state.summary.time,
-    lead: operation === 'restore' ? leadOf(highest, source.savedAt) : undefined,
+    lead: leadOf(highest, source.savedAt, operation === 'bootstrap'),
   };
   await writeSeed(store, seed, asAsync(state.chunks()), { newStoreId: randomUUID(), operation });
   return {

@@ -192,6 +192,20 @@ cases.set('[REPLICA-6] a backup of fixed peers is restored above an empty cluste
   assert.ok((await registry.lock('l')).token > token);
 });
 
+cases.set('[REPLICA-114] a second restore of a young backup has higher tokens', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+  const restore = join(directory, 'backup');
+  await using original = new Service();
+  await saveBackup((await original.start()).backup(), restore);
+  const tokenOfRestore = async (): Promise<number> => {
+    await using restored = new Service({ restore });
+    return (await (await restored.start()).registry.lock('l')).token;
+  };
+  const [first, second] = [await tokenOfRestore(), await tokenOfRestore()];
+  rmSync(directory, { recursive: true });
+  assert.ok(second > first + 1_000);
+});
+
 cases.set('[REPLICA-7] two clusters that find each other say so', async () => {
   await using one = new Service();
   await using other = new Service();

@@ -287,3 +287,11 @@ test('[BACKUP-761] the lead of a seed is stored with it', async () => {
   const recovered = await cluster.disk('a').inner.open({ newStoreId: 'unused' });
   assert.equal(findSeed(recovered)?.lead, 7 * INDEX);
 });
+
+test('[REPLICA-114] restores of a backup that is ahead of the clock begin apart', () => {
+  const savedAt = Date.UTC(2030, 0, 1);
+  const ahead = savedAt * 1_000 + 1e9;
+  const after = (ms: number) => firstIndex(ahead, savedAt, savedAt + ms);
+  assert.deepEqual([0, 1_000, 2_000].map(after), [ahead, ahead + 100_000, ahead + 200_000]);
+  assert.equal(after(3_600_000), (savedAt + 3_600_000) * 1_000, 'the clock overtakes the lead');
+});

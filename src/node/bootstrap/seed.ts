@@ -170,23 +170,29 @@ export function withoutSeed(recovered: RecoveredLog): RecoveredLog {
  * this index. So it has to grow faster than a cluster makes changes on average.
  *
  * A seed with a `lead` follows the index clock, which counts 100,000 a second and keeps revisions
- * short. Any other seed begins at the microseconds since 1970, as all did before release 0.4.0.
+ * short. Any other seed begins at the microseconds since 1970, as all did before release 0.4.0. So
+ * does a seed with long numbers, once the microseconds have overtaken its lead.
  */
 export function bootstrapIndex(seed: Seed | undefined, environment: Environment): LogIndex {
   if (seed === undefined) return 0 as LogIndex;
   const date = environment.date?.() ?? 0;
-  const byDate = seed.lead === undefined ? Math.floor(date * 1_000) : indexClock(date) + seed.lead;
-  return Math.max(seed.index, byDate) as LogIndex;
+  const byLead = Math.max(seed.index, seed.lead === undefined ? 0 : indexClock(date) + seed.lead);
+  const isShort = seed.lead !== undefined && byLead < FIRST_LONG_NUMBER;
+  return (isShort ? byLead : Math.max(byLead, Math.floor(date * 1_000))) as LogIndex;
 }
 
 /**
  * Returns a seed's `lead`: the offset that lifts the date-based first index to `highest`, the
  * highest index or revision of a backup saved at `savedAt`. The first index grows from that date
- * on, so two restores of a recent backup begin at different indexes. Returns undefined if `highest`
- * already has 15 digits or more: an earlier restore may have begun at the microseconds since 1970.
+ * on, so two restores of a recent backup begin at different indexes.
+ *
+ * @param isLong whether an earlier cluster may have begun at the microseconds since 1970. The seed
+ * then needs a lead only if it is ahead of them.
  */
-export function leadOf(highest: number, savedAt: number): number | undefined {
-  return highest < FIRST_LONG_NUMBER ? Math.max(0, highest - indexClock(savedAt)) : undefined;
+export function leadOf(highest: number, savedAt: number, isLong = false): number | undefined {
+  const isOvertaken = (isLong || highest >= FIRST_LONG_NUMBER) && highest <= savedAt * 1_000;
+  const hasRoom = Number.isSafeInteger(highest + FIRST_LONG_NUMBER);
+  return hasRoom && !isOvertaken ? Math.max(0, highest - indexClock(savedAt)) : undefined;
 }
 
 function indexClock(date: number): number {
