@@ -189,6 +189,17 @@ test('[SRV-63] a node that applies its log sends network clients to other nodes'
   assert.ok(responded?.type === 'ok', 'the state that this node has is enough for a local read');
 });
 
+test('[REPLICA-116] a node that is behind and knows no leader reports the latter', async () => {
+  await using service = await NetworkService.start();
+  service.node.setLeader(undefined);
+  service.node.isBehind = true;
+  using client = await NetworkClient.connect(service);
+  client.send({ ...get(1), consistency: 'linearizable' } as Request);
+  await until(() => client.of(1).length === 1, 'a response');
+  const [rejected] = client.of(1);
+  assert.equal(rejected?.type === 'error' && rejected.code, 'no-leader');
+});
+
 test('[SRV-32] using a request id twice ends the connection', async () => {
   await using service = await NetworkService.start();
   using client = await NetworkClient.connect(service);

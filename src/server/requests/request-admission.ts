@@ -87,7 +87,10 @@ export class RequestAdmission {
     // Reject only remote clients: an in-process client has no other node to use.
     const isRemote = this.#sink.client.address !== undefined;
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
-      return new HoldfastError('timeout', 'this node still applies its log; use another node');
+      // Without a leader the node cannot catch up, and the cause may be a lost majority.
+      return this.#context.leaderAddress() === ''
+        ? new HoldfastError('no-leader', 'this node knows no leader: a majority may be down')
+        : new HoldfastError('timeout', 'this node still applies its log; use another node');
     }
     // A node that is still catching up may trust the certificate of a member removed since.
     const isMember = isRemote && this.#ends.login === NODE && request.type !== 'status';
