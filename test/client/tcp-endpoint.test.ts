@@ -164,7 +164,7 @@ test('[API-71] requests of one turn share one write, and settle in any order', a
 
 const silent = (): undefined => undefined;
 
-test('[API-128] a client stays with the first cluster it reaches', async () => {
+test('[API-128] a client stays with the first cluster that has a leader', async () => {
   await using unborn = await listen(node(silent));
   await using first = await listen(node(silent, 'first'));
   await using second = await listen(node(silent, 'second'));

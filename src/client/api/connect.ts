@@ -80,7 +80,8 @@ export interface ConnectOptions extends RegistryOptions, LoginOptions {
   /**
    * The expected cluster id, as shown in a node's status. The client does not connect to a cluster
    * with another id, even if that cluster has the same name or was restored from this one. By
-   * default the client stays with the first cluster it reaches, and follows it through restores.
+   * default the client stays with the first cluster that has a leader or returns data, and follows
+   * it through restores.
    */
   readonly clusterId?: string;
   readonly tls?: ClientTls;

@@ -10,9 +10,10 @@ export interface PinRejection {
 }
 
 /**
- * Pins a client to one cluster: the configured one, else the first it reaches. While the client is
- * disconnected, another cluster, even one of the same name, may take over a port. The client's
- * sessions, tokens and revisions would be invalid there.
+ * Pins a client to one cluster: the configured one, else the first that has a leader or returns
+ * data. While the client is disconnected, another cluster, even one of the same name, may take over
+ * a port. The client's sessions, tokens and revisions would be invalid there. A node that has done
+ * neither binds no client: it may be what remains of a lost cluster.
  *
  * Without a configured id the pin moves to a *successor*: a cluster of the same name that was
  * restored from one that this client has used, and was bootstrapped after the current one. So the
@@ -28,6 +29,7 @@ export class ClusterPin {
   readonly #isConfigured: boolean;
   #clusterId: string;
   #clusterName = '';
+  #hasMetCluster = false;
   /** Ids of the clusters that this client used before it followed a restore. */
   readonly #formerIds: string[] = [];
 
@@ -37,15 +39,31 @@ export class ClusterPin {
     this.#isConfigured = clusterId !== '';
   }
 
+  /** The id of the pinned cluster; '' while there is none. */
+  get clusterId(): string {
+    return this.#clusterId;
+  }
+
+  get isBound(): boolean {
+    return this.#clusterId !== '';
+  }
+
   /**
    * Checks the cluster that a node names in its handshake. Returns why the client must not use the
    * node, or undefined if it may.
+   * @param binds whether the node has reported a leader or returned data
    */
-  check({ clusterName, clusterId }: ClientWelcome): PinRejection | undefined {
-    if (this.#clusterId === '') [this.#clusterId, this.#clusterName] = [clusterId, clusterName];
-    if (clusterId === this.#clusterId) return undefined;
+  check(
+    welcome: ClientWelcome,
+    binds: boolean = welcome.leaderAddress !== '',
+  ): PinRejection | undefined {
+    const { clusterName, clusterId } = welcome;
+    if (!this.isBound && binds) [this.#clusterId, this.#clusterName] = [clusterId, clusterName];
+    this.#hasMetCluster ||= this.isBound || clusterId !== '';
     // A node without a cluster may join a different one later, which would then get our requests.
-    if (clusterId === '') return { reason: 'it is in no cluster yet', code: undefined };
+    if (clusterId === '' && this.#hasMetCluster)
+      return { reason: 'it is in no cluster yet', code: undefined };
+    if (!this.isBound || clusterId === this.#clusterId) return undefined;
     if (this.#formerIds.includes(clusterId)) {
       const reason = `it belongs to the cluster ${clusterId}, which a restore has replaced`;
       return { reason: `${reason} by ${this.#clusterId}: stop this node`, code: 'wrong-cluster' };
@@ -72,7 +90,7 @@ export class ClusterPin {
   }
 
   #isSuccessor(clusterId: string): boolean {
-    if (this.#isConfigured) return false;
+    if (this.#isConfigured || !this.isBound) return false;
     if (lineageOf(clusterId).bootstrappedAt <= lineageOf(this.#clusterId).bootstrappedAt)
       return false;
     return [this.#clusterId, ...this.#formerIds].some((used) => descendsFrom(clusterId, used));

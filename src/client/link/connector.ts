@@ -73,6 +73,8 @@ const MAX_LEADERS_TRIED = 8;
  * may be partitioned from the cluster.
  */
 const LEADERLESS_MS = 3_000;
+/** The same for a client that has no cluster yet, whose first call should not time out. */
+const UNBOUND_LEADERLESS_MS = 500;
 
 /**
  * Keeps one main connection: to the leader if it can be reached, otherwise to any endpoint. It
@@ -180,7 +182,8 @@ export class Connector {
     const { endpoints, environment } = this.#options;
     if (!isLeaderless || this.#closed) return;
     if (!endpoints.mayHaveOtherThan(connection.address)) return;
-    this.#cancelLeaderWatch = environment.setTimer(LEADERLESS_MS, () => {
+    const waitMs = this.#isUnbound ? UNBOUND_LEADERLESS_MS : LEADERLESS_MS;
+    this.#cancelLeaderWatch = environment.setTimer(waitMs, () => {
       if (this.#main !== connection) return;
       this.failOver(connection);
       this.#watchForLeader(connection, true);
@@ -195,11 +198,16 @@ export class Connector {
     const { endpoints, environment } = this.#options;
     // Rediscover: a leaderless node may have been removed long ago, and know no current member.
     if (leaderlessMs >= LEADERLESS_MS) void endpoints.rediscover();
-    const isNarrow = leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
+    const isNarrow =
+      !this.#isUnbound && leaderlessMs < LEADERLESS_MS && endpoints.preferred.length > 1;
     const known = isNarrow ? endpoints.preferred : endpoints.all;
     const others = known.filter((address) => address !== connection.address);
     const next = others[Math.floor(environment.random() * others.length)];
     if (next !== undefined) this.#connectTo(next);
+  }
+
+  get #isUnbound(): boolean {
+    return this.#options.pin?.isBound === false;
   }
 
   #markClusterLost(isLost: boolean): void {

@@ -12,6 +12,7 @@ import {
   isKnownIn,
   maxFrameBytesIn,
   type Request,
+  type Response,
   RESPONSE_FRAME,
 } from '../../protocol/index.ts';
 import {
@@ -83,6 +84,9 @@ class TcpEndpoint implements Channel {
   /** The version of the client protocol in use. */
   #version = CLIENT_PROTOCOL_VERSION;
   #frames: FrameWriter | undefined = undefined;
+  /** The node's welcome, while it was accepted only because the client had no cluster yet. */
+  #unbound: ClientWelcome | undefined;
+  #hasRequestedData = false;
   #closed = false;
 
   constructor(address: string, events: EndpointEvents, options: TcpEndpointOptions) {
@@ -121,6 +125,7 @@ class TcpEndpoint implements Channel {
   send(request: Request): void {
     const frames = this.#frames;
     if (this.#closed || frames === undefined) return;
+    this.#hasRequestedData ||= request.type !== 'login' && request.type !== 'status';
     if (!isKnownIn(this.#version, request)) {
       this.#reject(request, 'wrong-version', 'the node runs an older release that cannot do this');
     } else if (frameRequest(frames, request, this.#version) === 0) {
@@ -210,6 +215,7 @@ class TcpEndpoint implements Channel {
       this.#end(rejection.reason, rejection.code);
       return;
     }
+    if (this.#options.pin?.isBound === false && welcome.clusterId !== '') this.#unbound = welcome;
     this.#version = welcome.clientProtocolVersion;
     const maxFrameBytes = maxFrameBytesIn(this.#version);
     decoder.maxFrameBytes = maxFrameBytes;
@@ -231,7 +237,24 @@ class TcpEndpoint implements Channel {
     if (frame.kind !== RESPONSE_FRAME) {
       throw new WireError('unexpected-frame', `frame of kind ${frame.kind} from a node`);
     }
-    this.#events.response(decodeResponse(frame.head));
+    const response = decodeResponse(frame.head);
+    if (this.#unbound !== undefined) this.#bindBy(response, this.#unbound);
+    if (!this.#closed) this.#events.response(response);
+  }
+
+  /**
+   * Binds the client to this node's cluster at the first leader or data. Ends the connection if
+   * another connection has bound the client to another cluster meanwhile.
+   */
+  #bindBy(response: Response, welcome: ClientWelcome): void {
+    const pin = this.#options.pin!;
+    const isData =
+      this.#hasRequestedData && response.type !== 'error' && response.type !== 'status';
+    const binds = response.type === 'leader' ? response.address !== '' : isData;
+    pin.check(welcome, binds);
+    if (!pin.isBound) return;
+    this.#unbound = undefined;
+    if (pin.clusterId !== welcome.clusterId) this.#end('the client uses another cluster by now');
   }
 
   #end(reason: string, code?: RejectionCode): void {

@@ -37,7 +37,7 @@ export interface ConnectSettings {
   readonly endpoints: readonly string[];
   readonly discovery: Discovery | undefined;
   readonly clusterName: string;
-  /** The id that the cluster must have; '' to accept the first cluster that is reached. */
+  /** The id that the cluster must have; '' to accept the first cluster that has a leader. */
   readonly clusterId: string;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;
