@@ -10,6 +10,7 @@
 import { chmodSync, closeSync, fsync, openSync, readdirSync, statSync } from 'node:fs';
 import { join } from 'node:path';
 import { lacksDirectorySync } from '../../src/base/index.ts';
+import { isSystemFile } from '../../src/log-store/index.ts';
 
 /** Captured at load time, since test frameworks replace `Date` with a fake clock. */
 const { now } = Date;
@@ -50,7 +51,7 @@ export class NewFiles {
   }
 
   #restrict(): void {
-    const names = readdirSync(this.#path);
+    const names = readdirSync(this.#path).filter((name) => !isSystemFile(name));
     for (const name of names) if (!this.#known.has(name)) this.#makePrivate(join(this.#path, name));
     this.#known = new Set(names);
   }

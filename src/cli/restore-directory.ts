@@ -5,7 +5,12 @@ import { rename, rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
 import type { BackupSource, LogStore, RestoredBackup } from '../index.ts';
-import { isPartOfStore, isRecoveryCutOff, recoveryPaths } from '../log-store/data-directory.ts';
+import {
+  isPartOfStore,
+  isRecoveryCutOff,
+  isSystemFile,
+  recoveryPaths,
+} from '../log-store/data-directory.ts';
 import { syncDirectory } from '../log-store/directory.ts';
 import { numberOption } from './context.ts';
 import { isLockFile } from './data-lock.ts';
@@ -73,7 +78,9 @@ async function opens(store: LogStore): Promise<boolean> {
 function hasOtherFiles(data: string, kind: DurableKind): boolean {
   if (!existsSync(data)) return false;
   try {
-    return readdirSync(data).some((name) => !isPartOfStore(name, kind) && !isLockFile(name));
+    return readdirSync(data).some(
+      (name) => !isPartOfStore(name, kind) && !isLockFile(name) && !isSystemFile(name),
+    );
   } catch {
     return true;
   }

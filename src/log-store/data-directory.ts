@@ -23,6 +23,14 @@ const CLASS_NAMES: Readonly<Record<DurableKind, string>> = {
 /** The file that marks a directory as a file store or a LevelDB store. */
 export const STORE_MARKER = 'HOLDFAST';
 
+/**
+ * Whether the system has put this name into a directory: a new volume has `lost+found`, and the
+ * Finder of macOS leaves `.DS_Store`. A directory with only these counts as empty.
+ */
+export function isSystemFile(name: string): boolean {
+  return name === 'lost+found' || name === '.DS_Store';
+}
+
 /** Returns the kinds of store in a data directory: one, unless `change-store` was interrupted. */
 export function storeKindsIn(directory: string): DurableKind[] {
   const kinds = Object.keys(STORE_NAMES) as DurableKind[];
@@ -48,19 +56,37 @@ export function isRecoveryCutOff(directory: string): boolean {
   return existsSync(staging) && existsSync(kept) && storeKindsIn(directory).length === 0;
 }
 
+/** The folders of a recovery that works inside the data directory: see `recover-in-place.ts`. */
+export function inPlaceRecoveryPaths(
+  directory: string,
+): Record<'staging' | 'movingOut' | 'movedOut' | 'kept', string> {
+  const stem = join(resolve(directory), 'holdfast');
+  const moving = { movingOut: `${stem}.moving-out`, movedOut: `${stem}.moved-out` };
+  return { ...recoveryPaths(stem), ...moving };
+}
+
+/** Returns the folder of the old store if a recovery inside the directory is unfinished. */
+export function cutOffInPlace(directory: string): string | undefined {
+  const { movingOut, movedOut } = inPlaceRecoveryPaths(directory);
+  return [movingOut, movedOut].find((path) => existsSync(path));
+}
+
 /** Throws `data-directory` after an interrupted recovery: a node would start without data. */
 export function checkNoCutOffRecovery(directory: string): void {
-  if (!isRecoveryCutOff(directory)) return;
+  const old = isRecoveryCutOff(directory)
+    ? recoveryPaths(directory).kept
+    : cutOffInPlace(directory);
+  if (old === undefined) return;
   const found = `${directory} is incomplete, since holdfast recover was cut off`;
-  const remedy = `run it again; the old data are in ${recoveryPaths(directory).kept}`;
+  const remedy = `run it again; the old data are in ${old}`;
   throw new HoldfastError('data-directory', `${found}: ${remedy}`);
 }
 
 /** Returns the store inside `path` if that is a data directory of this kind, else `path` itself. */
 export function storePath(path: string, kind: DurableKind): string {
   checkPath(CLASS_NAMES[kind], path);
-  if (existsSync(join(path, STORE_MARKER))) return path;
   checkNoCutOffRecovery(basename(path) === STORE_NAMES[kind] ? dirname(path) : path);
+  if (existsSync(join(path, STORE_MARKER))) return path;
   const inside = join(path, STORE_NAMES[kind]);
   return existsSync(kind === 'sqlite' ? inside : join(inside, STORE_MARKER)) ? inside : path;
 }

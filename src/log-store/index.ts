@@ -36,6 +36,7 @@ export {
 } from './entry-codec.ts';
 export { decodeHead, decodeSnapshotMeta, encodeSnapshotMeta } from './record-codec.ts';
 export type { StoredSnapshot } from './record-codec.ts';
+export { isSystemFile } from './data-directory.ts';
 export {
   ACKNOWLEDGED,
   beginCreation,

@@ -18,7 +18,7 @@ import {
 } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
-import { checkStoreKind, STORE_MARKER } from './data-directory.ts';
+import { checkStoreKind, isSystemFile, STORE_MARKER } from './data-directory.ts';
 import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 
 const NAME = STORE_MARKER;
@@ -58,7 +58,9 @@ export function directoryState(path: string, layout: StoreLayout): DirectoryStat
   let text: string | undefined;
   try {
     if (!existsSync(path)) return 'absent';
-    names = readdirSync(path).filter((name) => name !== NEW_NAME && !name.startsWith(OWNER));
+    names = readdirSync(path).filter(
+      (name) => name !== NEW_NAME && !name.startsWith(OWNER) && !isSystemFile(name),
+    );
     text = names.includes(NAME) ? readFileSync(join(path, NAME), 'utf8') : undefined;
   } catch (error) {
     throw unusablePlace(path, error);
@@ -138,12 +140,16 @@ export async function destroyContent(
   releaseDirectory(path);
 }
 
-/** Removes the marker, and the directory if it is then empty. */
+/** Removes the marker, and the directory if that is possible. */
 function releaseDirectory(path: string): void {
   if (!existsSync(path)) return;
   for (const name of readdirSync(path)) {
     const isOurs = [NAME, NEW_NAME, ACKNOWLEDGED].includes(name) || name.startsWith(OWNER);
     if (isOurs) rmSync(join(path, name), { force: true });
   }
-  if (existsSync(path) && readdirSync(path).length === 0) rmdirSync(path);
+  try {
+    rmdirSync(path);
+  } catch {
+    // The directory stays if it has other files, is a mount point, or its parent is read-only.
+  }
 }

@@ -9,7 +9,7 @@ import assert from 'node:assert/strict';
 import fs from 'node:fs';
 import { syncBuiltinESMExports } from 'node:module';
 import { tmpdir } from 'node:os';
-import { basename, join } from 'node:path';
+import { basename, dirname, join } from 'node:path';
 import { after, before, test } from 'node:test';
 import { LevelMedium } from '../../adapters/level/level-medium.ts';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
@@ -85,6 +85,13 @@ for (const { prototype } of [FileMedium, SqliteMedium, LevelMedium]) {
   intercept(prototype, ['open', 'commit', 'putChunk', 'deleteChunks', 'destroy']);
 }
 intercept(fs, ['renameSync']);
+/** While set, the parent of a data directory cannot be written. Permissions do not stop root. */
+let isVolume = false;
+const { accessSync } = fs;
+fs.accessSync = (path, mode) => {
+  if (isVolume && fs.existsSync(join(String(path), 'data'))) throw new Error('EROFS');
+  accessSync(path, mode);
+};
 intercept(fs.promises, ['rename', 'rm']);
 syncBuiltinESMExports();
 
@@ -136,6 +143,18 @@ const OPERATIONS: Readonly<Record<string, Operation>> = {
   recover: {
     initial: (kind) => kind,
     run: (data, kind) => cli('recover', '--data', data, '--abandon', clusterIds.get(kind)!),
+  },
+  'recover on a volume': {
+    initial: (kind) => kind,
+    async run(data, kind) {
+      isVolume = true;
+      try {
+        await cli('recover', '--data', data, '--abandon', clusterIds.get(kind)!);
+      } finally {
+        isVolume = false;
+        assert.deepEqual(fs.readdirSync(dirname(data)), ['data']);
+      }
+    },
   },
 };
 
@@ -200,7 +219,13 @@ function failing(at: number, code: 'EIO' | 'ENOSPC'): () => void {
   };
 }
 
-const SAMPLE = ['copyLogStore file', 'change-store sqlite', 'restore level', 'recover file'];
+const SAMPLE = [
+  'copyLogStore file',
+  'change-store sqlite',
+  'restore level',
+  'recover file',
+  'recover on a volume sqlite',
+];
 const isFull = process.env['FILL_SWEEP'] === 'all';
 
 for (const [name, operation] of Object.entries(OPERATIONS)) {

@@ -1,16 +1,22 @@
 /** The command recover: a new cluster from the data directory of a surviving node. */
 import { existsSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
-import { resolve } from 'node:path';
+import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError, WrongProgramError } from '../../base/index.ts';
-import { isRecoveryCutOff, recoveryPaths } from '../../log-store/data-directory.ts';
+import {
+  cutOffInPlace,
+  inPlaceRecoveryPaths,
+  isRecoveryCutOff,
+  recoveryPaths,
+} from '../../log-store/data-directory.ts';
 import { globalFormat } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { loadMachines } from '../machines-file.ts';
 import { printJson, printLine, type Format } from '../output.ts';
+import { isMovable, mayWriteBeside, restoreInPlace, undoInPlace } from '../recover-in-place.ts';
 import { restoreAndReplace, undoCutOffRecovery } from '../restore-directory.ts';
 import { createStore, durableKind, storeKindsIn } from '../store-choice.ts';
 import { furthest, survey, type Survivor } from '../survivors.ts';
@@ -61,6 +67,9 @@ With --abandon the command creates a new cluster from that directory: with a new
 of the old one cannot join, and without sessions and locks. The old directory is kept as
 DIRECTORY.before-recovery. Then start this node, and let the others join with empty directories.
 If the command is interrupted, repeat it.
+
+A mount point, or a directory whose parent cannot be written, keeps the old store inside it, as
+holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
 ${examples(
   'holdfast recover --data data/a data/b',
   'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
@@ -70,7 +79,7 @@ ${examples(
     .configureHelp({ showGlobalOptions: false })
     .action(async (flags: RecoverFlags, command: Command) => {
       const format = globalFormat(command);
-      for (const data of flags.data.filter(isRecoveryCutOff)) await undo(data);
+      for (const data of flags.data) await undo(data);
       if (flags.abandon === undefined) {
         show(await survivorsOf(flags), format);
         return;
@@ -94,6 +103,8 @@ ${examples(
 
 /** A recovery that still runs looks the same, but has the old directory locked. */
 async function undo(data: string): Promise<void> {
+  if (cutOffInPlace(data) !== undefined) await whileLocked(resolve(data), () => undoInPlace(data));
+  if (!isRecoveryCutOff(data)) return;
   await whileLocked(recoveryPaths(data).kept, async () => {});
   await undoCutOffRecovery(data);
 }
@@ -146,7 +157,8 @@ async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
   const { backupStore } = await import('../../index.ts');
   const { machines = {} } = flags.machines === undefined ? {} : await loadMachines(flags.machines);
   const store = await createStore(durableKind(flags.store, data), resolve(data));
-  const file = `${resolve(data)}.rescued.hfb`;
+  const stem = mayWriteBeside(resolve(data)) ? resolve(data) : join(resolve(data), 'holdfast');
+  const file = `${stem}.rescued.hfb`;
   const clusterName = flags.cluster ?? 'holdfast';
   const backup = await backupStore({
     store,
@@ -177,7 +189,8 @@ async function replaceData(
   stillLocked: StillLocked,
 ): Promise<string> {
   const data = resolve(shown);
-  const { kept } = recoveryPaths(data);
+  const isInPlace = !isMovable(data);
+  const { kept } = isInPlace ? inPlaceRecoveryPaths(data) : recoveryPaths(data);
   if (existsSync(kept)) {
     throw new HoldfastError('data-directory', `${kept} is there already: move it away first`);
   }
@@ -187,6 +200,7 @@ async function replaceData(
     stillLocked();
     await rename(data, kept);
   };
-  await restoreAndReplace(file, { id: node, peers, data: shown, store }, moveAway);
+  if (isInPlace) await restoreInPlace(file, { id: node, peers, data, store }, stillLocked);
+  else await restoreAndReplace(file, { id: node, peers, data: shown, store }, moveAway);
   return kept;
 }
