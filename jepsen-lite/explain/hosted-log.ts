@@ -46,9 +46,9 @@ export class HostedLog {
     };
     const recording: Partial<HostedMachine> = {
       run: (body, call) => run(hosted, body, call, open),
-      migrate: (from, to) => {
-        open.push(this.#migration(from, to));
-        hosted.migrate?.(from, to);
+      migrate: (from, to, level) => {
+        open.push(this.#migration(from, to, level));
+        return hosted.migrate!(from, to, level);
       },
       commit: () => {
         hosted.commit();
@@ -75,10 +75,10 @@ export class HostedLog {
    * Describes a migration as a command. It has no log index, so it gets a fractional one between
    * its neighbours.
    */
-  #migration(migratesFrom: number, version: number): OpenCommand {
+  #migration(migratesFrom: number, version: number, level: number): OpenCommand {
     const context = { index: this.#lastIndex + 0.5, term: 0, time: 0, isKept: false };
     const command = Buffer.from(`the migration to version ${version}`);
-    return { command, context: { ...context, migratesFrom, version } };
+    return { command, context: { ...context, migratesFrom, version, level } };
   }
 
   #add(node: string, { command, context, result }: OpenCommand, isKept: boolean): void {

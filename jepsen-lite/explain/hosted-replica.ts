@@ -2,7 +2,7 @@
  * Wraps a machine that the registry hosts as a standalone `StateMachine`, so that its commands can
  * be replayed like those of any other. The registry's responses to it come from a recording.
  */
-import { isBytes } from '../../src/base/index.ts';
+import { finish, isBytes } from '../../src/base/index.ts';
 import type { ApplyContext, StateMachine } from '../../src/node/index.ts';
 import type { HostedMachine, MachineCall } from '../../src/registry/index.ts';
 import { resultIn } from './contents.ts';
@@ -38,7 +38,7 @@ export interface RegistryResponse {
 
 export type RecordedContext = ApplyContext & { readonly isKept: boolean } & (
     | { readonly facts: CallFacts; readonly responses: readonly RegistryResponse[] }
-    | { readonly migratesFrom: number; readonly version: number }
+    | { readonly migratesFrom: number; readonly version: number; readonly level: number }
   );
 
 /**
@@ -95,7 +95,7 @@ export class HostedReplica implements StateMachine {
    */
   #run(command: Uint8Array, context: RecordedContext): Uint8Array {
     if ('migratesFrom' in context) {
-      this.#hosted.migrate?.(context.migratesFrom, context.version);
+      finish(this.#hosted.migrate!(context.migratesFrom, context.version, context.level));
       return new Uint8Array(0);
     }
     const registryCalls: string[] = [];

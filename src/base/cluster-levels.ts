@@ -99,6 +99,8 @@ const FEATURES = {
   persistGrowth: 5,
   /** A command may name the write that it follows, and is rejected if it arrives out of order. */
   orderedWrites: 5,
+  /** A migration runs once on each node, without a dry run. A generator runs in steps. */
+  migrationSteps: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

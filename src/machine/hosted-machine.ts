@@ -1,3 +1,4 @@
+import { isGeneratorObject } from 'node:util/types';
 import {
   FIRST_LEVEL,
   HoldfastError,
@@ -130,19 +131,28 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     return Object.keys(this.options.migrate ?? {}).map(Number);
   }
 
-  migrate(from: number, to: number): void {
-    this.#begin();
-    try {
-      // Migrations run in version order, since JavaScript enumerates integer keys in ascending
-      // order.
-      for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
-        if (Number(version) <= from || Number(version) > to) continue;
-        const result: unknown = step(this.#fields);
-        if (isPromise(result)) rejectAsync(result, 'migrate');
-        this.#state.check();
+  /** Only a running step may change the state: other code runs between two of them. */
+  *migrate(from: number, to: number, level: number): Generator<undefined, void> {
+    const steps = this.#migrationSteps(from, to, level);
+    for (let digest = 0; ; yield) {
+      this.#begin();
+      try {
+        if (steps.next().done === true) return;
+      } finally {
+        this.#end();
+        this.digest = digest = (digest + this.digest) | 0;
       }
-    } finally {
-      this.#end();
+    }
+  }
+
+  *#migrationSteps(from: number, to: number, level: number): Generator<unknown, void> {
+    // Migrations run in version order, since JavaScript enumerates integer keys in ascending order.
+    for (const [version, step] of Object.entries(this.options.migrate ?? {})) {
+      if (Number(version) <= from || Number(version) > to) continue;
+      const result: unknown = step(this.#fields);
+      if (isPromise(result)) rejectAsync(result, 'migrate');
+      if (isGeneratorObject(result) && supports(level, 'migrationSteps')) yield* result;
+      this.#state.check();
     }
   }
 

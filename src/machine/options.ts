@@ -121,6 +121,7 @@ export interface StateMachineOptions<S extends object, I, C, R, Q, A, E, V = nev
    * Migrations by version. Each converts the state when its version becomes active, at the same log
    * position on every replica, and must be deterministic like `apply`. If one throws, the earlier
    * version stays active. A new cluster begins with the newest version, and runs no migration.
+   * Write a long one as a generator function: at each `yield` the node can renew sessions.
    *
    * @example
    * migrate: { 2: ({ old, seats }) => old.forEach((name, seat) => seats.set(seat, { name })) }

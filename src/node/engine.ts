@@ -207,8 +207,8 @@ export class Engine {
   #unavailable(outcome: Outcome): CallResult {
     const { raft, peers, missingMembers, ownMembership, catchUp } = this;
     const { id } = this.context.runtime;
-    const known = { id, raft, peers, missingMembers, ownMembership, work: catchUp.work };
-    return unavailableResult(known, outcome);
+    const work = this.machines.work ?? catchUp.work;
+    return unavailableResult({ id, raft, peers, missingMembers, ownMembership, work }, outcome);
   }
 
   #createWriter(): DiskWriter {

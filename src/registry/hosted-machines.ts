@@ -14,6 +14,7 @@ import type { ActiveMachines } from './schema/machine-types.ts';
 import type { ScheduleRule, TimerHeader, TimerRecord } from './schema/timer-record.ts';
 import type { FencingToken, KeyView, RegistryError, TxnOp } from './schema/types.ts';
 import { MachineDigests } from './machine-digests.ts';
+import type { Steps } from './steps.ts';
 import type { MvccStore } from './store/mvcc-store.ts';
 
 /** A change that a machine makes to a key. */
@@ -127,7 +128,7 @@ export interface HostedMachine {
   /** The versions that need a migration. */
   readonly migrations?: readonly number[];
   /** Migrates the state to a later version. It is committed or rolled back like a command. */
-  migrate?(from: number, to: number): void;
+  migrate?(from: number, to: number, level: number): Steps<void>;
   /** For the leader: a schedule's first run after the date `after`. Throws if there is none. */
   nextRun?(cron: string, timeZone: string, after: number): number;
   commit(): void;
@@ -159,9 +160,18 @@ export interface MachineReader {
 /** Each machine's part of a snapshot, sorted by machine name. */
 export type MachineParts = readonly (readonly [ByteString, Iterable<Uint8Array>])[];
 
-/** The versions of machines by their names. */
+/** A migration that this process has begun. It has an `error` once it has failed. */
+interface Migration {
+  readonly version: number;
+  readonly error?: string;
+}
+
+/** The versions of machines by their names; see `InnerMachines` of the node. */
 export interface HostedVersions {
-  /** The newest version of each machine in this program. */
+  readonly migrations?: ReadonlyMap<ByteString, Migration>;
+  readonly failedMigrations?: number;
+  readonly needsMigration?: (name: ByteString, version: number) => boolean;
+  /** The newest version of each machine that this process can use. */
   readonly known: ReadonlyMap<ByteString, number>;
   readonly inForce: ReadonlyMap<ByteString, number>;
   /** The names of dropped machines. They never become active again. */
@@ -191,8 +201,8 @@ export interface HostedObserver {
   /** The command of a timer was rejected, and the timer was set again. */
   timerPostponed(machine: ByteString, why: ByteString): void;
   deadLetter(machine: ByteString, id: ByteString, header: TimerHeader): void;
-  /** The machine stays at its version, since `migrate` failed. */
-  migrationFailed(machine: ByteString, version: number, why: string): void;
+  /** A migration begins, or has failed. */
+  migrates(machine: ByteString, migration: Migration): void;
   /**
    * On the leader: the machines' date is `ms` ahead of the leader's clock, and does not advance.
    */
@@ -222,6 +232,8 @@ export class HostedMachines {
   readonly #newest: ReadonlyMap<ByteString, number>;
   #active = NONE_ACTIVE;
   #dropped: ReadonlySet<ByteString> = new Set();
+  #migrations = new Map<ByteString, Migration>();
+  #failedMigrations = 0;
   #versions: HostedVersions;
   #hasNewer = false;
   /** The active machines that this program has, sorted by name. */
@@ -257,15 +269,39 @@ export class HostedMachines {
     this.#versions = this.#follow();
   }
 
+  noteMigration(name: ByteString, migration: Migration): void {
+    this.#migrations.set(name, migration);
+    if ('error' in migration) this.#failedMigrations++;
+    this.#versions = this.#follow();
+    this.observer?.migrates(name, migration);
+  }
+
+  /** Takes over what belongs to the process from the machines of the state that this replaces. */
+  inherit(before: HostedMachines): void {
+    this.observer = before.observer;
+    this.#failedMigrations = before.#failedMigrations;
+    this.#migrations = new Map([...before.#migrations].filter(([, one]) => 'error' in one));
+    this.#versions = this.#follow();
+  }
+
   #follow(): HostedVersions {
     const { versions } = this.#active;
+    const known = new Map(this.#newest);
+    const migrations = this.#migrations;
+    for (const [name, { version, error }] of migrations) {
+      const active = versions.get(name) ?? Infinity;
+      if (version <= active) migrations.delete(name);
+      else if (error !== undefined) known.set(name, active);
+    }
     this.#hasNewer = Array.from(this.#newest).some(
       ([name, own]) => own > (versions.get(name) ?? 0) && !this.#dropped.has(name),
     );
     this.#used = Array.from(this.known)
       .filter(([name]) => versions.has(name))
       .toSorted(byName);
-    return { known: this.#newest, inForce: versions, dropped: this.#dropped };
+    const needsMigration = this.needsMigration.bind(this);
+    const [dropped, failedMigrations] = [this.#dropped, this.#failedMigrations];
+    return { known, inForce: versions, dropped, migrations, failedMigrations, needsMigration };
   }
 
   /** The known, active and dropped machines. The object is replaced whenever they change. */

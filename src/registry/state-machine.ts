@@ -240,7 +240,7 @@ export class RegistryStateMachine {
   #replaceState(state: RegistryState): void {
     state.clock = this.#current.state.clock;
     state.loginExpiry.inherit(this.#current.state.loginExpiry);
-    state.machines.observer = this.#current.state.machines.observer;
+    state.machines.inherit(this.#current.state.machines);
     state.ended.knownAfter = state.store.revision;
     state.machines.reportRestored();
     this.#current.state = state;

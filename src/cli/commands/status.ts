@@ -210,13 +210,17 @@ function statusTable(endpoints: readonly StatusRow[]): string {
 }
 
 /**
- * Prints the table. Each replica's warning then follows on stderr, since a table cell truncates it.
+ * Prints the table. The warnings of replicas and the errors of migrations then follow on stderr,
+ * since a table cell truncates them.
  */
 function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));
   for (const { status } of rows) {
     const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
-    if (text) process.stderr.write(`warning: ${oneLine(`${status.id}: ${text}`)}\n`);
+    const failed = status?.machines?.filter(({ waitsFor }) => /migration failed/.test(waitsFor));
+    for (const line of [text, ...(failed ?? []).map(machineNote)]) {
+      if (line) process.stderr.write(`warning: ${oneLine(`${status!.id}: ${line}`)}\n`);
+    }
   }
 }
 

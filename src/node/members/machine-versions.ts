@@ -1,4 +1,5 @@
 /** Decides which hosted state machines may become active, and in which versions. */
+import { levelFor, supports } from '../../base/index.ts';
 import type { DroppedMachine, NamedMachineStatus } from '../runtime/contract.ts';
 import type { Runtime } from '../runtime/runtime.ts';
 import type { InnerMachines, StateMachine } from '../runtime/state-machine.ts';
@@ -16,6 +17,10 @@ const CHECK_INTERVAL_MS = 1_000;
  * included, must have had a version for a while, because a member without it stops. If a member was
  * started with `holdLevel`, an operator decides. In a new cluster, and in a cluster of one, the
  * machines become active before the first command.
+ *
+ * A process in which a migration has failed no longer announces that version. So the next attempt
+ * waits until every member was restarted, and none has the faulty code. Corrected code would
+ * succeed at the failed entry and change history, so each node replaces that entry by a snapshot.
  */
 export class MachineVersions {
   readonly #runtime: Runtime;
@@ -79,7 +84,8 @@ export class MachineVersions {
     this.#nextCheckMs = nowMs + CHECK_INTERVAL_MS;
     const members = this.#level.members();
     const lacks = this.status().flatMap(({ name, version, newest }) => {
-      const lack = newest === version ? undefined : lackAmong(members, name, version);
+      if (newest === version || this.#machine.machines?.migrations?.has(name) === true) return [];
+      const lack = lackAmong(members, name, version);
       return lack === undefined ? [] : [`version ${newest} of machine ${name} waits: ${lack}`];
     });
     const text = lacks.join('; ');
@@ -150,10 +156,23 @@ export class MachineVersions {
     const names = Array.from(all).filter((name) => !dropped.has(name));
     return names.toSorted().map((name) => {
       const version = active.get(name) ?? 0;
+      const migration = this.#machine.machines?.migrations?.get(name);
+      if (migration !== undefined) {
+        return { name, version, newest: migration.version, waitsFor: describe(migration) };
+      }
       const newest = Math.max(version, ...members.map((member) => versionOf(member, name)));
-      const waitsFor = newest === version ? undefined : this.#blocker(members, name, version);
+      const waitsFor =
+        newest === version ? undefined : this.#blocker(members, name, version, newest);
       return { name, version, newest, waitsFor };
     });
+  }
+
+  /** The migration that is running, as a phrase to follow this node's name. */
+  get work(): string | undefined {
+    for (const [name, { version, error }] of this.#machine.machines?.migrations ?? []) {
+      if (error === undefined) return `migrates machine ${name} to version ${version}`;
+    }
+    return undefined;
   }
 
   dropped(): readonly DroppedMachine[] {
@@ -162,14 +181,23 @@ export class MachineVersions {
     return Array.from(dropped, (name) => ({ name, isNeeded })).toSorted(byName);
   }
 
-  #blocker(members: readonly Known[], name: string, version: number): string {
+  #blocker(members: readonly Known[], name: string, version: number, newest: number): string {
+    const needed = levelFor('migrationSteps');
+    const isEarly =
+      !supports(this.#level.status().level, 'migrationSteps') &&
+      this.#machine.machines?.needsMigration?.(name, newest);
     return (
       lackAmong(members, name, version) ??
       this.#level.unreachable(members) ??
       holder(members) ??
-      this.#level.settling()
+      (isEarly === true ? `its migration needs level ${needed}` : this.#level.settling())
     );
   }
+}
+
+function describe({ error }: { readonly error?: string }): string {
+  if (error === undefined) return 'it migrates, and calls wait';
+  return `its migration failed: ${error}. It runs again once every node was restarted`;
 }
 
 function byName(a: DroppedMachine, b: DroppedMachine): number {

@@ -49,11 +49,11 @@ export const FIRST_RELEASE: ReleaseIdentity = {
 export class OwnIdentity {
   readonly storeId: string;
   readonly seed: Seed | undefined;
-  readonly release: ReleaseIdentity;
   readonly bootstrapTerms: string;
   readonly configuration: string;
   readonly #options: NodeOptions;
   readonly #hooks: IdentityHooks;
+  #release: ReleaseIdentity;
   readonly #startId: string;
   readonly #startedAt: number;
 
@@ -65,14 +65,13 @@ export class OwnIdentity {
     this.#startId = options.environment.newId();
     this.#startedAt = options.environment.now();
     this.bootstrapTerms = bootstrapTerms(options.peers, seed?.digest);
-    const { configuration = '', proposedConfiguration, machines } = options.stateMachine;
-    this.release = {
+    const { configuration = '', proposedConfiguration } = options.stateMachine;
+    this.#release = {
       release: RELEASE,
       newestLevel: options.newestLevel ?? NEWEST_LEVEL,
       holdsLevel: options.holdLevel === true,
       proposedConfiguration,
       machineVersion: knownVersion(options.stateMachine),
-      ...(machines === undefined || machines.known.size === 0 ? {} : { machines: machines.known }),
     };
     if (configuration.length > MAX_CONFIGURATION_CHARS) {
       const rule = `at most ${MAX_CONFIGURATION_CHARS}: every connection opens with it`;
@@ -80,6 +79,15 @@ export class OwnIdentity {
       throw new HoldfastError('invalid-argument', `${text}; ${rule}`);
     }
     this.configuration = configuration;
+  }
+
+  /** What this node supports. It changes when the migration of a machine fails. */
+  get release(): ReleaseIdentity {
+    const machines = this.#options.stateMachine.machines?.known;
+    if (machines !== undefined && machines.size > 0 && machines !== this.#release.machines) {
+      this.#release = { ...this.#release, machines };
+    }
+    return this.#release;
   }
 
   /** The id of this node's cluster; '' until the node knows it. */

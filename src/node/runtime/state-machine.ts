@@ -246,10 +246,16 @@ export interface SnapshotContext {
 
 /** The machines that a state machine hosts, by name. */
 export interface InnerMachines {
-  /** The newest version of each machine that this code has. */
+  /** The newest version of each machine that this code has, unless its migration has failed. */
   readonly known: ReadonlyMap<string, number>;
   /** The version of each machine that is active in the replicated state. */
   readonly inForce: ReadonlyMap<string, number>;
   /** The machines that were dropped. Their names can never be used again. */
   readonly dropped: ReadonlySet<string>;
+  /** The migrations that are running, and with an `error` those that failed in this process. */
+  readonly migrations?: ReadonlyMap<string, { readonly version: number; readonly error?: string }>;
+  /** How many migrations have failed in this process. A snapshot replaces their entries at once. */
+  readonly failedMigrations?: number;
+  /** Whether the state of a machine must be migrated for this version. */
+  readonly needsMigration?: (name: string, version: number) => boolean;
 }

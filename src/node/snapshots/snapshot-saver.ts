@@ -184,15 +184,16 @@ export class SnapshotSaver {
   }
 
   /**
-   * Whether the last snapshot still has a machine that has since been dropped. The next start
-   * applies the log from there, and needs the code of that machine.
+   * Whether the last snapshot still has a machine that has since been dropped, or whose migration
+   * has failed. The next start applies the log from there, and needs that very code.
    */
   get hasUnsavedDrop(): boolean {
     return this.#drops > this.#dropped.saved;
   }
 
   get #drops(): number {
-    return this.#stateMachine.machines?.dropped.size ?? 0;
+    const { dropped, failedMigrations = 0 } = this.#stateMachine.machines ?? {};
+    return (dropped?.size ?? 0) + failedMigrations;
   }
 
   #saveDrop(): void {
@@ -327,6 +328,7 @@ export class SnapshotSaver {
   #save({ index, term, time }: Pick<SnapshotMeta, 'index' | 'term' | 'time'>): void {
     const meta: SnapshotMeta = { index, term, time, membership: this.#raft.membershipAt(index) };
     const drops = this.#drops;
+    const hasFailedMigrations = (this.#stateMachine.machines?.failedMigrations ?? 0) > 0;
     const { revision } = this.#permissions;
     let stream: SnapshotStream;
     const bytes = this.#stateBytes();
@@ -356,9 +358,12 @@ export class SnapshotSaver {
       this.#runtime,
       saved,
       () => {
+        const mayHaveFailure = drops > this.#dropped.saved && hasFailedMigrations;
         this.#dropped.saved = drops;
         this.#permissions.saved(revision);
         this.#saved(meta, stream.pace.effort);
+        // A follower that lacks a failed migration must get the snapshot in its place.
+        if (mayHaveFailure) this.#raft.compact(index);
       },
       (error) => this.#failed(meta, error),
     );

@@ -1,22 +1,15 @@
 /**
- * Migrates a machine's state when a new version becomes active. The leader does a dry run first,
- * and proposes only a migration that works. A migration that failed in the log would succeed when
- * corrected code replays that entry, and so change history.
+ * Migrates a machine's state when a new version becomes active. Each node runs the migration once,
+ * when it applies this command. See `MachineVersions` of the node for what follows a failure.
  */
 import { byteStringToUtf8 } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
+import { after, type Progress, type Steps } from '../steps.ts';
 import { useMachines } from './machine-versions.ts';
 import { noteDigest, rejectionOf } from './machines.ts';
-
-/** Returns whether the migration works on the current state, which is left unchanged. */
-export function tryMigration(state: RegistryState, machine: ByteString, to: number): boolean {
-  const isDone = convert(state, machine, to);
-  state.machines.known.get(machine)!.rollBack();
-  return isDone;
-}
 
 /**
  * Migrates a machine and activates its new version. Size limits do not apply, since a migration has
@@ -25,15 +18,16 @@ export function tryMigration(state: RegistryState, machine: ByteString, to: numb
 export function migrateMachine(
   context: ExecutionContext,
   { machine, version }: CommandOf<'migrateMachine'>,
-): RegistryResult {
+): Progress {
   const { state } = context;
   const { machines } = state;
-  if (version > (machines.inForce.versions.get(machine) ?? Infinity)) {
-    const versions = new Map(machines.inForce.versions).set(machine, version);
-    const active = { ...machines.inForce, versions };
-    machines.checkProgram(active);
-    const hosted = machines.known.get(machine)!;
-    const isDone = convert(state, machine, version);
+  const done = (): RegistryResult => ({ type: 'done', revision: state.commit() });
+  if (version <= (machines.inForce.versions.get(machine) ?? Infinity)) return done();
+  const versions = new Map(machines.inForce.versions).set(machine, version);
+  const active = { ...machines.inForce, versions };
+  machines.checkProgram(active);
+  const hosted = machines.known.get(machine)!;
+  return after(convert(state, machine, version), (isDone) => {
     noteDigest(context, machine, hosted, !isDone);
     if (isDone) {
       hosted.commit();
@@ -41,17 +35,20 @@ export function migrateMachine(
     } else {
       hosted.rollBack();
     }
-  }
-  return { type: 'done', revision: state.commit() };
+    return done();
+  });
 }
 
-function convert({ machines }: RegistryState, machine: ByteString, to: number): boolean {
+function* convert(state: RegistryState, machine: ByteString, version: number): Steps<boolean> {
+  const { machines, level } = state;
+  const from = machines.inForce.versions.get(machine)!;
+  machines.noteMigration(machine, { version });
   try {
-    machines.known.get(machine)!.migrate?.(machines.inForce.versions.get(machine)!, to);
+    yield* machines.known.get(machine)!.migrate?.(from, version, level) ?? [];
     return true;
-  } catch (error) {
-    const why = byteStringToUtf8(rejectionOf(machine, error).message);
-    machines.observer?.migrationFailed(machine, to, why);
+  } catch (cause) {
+    const error = byteStringToUtf8(rejectionOf(machine, cause).message);
+    machines.noteMigration(machine, { version, error });
     return false;
   }
 }

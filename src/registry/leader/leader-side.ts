@@ -260,7 +260,7 @@ export class RegistryLeaderSide {
 
   #machinesDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#machinesDueAt) return undefined;
-    const command = this.#machines(cluster) ?? this.machines.migration(time, cluster);
+    const command = this.#machines(cluster) ?? this.machines.migration(cluster);
     this.#machinesDueAt = time + (command === undefined ? RECHECK_MS : PROPOSE_AGAIN_MS);
     return command;
   }

@@ -6,7 +6,6 @@ import {
   supports,
   utf8ToByteString,
 } from '../../base/index.ts';
-import { tryMigration } from '../commands/machine-migration.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { BARE_HEADER, encodeCommand } from '../schema/codec/command.ts';
 import type { SchedulePlan } from '../schema/machine-types.ts';
@@ -26,7 +25,6 @@ const MAX_ERROR_CHARS = 500;
  */
 const DIGESTS_EVERY_MS = 250;
 const DIGESTS_PER_COMMAND = 10_000;
-const MIGRATE_AGAIN_MS = 60_000;
 /** The leader warns, repeatedly, when the machines' date is this far ahead of its clock. */
 const DATE_WARNING = { aheadMs: 60_000, againMs: 600_000 };
 
@@ -36,8 +34,6 @@ export class MachineTasks {
   readonly #state: () => RegistryState;
   /** The cluster time at which the next digests are due. */
   #digestsAt = -Infinity;
-  /** The cluster time at which a migration that failed is tried again. */
-  #migrationAt = -Infinity;
   #dateWarningAt = -Infinity;
 
   constructor(state: () => RegistryState) {
@@ -61,19 +57,17 @@ export class MachineTasks {
     machines.observer?.dateIsAhead(aheadMs);
   }
 
-  /** The command that migrates a machine to a version that all members have, if a dry run works. */
-  migration(time: number, cluster: { readonly machines?: Versions }): Uint8Array | undefined {
-    const state = this.#state();
-    const { machines, level } = state;
-    if (!machines.hasNewer || !supports(level, 'migrations') || time < this.#migrationAt)
-      return undefined;
+  /**
+   * The command that migrates a machine to a version that all members have. It waits for level 5,
+   * since a node of release 0.4.0 would keep a failed migration in its log.
+   */
+  migration(cluster: { readonly machines?: Versions }): Uint8Array | undefined {
+    const { machines, level } = this.#state();
+    if (!machines.hasNewer || !supports(level, 'migrationSteps')) return undefined;
     for (const [machine, version] of cluster.machines ?? []) {
-      if (!machines.needsMigration(machine, version) || machines.digests.diverged.has(machine))
-        continue;
-      if (tryMigration(state, machine, version)) {
+      if (machines.needsMigration(machine, version) && !machines.digests.diverged.has(machine)) {
         return encodeCommand(BARE_HEADER, { type: 'migrateMachine', machine, version });
       }
-      this.#migrationAt = time + MIGRATE_AGAIN_MS;
     }
     return undefined;
   }

@@ -88,8 +88,16 @@ export class MachineActivity implements HostedObserver {
     this.#warn(`machine ${machine} has a dead letter`, () => `${what} ${name}: ${why}. ${remedy}`);
   }
 
-  migrationFailed(machine: string, version: number, why: string): void {
-    this.#warn(`machine ${machine} cannot migrate to version ${version}`, () => why);
+  migrates(machine: string, { version, error }: { version: number; error?: string }): void {
+    if (error === undefined) {
+      this.#environment.log(
+        'info',
+        `machine ${machine} migrates to version ${version}: calls wait`,
+      );
+    } else {
+      const what = `machine ${machine} cannot migrate to version ${version}`;
+      this.#environment.log('warn', `${what}: ${error}`);
+    }
   }
 
   dateIsAhead(ms: number): void {
