@@ -101,6 +101,8 @@ const FEATURES = {
   orderedWrites: 5,
   /** A migration runs once on each node, without a dry run. A generator runs in steps. */
   migrationSteps: 5,
+  /** The effects of timers and schedules have ids that a restore does not change. */
+  timerEffectIds: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -19,6 +19,7 @@ import {
 import { CommandDecoder } from './command-decoder.ts';
 import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
+import { originOf } from './effects/effect.ts';
 import { firstEffects } from './effects/pending.ts';
 import { StoredEffects } from './effects/stored-effects.ts';
 import { inspect } from './inspection.ts';
@@ -222,7 +223,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
       const letter = call.takeDeadLetter(id);
       if (letter === undefined) continue;
       found++;
-      if (isRetry && letter.header.isEffect) this.stored.restore(id, letter, call.date);
+      if (isRetry && letter.header.isEffect) this.stored.restore(id, letter, call);
       else if (isRetry) call.restoreTimer(id, letter);
     }
     return found;
@@ -249,7 +250,9 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     const call = this.#command.context;
     if (call === undefined) return this.#state.assertOpen();
     const isNoted = 'caller' in call && supports(call.level, 'deadLetters');
-    this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined);
+    const isStable = 'caller' in call && supports(call.level, 'timerEffectIds');
+    const origin = isStable ? originOf(this.options.name ?? '', call.caller) : undefined;
+    this.stored.add(call.index, this.#effects, effect, isNoted ? call.date : undefined, origin);
     // Count only after `add` has succeeded, so that effect ids match those of release 0.2.0.
     this.#effects += 1;
   };

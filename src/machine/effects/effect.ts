@@ -1,10 +1,13 @@
+import { createHash } from 'node:crypto';
+import type { Caller } from '../../registry/index.ts';
 import { OffHeapValue } from '../state/off-heap.ts';
 
 /** A side effect that a command requested, and that is not acknowledged yet. */
 export interface PendingEffect<E> {
   /**
-   * A unique id, `index/number`, which is the same on every delivery. Store it together with the
-   * work as an idempotency key, so that the work is done only once.
+   * A unique id, which is the same on every delivery. Store it together with the work as an
+   * idempotency key, so that the work is done only once. It is `index/number`, except for the
+   * effects of timers and schedules, which keep their ids when a restore repeats them.
    */
   readonly id: string;
   /** The log index of the command that requested the effect. */
@@ -24,6 +27,8 @@ export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
 export interface EffectNote {
   /** When the effect was requested, in ms since 1970. */
   readonly date: number;
+  /** The index of the command, if the effect's id does not begin with it. */
+  readonly index?: number;
   /** The number of failed handler calls. The field `error` describes the last failure. */
   readonly attempts?: number;
   readonly error?: string;
@@ -42,13 +47,26 @@ export { MAX_BATCH } from '../../registry/index.ts';
 /** `apply` rejects a report of a failure with a longer text, so changing this needs a new level. */
 export const MAX_ERROR_CHARS = 500;
 
-export function effectId(index: number, number: number): string {
-  return `${index}/${number}`;
+/** `origin` is the index of the command, or what `originOf` returns. */
+export function effectId(origin: number | string, number: number): string {
+  return `${origin}/${number}`;
 }
 
-export function pendingEffect<E>(id: string, stored: unknown): PendingEffect<E> {
+/**
+ * Names the run of a timer or schedule without its log index, which a restore changes. The due date
+ * of `after` changes too, but a timer fires only once. Several machines may have a schedule of one
+ * name, and the hash keeps the id short and in ASCII. Ids are replicated: never change this.
+ */
+export function originOf(machine: string, caller: Caller): string | undefined {
+  if (caller.type === 'timer') return `t${caller.id}`;
+  if (caller.type !== 'schedule') return undefined;
+  const hash = createHash('sha256').update(`${machine}\0${caller.name}`).digest('hex');
+  return `s${hash.slice(0, 16)}-${caller.due}`;
+}
+
+export function pendingEffect<E>(id: string, stored: unknown, note?: EffectNote): PendingEffect<E> {
   const [index, number] = id.split('/').map(Number);
-  return storedEffect(id, index!, number!, stored);
+  return storedEffect(id, note?.index ?? index!, number!, stored);
 }
 
 /**

@@ -2,7 +2,7 @@
 import { MIB } from '../../base/index.ts';
 import { checkJson, lastSize } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
-import type { CapturedPage, Table } from '../state/table.ts';
+import type { CapturedPage } from '../state/table.ts';
 import { pendingEffect, type EffectNote, type ListedEffect, type PendingEffect } from './effect.ts';
 
 /** The most pending effects that a query returns, whatever limit it asks for. */
@@ -36,22 +36,24 @@ export function listedEffect(
  * lazily, since there may be a million. Effects that are acknowledged in the meantime are skipped.
  */
 export function openEffects<E>(
-  table: Table,
+  tables: EffectTables,
   others: ReadonlySet<string>,
 ): Iterator<PendingEffect<E>> {
-  return readEffects(table, table.capture(), others);
+  // The tables are read now, since a restore replaces them.
+  const { effects, effectNotes } = tables;
+  return readEffects({ effects, effectNotes }, effects.capture(), others);
 }
 
 function* readEffects<E>(
-  table: Table,
+  { effects, effectNotes }: EffectTables,
   pages: readonly CapturedPage[],
   others: ReadonlySet<string>,
 ): Generator<PendingEffect<E>, undefined> {
   for (const { keys, values } of pages) {
     for (let i = 0; i < keys.length; i++) {
       const id = keys[i];
-      if (id === undefined || !table.has(id) || others.has(String(id))) continue;
-      yield pendingEffect(String(id), values[i]);
+      if (id === undefined || !effects.has(id) || others.has(String(id))) continue;
+      yield pendingEffect(String(id), values[i], effectNotes.get(id) as EffectNote | undefined);
     }
   }
 }

@@ -52,13 +52,14 @@ export class StoredEffects<E> implements EffectSource<E> {
   /**
    * Stores an effect that the command at `index` has requested.
    * @param date undefined if no `EffectNote` is stored: below level 4, and without the registry
+   * @param origin replaces the index in the effect's id; see `originOf`
    */
-  add(index: number, number: number, effect: E, date: number | undefined): void {
-    const id = effectId(index, number);
-    this.#made.push(storedEffect(id, index, number, this.#store(id, effect, date)));
+  add(index: number, number: number, effect: E, date: number | undefined, origin?: string): void {
+    const id = effectId(origin ?? index, number);
+    this.#made.push(storedEffect(id, index, number, this.#store(id, effect, index, date)));
   }
 
-  #store(id: string, effect: unknown, date: number | undefined): unknown {
+  #store(id: string, effect: unknown, index: number, date: number | undefined): unknown {
     let kept: unknown;
     try {
       kept = sealed(effect);
@@ -67,7 +68,7 @@ export class StoredEffects<E> implements EffectSource<E> {
     }
     addChange(Change.effect, lastHash());
     const stored = this.#tables.effects.set(id, kept, lastSize() + id.length);
-    if (date !== undefined) this.#note(id, { date });
+    if (date !== undefined) this.#note(id, /^\d/.test(id) ? { date } : { date, index });
     return stored;
   }
 
@@ -91,7 +92,7 @@ export class StoredEffects<E> implements EffectSource<E> {
       const due = this.noteOf(id)?.date ?? call.date;
       const header = { isEffect: true, due, attempts, error: utf8ToByteString(error) } as const;
       if (isLast && call.addDeadLetter(id, { header, body: this.#jsonOf(id) })) this.remove(id);
-      else this.#note(id, { date: due, attempts, error });
+      else this.#note(id, { ...this.noteOf(id), date: due, attempts, error });
     }
   }
 
@@ -100,9 +101,10 @@ export class StoredEffects<E> implements EffectSource<E> {
   }
 
   /** Turns a dead letter back into an effect, with the same id and an attempt count of 0. */
-  restore(id: string, { body }: TimerRecord, date: number): void {
+  restore(id: string, { body }: TimerRecord, { index, date }: MachineCall): void {
     const text = byteStringToUtf8(id);
-    this.#made.push(pendingEffect(text, this.#store(text, decodeQueryResponse(body), date)));
+    const stored = this.#store(text, decodeQueryResponse(body), index, date);
+    this.#made.push(pendingEffect(text, stored, this.noteOf(text)));
   }
 
   /** Passes the new effects to the listener, since their commands can no longer be rolled back. */
@@ -125,7 +127,7 @@ export class StoredEffects<E> implements EffectSource<E> {
   follow(listener: Listener<E>, onDropped?: () => void): Iterator<PendingEffect<E>> {
     this.#listener = listener;
     this.#onDropped = onDropped;
-    return openEffects(this.#tables.effects, new Set(this.#made.map(({ id }) => id)));
+    return openEffects(this.#tables, new Set(this.#made.map(({ id }) => id)));
   }
 
   unfollow(): void {
