@@ -44,6 +44,8 @@ test('[LOCK-184] a hold whose signal has aborted does not keep the lock', async 
   cluster.fateOf = () => SERVED;
   const second = await time.until(registry.lock('k'));
   await time.until(second.unlock());
+  assert.deepEqual(await time.until(tokensOf(registry)), [first.token]);
+  await time.advance(15_000);
   assert.deepEqual(await time.until(tokensOf(registry)), []);
 });
 

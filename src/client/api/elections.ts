@@ -49,7 +49,7 @@ export interface Leadership extends AsyncDisposable {
   readonly token: number;
   /**
    * Aborts when the leadership ends. If the session expires, that happens before another candidate
-   * can become leader; if an operator breaks the lock, only once this process learns of it. Stop
+   * can become leader; after a break or an exit notice, only once this process learns of it. Stop
    * all leader work when the signal aborts.
    */
   readonly signal: AbortSignal;

@@ -113,8 +113,8 @@ export interface Lock extends AsyncDisposable {
   readonly mode: LockMode;
   /**
    * Aborts when the lock is lost: its session has or may have ended, an operator broke the lock,
-   * `Registry.unlock` released it by its token, or the client closes. It does not abort after
-   * `unlock`.
+   * `Registry.unlock` released it by its token, the client may no longer watch it, or the client
+   * closes. It does not abort after `unlock`.
    * `aborted`, `reason` and `throwIfAborted` check the clock, so they are accurate even right after
    * the event loop was blocked. A derived signal, such as one from `AbortSignal.any`, is only
    * updated by the next timer or incoming message.

@@ -28,7 +28,7 @@ export async function retryWithBackoff<T>(
 }
 
 /** Whether the same call may succeed a little later. */
-function isTemporary(error: unknown): boolean {
+export function isTemporary(error: unknown): boolean {
   if (!(error instanceof HoldfastError) || error.code === 'closed') return false;
   return TRANSIENT_CODES.has(error.code) || error.code === 'overloaded';
 }

@@ -207,7 +207,8 @@ class LeadershipHandle implements Leadership {
    * passed would otherwise hold the lock for as long as it lives.
    */
   async [Symbol.asyncDispose](): Promise<void> {
-    const resigning = this.resign().catch(() => void this.#locks.persistently(() => this.resign()));
+    const resign = (): Promise<void> => this.resign();
+    const resigning = resign().catch(() => void this.#locks.untilRemoved(this.#lock.entry, resign));
     if (!this.#isLost) await resigning;
   }
 
@@ -231,7 +232,10 @@ class LeadershipHandle implements Leadership {
       const hasTwin = [...this.#locks.leaderships].some((other) => other.token === token);
       if (!hasTwin && !this.#lock.isBorrowed) {
         const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
-        await resigning.commit({ ...options, session });
+        // A session needs no permission to release its lock, and a value without it has no effect.
+        await resigning.commit({ ...options, session }).catch((error: unknown) => {
+          if (!isOneOf(error, 'denied')) throw error;
+        });
       }
       await this.#lock.unlock(options).catch(throwAsUnknown);
     } else {
@@ -250,11 +254,13 @@ class LeadershipHandle implements Leadership {
     if (loss.code === 'closed' && !this.#lock.isRenewed) return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.
-    const { closesSession, isBorrowed, isOverdue } = this.#lock;
-    if (!closesSession && !(isBorrowed && isOverdue))
-      void this.#locks.persistently(() => this.#withdraw());
+    const { closesSession, isBorrowed, entry } = this.#lock;
+    if (!closesSession && (!isBorrowed || loss.code === 'not-held'))
+      void this.#locks.persistently(this.session, () => this.#withdraw());
     // A client that closes releases its locks itself, once its running functions have ended.
-    if (loss.code !== 'closed') void this.#lock[Symbol.asyncDispose]();
+    if (loss.code === 'closed') return;
+    if (closesSession) this.#locks.expireIfHoldingOthers(entry);
+    void this.#lock[Symbol.asyncDispose]();
   }
 
   /** Deletes the proclaimed value, unless another leader has proclaimed one since. */

@@ -22,7 +22,8 @@ export interface HoldHost {
   readonly work: PendingWork;
   readonly fences: Fences;
   unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
-  persistently(work: () => Promise<void>): Promise<void>;
+  persistently(session: number, work: () => Promise<void>): Promise<void>;
+  waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void>;
   releaseInBackground(entry: QueueEntry, claim: Claim, afterMs?: number): void;
   watchForLoss(
     entry: HeldEntry,
@@ -156,9 +157,14 @@ export class Hold implements Lock {
     this.#loss ??= new LossSignal(
       (lost) =>
         this.#host.watchForLoss(this.entry, acting, (error) => {
+          const { code } = error;
           if (isOver(error)) {
             this.fence.removal = error;
             if (!this.isOverdue) this.#claim.gone();
+          } else if (code !== 'closed' && this.#isFenced) {
+            this.fence.removal = error;
+            if (!this.isBorrowed)
+              void this.#host.waitOutLoss(this.entry, acting, this.#claim.twin());
           }
           // The caller of a handle may never unlock it. A function's hold ends with its return.
           if (!this.#hasFunction) this.stopCounting();
@@ -237,7 +243,7 @@ export class Hold implements Lock {
     try {
       await session.close(options);
     } catch (error) {
-      if (session.signal.aborted) void this.#host.persistently(() => session.close());
+      if (session.signal.aborted) void this.#host.persistently(session.id, () => session.close());
       throw error;
     }
   }

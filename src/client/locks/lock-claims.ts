@@ -77,6 +77,14 @@ export class Claim {
     return this.#entry.current?.claims.some((one) => one !== this && one.#mayUse(this)) === true;
   }
 
+  /** Returns another claim that holds the same queue entry. */
+  twin(): Claim {
+    const twin = new Claim(this.#entry);
+    twin.token = this.token;
+    twin.isHeld = true;
+    return twin;
+  }
+
   /** Lets other callers release the entry: this hold has aborted, or its release has failed. */
   stopCounting(): void {
     this.#isCounted = false;

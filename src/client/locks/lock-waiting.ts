@@ -1,12 +1,12 @@
 import { queueKey, type LockMode, type QueueEntryRef } from '../../registry/schema/index.ts';
 import type { WatchAttachment, WatchResponse } from '../link/link.ts';
 import type { ForeignDeadline } from '../sessions/foreign-deadline.ts';
-import type { WaitEnd } from '../time/waiting.ts';
+import { pause, type WaitEnd } from '../time/waiting.ts';
 import { watchQueueEntry } from '../watches/open-watch.ts';
 import { watchUntil, type OpenWatch } from '../watches/watch-until.ts';
 import type { WatchEvent } from '../api/watches.ts';
 import { resultOf, type QueryResult, unexpectedResult } from '../calls/results.ts';
-import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
+import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 
 /** A session's entry in a lock's queue. */
@@ -36,6 +36,8 @@ const QUERY_TIMEOUT_MS = 5_000;
  * partitioned node keeps its connections open and would never report it.
  */
 const TRUST_NODE_MS = 10_000;
+/** The pause between two queries for a held lock whose watch the node has no room for. */
+const POLL_MS = 1_000;
 
 /**
  * Waits until a queue entry is granted the lock, and returns a revision at which it held the lock.
@@ -111,7 +113,13 @@ export async function untilLost(
   let revision = heldAtRevision;
   for (;;) {
     const watch: OpenWatch = (from, signal) => watchQueueEntry(calls, name, from, signal);
-    await watchUntil(calls, watch, revision, end, hasEnded);
+    try {
+      await watchUntil(calls, watch, revision, end, hasEnded);
+    } catch (error) {
+      if (!isTemporary(error)) throw error;
+      await pause(POLL_MS, calls.environment, end.signal);
+      end.throwIfEnded();
+    }
     ({ revision } = await queryQueueEntry(calls, queueEntry, end));
   }
 }

@@ -25,7 +25,7 @@ import type { Transaction } from '../api/transactions.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
 import { resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
-import { retryWithBackoff } from '../calls/retry-with-backoff.ts';
+import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
 import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
@@ -260,13 +260,35 @@ export class Locks implements HoldHost {
     claim.leaveAfter(async () => {
       const { signal } = this.#closed;
       if (afterMs > 0) await pause(afterMs, this.#calls.environment, signal);
-      if (!signal.aborted) await this.persistently(() => this.#leave(place));
+      if (!signal.aborted) await this.untilRemoved(place, () => this.#leave(place));
     });
   }
 
   /** Like `releaseInBackground`, but does not wait for the entry's other callers. */
   leaveInBackground(entry: QueueEntryRef): void {
-    void this.persistently(() => this.#leave(entry));
+    void this.untilRemoved(entry, () => this.#leave(entry));
+  }
+
+  /**
+   * Follows a loss that the cluster does not know of: the lock can no longer be watched. `claim`
+   * counts as one more hold for as long as an expiry would have kept the entry.
+   */
+  async waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void> {
+    const { environment, settings } = this.#calls;
+    const opened = acting instanceof ClientSession ? acting : undefined;
+    const ttlMs = opened?.ttlMs ?? entry.deadline?.leftMs ?? settings.sessionTtlMs;
+    if (opened !== undefined) opened.lostLocks++;
+    await pause(ttlMs + (entry.delayMs ?? 0), environment, this.#closed.signal);
+    if (opened !== undefined) opened.lostLocks--;
+    this.releaseInBackground(entry, claim);
+  }
+
+  /** Lets the session of a lost lock expire if it holds other locks, which a close would free. */
+  expireIfHoldingOthers({ name, session }: QueueEntryRef): void {
+    const holdsOthers = this.claims
+      .held()
+      .some((one) => one.session === session && one.name !== name);
+    if (holdsOthers) this.#calls.sessions.leaveToCluster(session);
   }
 
   /**
@@ -387,25 +409,53 @@ export class Locks implements HoldHost {
    */
   async #leaveInDoubt(attempt: Prepared, name: ByteString, claim: Claim): Promise<void> {
     let token: FencingToken | undefined;
-    await this.persistently(async () => {
+    const { session } = attempt.session;
+    const resend = async (): Promise<void> => {
       // A read of the queue could overtake the first attempt. A second one is applied after it, and
       // returns the same entry, also without a sequence number.
       const { result } = await this.#calls.send(attempt, this.#background());
       ({ token } = resultOf(result, 'lock'));
-    });
+    };
+    // Without a sequence number, a denial of the second attempt says nothing about the first.
+    const isUndecided = ({ code, outcome }: HoldfastError): boolean =>
+      outcome === 'unknown' || (code === 'denied' && attempt.sequence === 0);
+    await this.persistently(session, resend, isUndecided);
     this.#calls.settle(attempt);
     if (token === undefined) return claim.leave();
     claim.queued(token);
-    this.releaseInBackground({ name, session: attempt.session.session, token }, claim);
+    this.releaseInBackground({ name, session, token }, claim);
+  }
+
+  /** Retries `remove` after any error, until the queue entry or its session is gone. */
+  untilRemoved(entry: QueueEntryRef, remove: () => Promise<void>): Promise<void> {
+    // The `unlock` of an entry that is gone may be denied for ever. The query needs no permission.
+    const mayRemain = async (): Promise<boolean> =>
+      (await this.readLoss(entry, this.#background().deadlineMs)) === undefined;
+    return this.persistently(entry.session, remove, mayRemain);
   }
 
   /**
-   * Retries the cleanup `work` until it succeeds or fails permanently. Never rejects: after a
-   * permanent failure, the queue entry is still released when its session ends.
+   * Retries the cleanup `work` in a session after transient errors. While that session may be
+   * renewed, it also retries after a failed login, and after the errors that `isNeeded` accepts.
+   * Never rejects.
    */
-  async persistently(work: () => Promise<void>): Promise<void> {
-    const { environment } = this.#calls;
-    const retrying = retryWithBackoff(work, environment, this.#closed.signal);
+  async persistently(
+    session: number,
+    work: () => Promise<void>,
+    isNeeded?: (error: HoldfastError) => boolean | Promise<boolean>,
+  ): Promise<void> {
+    const { environment, sessions } = this.#calls;
+    const attempt = async (): Promise<void> => {
+      try {
+        await work();
+      } catch (error) {
+        if (isTemporary(error)) throw error;
+        if (isOver(error) || !(error instanceof HoldfastError)) return;
+        if (error.code === 'closed' || sessions.isGivenUp(session)) return;
+        if (error.code === 'not-logged-in' || (await isNeeded?.(error))) throw error;
+      }
+    };
+    const retrying = retryWithBackoff(attempt, environment, this.#closed.signal, () => true);
     await this.work.add(retrying).catch(() => undefined);
   }
 

@@ -47,8 +47,8 @@ const RETRIES_PER_TTL = 12;
  *     ended: `signal` is aborted; this state is final
  *
  * The deadline counts from when the last successful renewal was sent. The cluster counts from when
- * the renewal arrived, which is later, so the client always stops using a session before the
- * cluster ends it.
+ * the renewal arrived, which is later, so the client always stops using a session before it
+ * expires on the cluster.
  */
 export class ClientSession implements Session, ActingSession, Lease, Renewable {
   readonly id: SessionId;
@@ -74,6 +74,8 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   #closing: Promise<void> | undefined = undefined;
   /** Whether a lock with a lock-delay was requested in this session. */
   hasLockDelay = false;
+  /** The lost locks that wait out their TTL and lock-delay. A close would release them early. */
+  lostLocks = 0;
 
   constructor(
     calls: RegistryCalls,
@@ -217,8 +219,9 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   }
 
   async #close(options: CallOptions | undefined): Promise<void> {
-    if (this.#clock.isLeftToCluster(this.id)) return;
+    this.check();
     this.abandon();
+    if (this.#clock.isLeftToCluster(this.id)) return;
     const command: RegistryCommand = { type: 'closeSession', session: this.id };
     try {
       await this.#calls.proposeAs(command, NO_SESSION, this.#calls.deadline(options), true);
@@ -282,6 +285,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   #lose(error: HoldfastError): void {
     if (this.#hasEnded) return;
     this.#hasEnded = true;
+    if (this.lostLocks > 0) this.#clock.leaveToCluster(this.id);
     this.#clock.forget(this);
     this.#cancelRenewal?.();
     this.#cancelDeadline?.();

@@ -47,6 +47,11 @@ export class ForeignDeadline {
     return this.#calls.environment.now() >= this.#deadlineMs;
   }
 
+  /** The time until the deadline. */
+  get leftMs(): number {
+    return Math.max(0, this.#deadlineMs - this.#calls.environment.now());
+  }
+
   /** How long a lock with this lock-delay must stay unreleased; 0 before the deadline. */
   delayLeftMs(delayMs: number): number {
     const leftMs = this.#deadlineMs + delayMs - this.#calls.environment.now();
@@ -60,7 +65,7 @@ export class ForeignDeadline {
     this.#watch = watch;
     const isOver = (): boolean => (this.check(), watch.error !== undefined);
     while (!isOver()) {
-      const leftMs = this.#deadlineMs - environment.now();
+      const { leftMs } = this;
       await pause(Math.min(leftMs, Math.max(leftMs / 2, MIN_PAUSE_MS)), environment, signal);
       if (isOver()) return;
       await this.#read({ deadlineMs: this.#deadlineMs, signal }).catch(() => undefined);
