@@ -136,6 +136,7 @@ const LONG = [
   'test/jepsen-lite/simulation-twice.test.ts',
   'test/jepsen-lite/simulation-upgrade.test.ts',
   'test/jepsen-lite/sqlite-syncs.test.ts',
+  'test/jepsen-lite/user-coverage.test.ts',
   'test/jepsen-lite/user-log-store.test.ts',
   'test/jepsen-lite/user-machines.test.ts',
   'test/jepsen-lite/user-state-machine.test.ts',

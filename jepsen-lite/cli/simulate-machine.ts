@@ -19,11 +19,21 @@ export async function simulateMachine(
     : simulate({ ...test, ...choice });
   const progress = startProgress();
   const result = await withProgress(progress, () => file, running);
-  const { passed, runs, summary, failure, testedNothing = [], lostLocks } = result;
+  const { passed, runs, summary, failure, testedNothing = [], lostLocks, warnings } = result;
   progress.end(`${file} done`);
   if (format === 'json') {
     const { seed, violation, path } = failure ?? {};
-    printJson({ type: 'summary', passed, runs, testedNothing, lostLocks, seed, violation, path });
+    printJson({
+      type: 'summary',
+      passed,
+      runs,
+      testedNothing,
+      lostLocks,
+      warnings,
+      seed,
+      violation,
+      path,
+    });
   } else {
     printText(summary);
   }

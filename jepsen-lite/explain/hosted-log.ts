@@ -3,7 +3,12 @@
  * replay.
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
-import type { HostedMachine, MachineCall, MachineReader } from '../../src/registry/index.ts';
+import type {
+  Caller,
+  HostedMachine,
+  MachineCall,
+  MachineReader,
+} from '../../src/registry/index.ts';
 import type { KeyView } from '../../src/registry/schema/types.ts';
 import { callWith, HostedReplica } from './hosted-replica.ts';
 import type { RecordedContext, RegistryCall, RegistryResponse } from './hosted-replica.ts';
@@ -16,6 +21,14 @@ interface OpenCommand {
   result?: Uint8Array;
 }
 
+/** Observes the commands of a machine on all nodes. */
+export interface HostedObserver {
+  ran(caller: Caller): void;
+  /** A command has called the registry, for example to set a timer. */
+  called(name: RegistryCall, given: readonly unknown[]): void;
+  threw(error: unknown): void;
+}
+
 export class HostedLog {
   readonly seen: SeenMachines = new SeenMachines();
   /**
@@ -26,7 +39,12 @@ export class HostedLog {
   /** The number of commands that had an effect. */
   kept = 0;
   readonly #commands = new Map<string, AppliedCommand>();
+  readonly #observer: HostedObserver;
   #lastIndex = 0;
+
+  constructor(observer: HostedObserver) {
+    this.#observer = observer;
+  }
 
   /**
    * The recorded commands. They are in log order, since each is recorded when the first node
@@ -45,7 +63,7 @@ export class HostedLog {
       for (const command of open.splice(0)) this.#add(node, command, isKept);
     };
     const recording: Partial<HostedMachine> = {
-      run: (body, call) => run(hosted, body, call, open),
+      run: (body, call) => run(hosted, body, call, open, this.#observer),
       migrate: (from, to, level) => {
         open.push(this.#migration(from, to, level));
         return hosted.migrate!(from, to, level);
@@ -105,6 +123,7 @@ function run(
   body: Uint8Array,
   call: MachineCall,
   open: OpenCommand[],
+  observer: HostedObserver,
 ): Uint8Array {
   const { index, term, time, date, caller, version, level, session } = call;
   const facts = { index, term, time, date, caller, version, level, session };
@@ -115,6 +134,7 @@ function run(
   const respond = (to: RegistryCall, given: readonly unknown[]): unknown => {
     try {
       const value: unknown = Reflect.apply(call[to], call, given);
+      observer.called(to, given);
       responses.push({ to, value: to === 'find' ? copyOf(value as KeyView) : value });
       return value;
     } catch (error) {
@@ -122,7 +142,13 @@ function run(
       throw error;
     }
   };
-  command.result = hosted.run(body, callWith(facts, respond));
+  observer.ran(caller);
+  try {
+    command.result = hosted.run(body, callWith(facts, respond));
+  } catch (error) {
+    observer.threw(error);
+    throw error;
+  }
   return command.result;
 }
 

@@ -5,7 +5,6 @@
  * for logging.
  */
 import type { AppliedCommand } from '../../src/node/index.ts';
-import type { Kind } from './ambient/sources.ts';
 import { USUAL, type AmbientValues, type Use } from './ambient/watched-call.ts';
 import { resultIn, stateIn } from './contents.ts';
 import { differencesOf, type Difference } from './differences.ts';
@@ -27,6 +26,10 @@ export interface TwinOptions {
   /** The ambient inputs that the user declared harmless; see `MachineTest.harmless`. */
   readonly harmless?: readonly string[] | undefined;
 }
+
+/** The ambient inputs that a replay can vary. It has no other runtime. */
+type Kind = Exclude<Use['kind'], 'runtime'>;
+type VariedUse = Use & { readonly kind: Kind };
 
 export type Circumstance =
   /** Both replicas run under the same conditions. */
@@ -102,7 +105,7 @@ class ReplicaPair {
     const restart = this.#restart();
     const plain = await this.#plain({ commands: this.#commands, kept: restart });
     const [first] = this.#breaches;
-    const kinds = new Set([...this.#uses.values()].map(({ kind }) => kind));
+    const kinds = new Set(this.#varied.map(({ kind }) => kind));
     const pairs = [
       // Compare two identical replicas only if no input was used. Not every input can be faked, so
       // a used one could make even those differ.
@@ -122,11 +125,14 @@ class ReplicaPair {
     return this.#causeByUse();
   }
 
+  get #varied(): readonly VariedUse[] {
+    return [...this.#uses.values()].filter((use): use is VariedUse => use.kind !== 'runtime');
+  }
+
   /** The uses of ambient inputs that are violations even if no replica differs. */
-  get #breaches(): readonly Use[] {
+  get #breaches(): readonly VariedUse[] {
     const { harmless = [] } = this.#options;
-    const uses = [...this.#uses.values()];
-    return uses.filter(({ name, isAside }) => !isAside && !harmless.includes(name));
+    return this.#varied.filter(({ name, isAside }) => !isAside && !harmless.includes(name));
   }
 
   #causeByUse(): Cause | undefined {
@@ -138,7 +144,7 @@ class ReplicaPair {
   }
 
   #usesFor({ type }: Circumstance): readonly Use[] {
-    const uses = new Set([...this.#breaches, ...this.#uses.values()]);
+    const uses = new Set([...this.#breaches, ...this.#varied]);
     return [...uses].filter(({ kind }) => type === kind || type === 'none').slice(0, MAX_USES);
   }
 

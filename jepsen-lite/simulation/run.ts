@@ -85,6 +85,7 @@ class SimulationRun {
   readonly #programs: ProgramLauncher;
   readonly #neighbour: Neighbour | undefined;
   readonly #recorder: Recorder;
+  readonly #afterWorkload: ClusterParts['afterWorkload'];
   readonly #phases: Phase[] = [];
   readonly #contexts: WorkloadContext[] = [];
   #clientsDone = 0;
@@ -103,6 +104,7 @@ class SimulationRun {
     };
     const { application, machines, program } = this.#workload;
     const parts = { application, machines, program, ...options.parts };
+    this.#afterWorkload = parts.afterWorkload;
     this.#cluster = new SimulatedCluster(seed, configuration, parts);
     this.#cluster.violations.endsAtMs = options.endsAtMs ?? Infinity;
     if (this.#workload.trustsClocks === true) {
@@ -162,6 +164,7 @@ class SimulationRun {
     });
     await this.#phase('finish', async () => {
       await this.#finish();
+      await this.#afterWorkload?.(this.#cluster);
       await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
       await this.#operator.restores.run();

@@ -1,4 +1,5 @@
 /** One simulated run of a user's state machines, with all that a replay of their commands needs. */
+import { messageOf } from '../../src/base/index.ts';
 import { knownVersion } from '../../src/node/runtime/machine-version.ts';
 import type { HostedMachine } from '../../src/registry/index.ts';
 import type { Machines, MachineSource } from '../../src/server/lifecycle/machine-options.ts';
@@ -10,15 +11,21 @@ import { HostedReplica } from '../explain/hosted-replica.ts';
 import { inThisThread } from '../explain/replica-runner.ts';
 import { SeenMachines } from '../explain/seen-machines.ts';
 import type { Application } from '../simulation/application.ts';
-import { nodeName } from '../simulation/cluster.ts';
+import { nodeName, type SimulatedCluster } from '../simulation/cluster.ts';
 import { drawConfiguration } from '../simulation/configuration.ts';
 import type { RunRecord } from '../simulation/run-record.ts';
 import { runSimulation, type SimulationOptions, type SimulationResult } from '../simulation/run.ts';
 import { failingCalls } from '../simulation/vacuity.ts';
 import { clusterWorkloadOf, type ClusterTest } from './cluster-test.ts';
 import { workloadOf, type MachineCode, type MachineTest } from './machine-test.ts';
+import type { MachineWarnings } from './machine-warnings.ts';
+import { firePendingTimers } from './pending-timers.ts';
 import { SnapshotCheck } from './snapshot-check.ts';
+import { checkVersionsActive } from './version-check.ts';
 import { Mistakes, watched } from './watched-machine.ts';
+
+/** The node's name for the copy of the state in which pending timers fire. */
+const LATER = 'a later replica';
 
 export interface ObservedRun {
   readonly result: SimulationResult;
@@ -86,6 +93,7 @@ export async function runInPlace(
     parts: {
       application,
       isOutdated: upgrade.isOutdated,
+      ...(test.earlier && { afterWorkload: checkVersionsActive }),
       onProposal: (node, command, atMs) => effects.push(...callsOf(node, command, atMs)),
     },
   });
@@ -112,9 +120,12 @@ export async function runInPlace(
 export async function runBeside(
   test: ClusterTest,
   simulation: SimulationOptions,
+  warnings: MachineWarnings,
 ): Promise<ObservedRun> {
   const upgrade = new Upgrade<Pick<ClusterTest, 'machines'>>(test, simulation);
-  const logs = new Map(Object.keys(test.machines).map((name) => [name, new HostedLog()]));
+  const logs = new Map(
+    Object.keys(test.machines).map((name) => [name, new HostedLog(warnings.observerOf(name))]),
+  );
   const machinesOf = (id: string): Machines => {
     const recorded = Object.entries(upgrade.start(id).machines).map(([name, source]) => {
       const hosted = (): unknown =>
@@ -123,10 +134,15 @@ export async function runBeside(
     });
     return Object.fromEntries(recorded);
   };
+  let healed: SimulatedCluster | undefined;
+  const afterWorkload = async (cluster: SimulatedCluster): Promise<void> => {
+    healed = cluster;
+    if (test.earlier !== undefined) await checkVersionsActive(cluster);
+  };
   const simulated = await runSimulation({
     ...simulation,
     workload: () => clusterWorkloadOf(test),
-    parts: { machinesOf, isOutdated: upgrade.isOutdated },
+    parts: { machinesOf, isOutdated: upgrade.isOutdated, afterWorkload },
   });
   const writes = [...logs.values()].reduce((sum, { kept }) => sum + kept, 0);
   // Without machine writes or failing calls, the clients may have used only the registry. Writes
@@ -134,6 +150,16 @@ export async function runBeside(
   const isKnown =
     writes > 0 || (logs.size > 0 && failingCalls(simulated.record.history).length > 0);
   const result = isKnown ? changed(simulated, { writes }) : simulated;
+  if (healed !== undefined && writes > 0 && !healed.violations.isOver) {
+    const later = [...logs].map(([name, log]) => {
+      return [name, log.recorded(LATER, hostedOf(test.machines[name]!))] as const;
+    });
+    try {
+      firePendingTimers(healed, new Map(later));
+    } catch (error) {
+      return failed(result, 'apply-throws', `a pending timer stops its node: ${messageOf(error)}`);
+    }
+  }
   const ofMachine = async ([machine, log]: [string, HostedLog]): Promise<RunEvidence> => {
     const earlier = test.earlier?.machines[machine];
     const code = {

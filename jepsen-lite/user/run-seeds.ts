@@ -72,6 +72,11 @@ export interface RunsResult {
    * Absent if no lock was held.
    */
   readonly lostLocks?: number;
+  /**
+   * What `simulate` found suspicious or left untested, without failing: a `TypeError` of `apply`, a
+   * function that depends on the runtime, a timer that never fired. Absent if there is nothing.
+   */
+  readonly warnings?: readonly string[];
   /** A human-readable summary of the runs and their results. */
   readonly summary: string;
   readonly failure?: RunFailure;

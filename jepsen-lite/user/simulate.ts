@@ -5,6 +5,7 @@ import type { Explanation, RunRecord, Violation } from '../simulation/run-record
 import { checkClusterTest, isClusterTest, withMachines } from './cluster-test.ts';
 import type { ClusterTest, RegistryTest } from './cluster-test.ts';
 import type { MachineTest } from './machine-test.ts';
+import { MachineWarnings } from './machine-warnings.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
 import { runBeside, runInPlace, type ObservedRun } from './observed-runs.ts';
 import { checkMachineOptions, MACHINE_METHODS, mustHave } from './options.ts';
@@ -42,7 +43,9 @@ export interface SimulateClusterOptions<Shared = void>
  *
  * Without `stateMachine`, the nodes have the registry, and each client calls `registry`. Clients
  * that hold a lock are paused until they have lost it. `machines` adds state machines beside the
- * registry, which clients call with `machine(definition)`. In these, `apply` may throw.
+ * registry, which clients call with `machine(definition)`. In these, `apply` may throw, but
+ * `warnings` names its programming errors. Timers that are pending at the end of a run are fired.
+ * With `earlier`, the newer version must become active.
  *
  * @throws HoldfastError `invalid-argument` for invalid options; the message names every broken rule
  *
@@ -70,18 +73,22 @@ export async function simulate(
   const test = withMachines<MachineTest>(options);
   if (isClusterTest(test)) checkClusterTest(test);
   else mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);
-  const { run, explain } = new MachineRuns(test);
+  const { run, explain, warnings } = new MachineRuns(test);
   const own = {
     hasRegistry: isClusterTest(test),
     hasSetup: test.setup !== undefined,
     trustsClocks: options.clocks !== 'bad',
   };
-  return await runSeeds(run, options, {
+  const result = await runSeeds(run, options, {
     name: 'simulate',
     workload: OWN_WORKLOAD,
     own,
     explain,
   });
+  const { lines } = warnings;
+  if (lines.length === 0) return result;
+  const summary = [result.summary, ...lines.map((line) => `warning: ${line}`)].join('\n');
+  return { ...result, summary, warnings: lines };
 }
 
 const NO_HANDLERS: Explanation = {
@@ -100,6 +107,7 @@ const BREAKPOINTS_GROWTH = 4;
 
 /** Executes runs, and replays their commands on single replicas to find a violation's cause. */
 class MachineRuns {
+  readonly warnings: MachineWarnings;
   readonly #test: MachineTest | ClusterTest;
   /** What is known of the machines of each run that failed. Shrinking copies the record. */
   readonly #evidence = new WeakMap<Violation, ObservedRun['evidence']>();
@@ -108,6 +116,7 @@ class MachineRuns {
 
   constructor(test: MachineTest | ClusterTest) {
     this.#test = test;
+    this.warnings = new MachineWarnings(test.harmless);
   }
 
   readonly explain = async (record: RunRecord): Promise<readonly Explanation[]> => {
@@ -123,7 +132,7 @@ class MachineRuns {
   readonly run: RunOne = async (simulation) => {
     const test = this.#test;
     const { result, evidence } = await (isClusterTest(test)
-      ? runBeside(test, simulation)
+      ? runBeside(test, simulation, this.warnings)
       : runInPlace(test, simulation));
     if (evidence === undefined) return result;
     let { violation } = result.record;
@@ -137,8 +146,15 @@ class MachineRuns {
   };
 
   #repeat(record: RunRecord, evidence: readonly RunEvidence[]): Promise<RunRecord['violation']> {
-    const repeat = (): Promise<RunRecord['violation']> =>
-      violationByRepetition(record, ...evidence);
+    const watched = evidence.map((one): RunEvidence => {
+      const run: RunEvidence['run'] = async (...given) => {
+        const trace = await one.run(...given);
+        this.warnings.used(trace.uses);
+        return trace;
+      };
+      return { ...one, run };
+    });
+    const repeat = (): Promise<RunRecord['violation']> => violationByRepetition(record, ...watched);
     const hasCommands = evidence.some(({ commands }) => commands.length > 0);
     if (!hasCommands || ++this.#repetitions < this.#nextWithBreakpoints) return repeat();
     this.#nextWithBreakpoints *= BREAKPOINTS_GROWTH;

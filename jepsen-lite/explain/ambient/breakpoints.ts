@@ -16,9 +16,11 @@ interface Target {
 
 /**
  * The functions that a module could capture. Prototype methods are excluded: they are looked up at
- * each call, so the patches see them all.
+ * each call, so the patches see them all. So is arithmetic, which a breakpoint would slow too much.
  */
-const KEPT = SOURCES.filter(({ owner }) => Object(owner).constructor?.prototype !== owner);
+const KEPT = SOURCES.filter(
+  ({ owner, kind }) => kind !== 'runtime' && Object(owner).constructor?.prototype !== owner,
+);
 const TARGETS = targetsOf(KEPT);
 /**
  * The global through which breakpoint conditions call `hit`. They use it by name, since

@@ -5,7 +5,7 @@
 import crypto from 'node:crypto';
 import os from 'node:os';
 
-export type Kind = 'clock' | 'chance' | 'environment' | 'locale';
+export type Kind = 'clock' | 'chance' | 'environment' | 'locale' | 'runtime';
 
 /** The clock and the random numbers that a replica gets in place of those of its process. */
 export interface Fakes {
@@ -184,4 +184,20 @@ const LOCALES: readonly Source[] = [
   ...sources('locale', ['Temporal.Now.', TEMPORAL_NOW], 'timeZoneId'),
 ];
 
-export const SOURCES: readonly Source[] = [...CLOCKS, ...CHANCES, ...ENVIRONMENT, ...LOCALES];
+/** The functions whose last digits the language leaves to the engine. */
+const RUNTIME: readonly Source[] = [
+  ...sources(
+    'runtime',
+    ['Math.', Math],
+    'acos acosh asin asinh atan atan2 atanh cbrt cos cosh exp expm1 hypot log log10 log1p log2 ' +
+      'sin sinh tan tanh',
+  ),
+  ...sources('runtime', ['Math.', Math], 'pow', { isAmbient: (given) => !isWholePower(given) }),
+];
+
+function isWholePower([base, exponent]: Arguments): boolean {
+  if (!Number.isInteger(base) || !Number.isInteger(exponent)) return false;
+  return Number.isSafeInteger((base as number) ** (exponent as number));
+}
+
+export const SOURCES: readonly Source[] = [CLOCKS, CHANCES, ENVIRONMENT, LOCALES, RUNTIME].flat();

@@ -36,7 +36,7 @@ export interface Use {
   readonly command: number | undefined;
   /**
    * Whether the use seems to serve only logging or a temporary file. It is then reported only if it
-   * changes a result or the state.
+   * changes a result or the state. A function of the runtime is no violation either, but a warning.
    */
   readonly isAside: boolean;
 }
@@ -153,7 +153,7 @@ export class WatchedCall implements Fakes {
     // snapshots.
     if (phase === 'constructor') return value;
     const isSwitch = LOG_SWITCH.test(name) || (name === 'process.env.NODE_ENV' && !!site.library);
-    const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()';
+    const isAside = site.isInLogger || isSwitch || name === 'os.tmpdir()' || kind === 'runtime';
     const text = useText(phase, name, site);
     this.uses.push({ kind, name, text, command: this.#command, isAside, value });
     const { isElsewhere, trusted = [] } = this.#ambient;

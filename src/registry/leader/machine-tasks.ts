@@ -42,7 +42,7 @@ export class MachineTasks {
 
   due(time: number): Uint8Array | undefined {
     this.#checkDate(time);
-    return this.#digestsDue(time) ?? this.#plans();
+    return this.#digestsDue(time) ?? this.plans();
   }
 
   /**
@@ -87,7 +87,8 @@ export class MachineTasks {
     return command;
   }
 
-  #plans(): Uint8Array | undefined {
+  /** The command with the next runs of the schedules that lack one. */
+  plans(): Uint8Array | undefined {
     const { unplanned } = this.#state().store;
     if (unplanned.size === 0) return undefined;
     const plans: SchedulePlan[] = [];

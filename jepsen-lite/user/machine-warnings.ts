@@ -1,0 +1,71 @@
+/**
+ * Collects, over all runs, what is suspicious about a user's machines but may be intended, and what
+ * the runs never executed. It is named beside the result, and does not prevent a pass.
+ */
+import { byteStringToUtf8, messageOf, oneLine } from '../../src/base/index.ts';
+import type { Use } from '../explain/ambient/watched-call.ts';
+import type { HostedObserver } from '../explain/hosted-log.ts';
+
+/** At most this many warnings of each kind are named. */
+const MAX_NAMED = 5;
+const MAX_ERROR_CHARS = 200;
+/** Matches stack frames of Holdfast itself, which do not help to locate the user's bug. */
+const OWN_FRAME = /[/\\](src[/\\](machine|registry)|bundle)[/\\]/;
+
+export class MachineWarnings {
+  readonly #harmless: readonly string[];
+  /** The first error of each line of code. */
+  readonly #errors = new Map<string, string>();
+  readonly #runtimeUses = new Set<string>();
+  readonly #setTimers = new Set<string>();
+  readonly #firedTimers = new Set<string>();
+
+  constructor(harmless: readonly string[] = []) {
+    this.#harmless = harmless;
+  }
+
+  observerOf(machine: string): HostedObserver {
+    const timer = (schedule: string | undefined): string =>
+      `${schedule === undefined ? 'any timer' : `the schedule ${schedule}`} of machine ${machine}`;
+    return {
+      called: (name, [first]) => {
+        if (name === 'schedule') this.#setTimers.add(timer(byteStringToUtf8(first as string)));
+        if (name === 'after' || name === 'at') this.#setTimers.add(timer(undefined));
+      },
+      ran: (caller) => {
+        if ('due' in caller)
+          this.#firedTimers.add(timer('name' in caller ? caller.name : undefined));
+      },
+      threw: (error) => this.#threw(machine, error),
+    };
+  }
+
+  /** As in a node's log, other errors count as deliberate rejections. */
+  #threw(machine: string, error: unknown): void {
+    if (!(error instanceof TypeError || error instanceof ReferenceError)) return;
+    // A write to a frozen object is wrapped in an explanatory error. The original is its cause.
+    const { stack } = error.cause instanceof Error ? error.cause : error;
+    const frames = messageOf(stack).match(/^\s+at .*:\d+\)?$/gm) ?? [];
+    const site = frames.find((frame) => !OWN_FRAME.test(frame))?.trim() ?? '';
+    if (this.#errors.has(machine + site)) return;
+    const text = `${error.name}: ${oneLine(messageOf(error), MAX_ERROR_CHARS)} ${site}`.trim();
+    this.#errors.set(machine + site, `apply of machine ${machine} threw, likely by a bug: ${text}`);
+  }
+
+  used(uses: readonly Use[]): void {
+    for (const { kind, name, text } of uses) {
+      if (kind !== 'runtime' || this.#harmless.includes(name)) continue;
+      this.#runtimeUses.add(`${text}, whose result may differ between releases of Node.js`);
+    }
+  }
+
+  get lines(): readonly string[] {
+    const unfired = [...this.#setTimers].filter((timer) => !this.#firedTimers.has(timer));
+    const kinds = [
+      [...this.#errors.values()],
+      [...this.#runtimeUses],
+      unfired.map((timer) => `no run fired ${timer}, so its command is not tested`),
+    ];
+    return kinds.flatMap((lines) => lines.slice(0, MAX_NAMED));
+  }
+}
