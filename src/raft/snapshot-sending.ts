@@ -70,6 +70,9 @@ export function handleSnapshotChunkResponse(
   const { state } = progress;
   if (state.type !== 'snapshot' || state.snapshot.index !== snapshotIndex) return;
   if (state.step === 'idle' || state.step === 'reading') return;
+  // The response to a repeated chunk. If it sent the next chunk again, every later chunk would be
+  // repeated too, and a slow link would never catch up.
+  if (nextOffset === state.offset) return;
   state.offset = nextOffset;
   state.step = 'idle';
   state.stepTick = core.tickCount;
