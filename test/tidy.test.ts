@@ -89,6 +89,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/machine': ['src/base', 'src/system', 'src/node', 'src/registry', 'src/client', 'src/embed'],
   'src/cli': [
     'src',
+    'src/embed',
     'src/base',
     'src/system',
     'src/client',

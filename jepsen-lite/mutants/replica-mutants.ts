@@ -3,6 +3,7 @@ import { REPLICAS, type Mutant } from './mutant.ts';
 
 const RULE = 'src/replica/bootstrap-rule.js';
 const REPLICA = 'src/replica/replica.js';
+const RECOGNITION = 'src/replica/recognition.js';
 const PLAN = 'src/node/autopilot/plan.js';
 const AUTOPILOT = 'src/node/autopilot/autopilot.js';
 
@@ -84,6 +85,41 @@ const bugs: readonly Mutant[] = [
     file: AUTOPILOT,
     text: "return pending.length === 0 ? ''",
     replacement: "return true ? ''",
+  },
+  {
+    id: 'joins-any-cluster',
+    breaks: "a replica joins the cluster at a stale address, although that is another service's",
+    file: REPLICA,
+    text: "clusterId === '' && listed !== 'fixed' &&",
+    replacement: 'false &&',
+  },
+  {
+    id: 'ancestor-serves',
+    breaks: 'a cluster serves beside the restore that has replaced it',
+    file: RECOGNITION,
+    text: 'if (!descendsFrom(clusterId, own.clusterId))',
+    replacement: 'if (true)',
+  },
+  {
+    id: 'spare-forgets',
+    breaks: 'a spare that returns on its store bootstraps a second cluster',
+    file: 'src/replica/affiliation.js',
+    text: "(this.#parts.settings.formerClusterId ?? '')",
+    replacement: "''",
+  },
+  {
+    id: 'copy-serves',
+    breaks: 'several replicas serve on copies of one store',
+    file: RECOGNITION,
+    text: 'startId === undefined || startId === own.startId',
+    replacement: 'true',
+  },
+  {
+    id: 'survivor-hasty',
+    breaks: 'both of two voters go on alone when they cannot reach each other',
+    file: 'src/replica/sole-survivor.js',
+    text: 'responseOf(one) || !isGone(one.address)',
+    replacement: 'responseOf(one)',
   },
 ];
 

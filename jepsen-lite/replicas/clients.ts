@@ -61,6 +61,8 @@ export class Clients {
   async #start(): Promise<void> {
     const { scenario, violations } = this.#fleet;
     this.#isStarted = true;
+    // A recovered cluster has the keys of the earlier clients.
+    await this.#prober.registry.deletePrefix(`${scenario.workload}/`, { timeout: '1m' });
     for (let i = 0; scenario.fillMs > 0 && i < BALLAST.keys; i++) {
       await this.#prober.registry.put(`ballast/${i}`, 'x'.repeat(BALLAST.bytes), { timeout: '1m' });
     }

@@ -8,6 +8,8 @@ export class Discovery {
   fault: DiscoveryFault | undefined = undefined;
   readonly #fleet: FleetView;
   readonly #lists: { readonly atMs: number; readonly addresses: readonly string[] }[] = [];
+  /** When a result last had each address. */
+  readonly #returnedAt = new Map<string, number>();
 
   constructor(fleet: FleetView) {
     this.#fleet = fleet;
@@ -18,6 +20,10 @@ export class Discovery {
     this.#lists.push({ atMs: this.#fleet.world.now, addresses });
   }
 
+  hasReturned(address: string, sinceMs: number): boolean {
+    return (this.#returnedAt.get(address) ?? -1) >= sinceMs;
+  }
+
   lookUp(asker: SimulatedProcess): Promise<readonly string[]> {
     const { world, network } = this.#fleet;
     const { fault } = this;
@@ -25,7 +31,10 @@ export class Discovery {
       const respond = (): void => {
         world.wake();
         if (fault === 'fails') reject(new Error('the name service fails'));
-        else if (fault !== 'hangs') resolve(fault === 'empty' ? [] : this.#result());
+        if (fault === 'fails' || fault === 'hangs') return;
+        const addresses = fault === 'empty' ? [] : this.#result();
+        for (const address of addresses) this.#returnedAt.set(address, world.now);
+        resolve(addresses);
       };
       world.after(network.latencyMs(world.random), () => asker.run(respond));
     });

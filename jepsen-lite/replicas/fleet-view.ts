@@ -16,6 +16,10 @@ export interface ProcessSetup {
   readonly address: string;
   readonly zone: string;
   readonly newestLevel: number;
+  /** The replica's memory for the state, in bytes; undefined for no limit. */
+  readonly stateBytes?: number | undefined;
+  /** The cluster of the backup that the option `restore` names. */
+  readonly restores?: string | undefined;
   readonly disk: SimulatedDisk;
 }
 
@@ -29,13 +33,14 @@ export interface SimulatedReplica {
   readonly node: SimulatedNode | undefined;
   readonly isReady: boolean;
   readonly isLeaving: boolean;
-  /** Whether the replica started on a store with data. */
+  /** Whether the replica started on a store that records a cluster. */
   readonly hasResumed: boolean;
   /**
    * Whether the replica belongs to a cluster, so that others must wait for that cluster rather than
    * bootstrap a new one.
    */
   readonly hasCluster: boolean;
+  readonly clusterId: string;
   readonly waitsFor: string;
   respond(offer: Offer): OfferResponse;
   /** Sends SIGTERM. */

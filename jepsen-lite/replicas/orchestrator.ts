@@ -3,7 +3,7 @@ import { HoldfastError, messageOf, NEWEST_LEVEL } from '../../src/base/index.ts'
 import { SimulatedDisk } from '../simulation/disk.ts';
 import type { Fleet } from './fleet.ts';
 import { HAND_OVER_MS, ReplicaProcess } from './process.ts';
-import type { SimulatedReplica } from './fleet-view.ts';
+import type { ProcessSetup, SimulatedReplica } from './fleet-view.ts';
 
 /** SIGKILL follows SIGTERM after this time. */
 const GRACE_MS = HAND_OVER_MS + 10_000;
@@ -11,9 +11,7 @@ const GRACE_MS = HAND_OVER_MS + 10_000;
 const BACK_OFF_MS = 500;
 
 /** One version of the service. */
-interface Template {
-  readonly newestLevel: number;
-}
+type Template = Pick<ProcessSetup, 'newestLevel' | 'stateBytes' | 'restores'>;
 
 /** A slot for one replica. Its disk outlasts its processes. */
 export interface Pod {
@@ -26,6 +24,10 @@ export interface Pod {
   isDeleted: boolean;
   /** Whether the pod's next process gets a new address. */
   moves: boolean;
+  /** Keeps the pod from starting a process. Discovery does not list a pod that is `down`. */
+  hold?: 'pending' | 'down' | undefined;
+  /** Whether the pod runs beside the wanted replicas, and does not count as one. */
+  isExtra?: boolean;
 }
 
 export function templateOf(isOlder: boolean): Template {
@@ -40,13 +42,14 @@ export class Orchestrator {
   pods: Pod[] = [];
   /**
    * Whether a process of the current `template` has exited because the cluster needs a newer
-   * release.
+   * release, or more memory.
    */
   isRejected = false;
   /** Whether a process may end with an error of its disk. */
   expectsFailures = false;
+  /** Whether a process may end because its store is a copy, or belongs to a replaced cluster. */
+  expectsOutdated = false;
   readonly #fleet: Fleet;
-  readonly #usedAddresses = new Set<string>();
   #processes = 0;
 
   constructor(fleet: Fleet) {
@@ -57,17 +60,18 @@ export class Orchestrator {
   /** Whether exactly the wanted replicas run, and all are ready. */
   get isDone(): boolean {
     const isGood = (pod: Pod): boolean => pod.template === this.template && isAvailable(pod);
-    return this.pods.length === this.size && this.pods.every(isGood);
+    const wanted = this.pods.filter((pod) => pod.isExtra !== true || pod.isDeleted);
+    return wanted.length === this.size && wanted.every(isGood);
   }
 
   reconcile(): void {
     const { size } = this;
     const { dice } = this.#fleet;
-    const active = this.pods.filter((pod) => !pod.isDeleted);
+    const active = this.pods.filter((pod) => !pod.isDeleted && pod.isExtra !== true);
     const current = active.filter(({ template }) => template === this.template);
     const surge = Math.ceil(this.surge * size);
     const missing = Math.min(size - current.length, size + surge - active.length);
-    for (let i = 0; i < missing; i++) this.#create();
+    for (let i = 0; i < missing; i++) this.create();
     const old = active.filter((pod) => !current.includes(pod));
     if (old.length === 0 && current.length <= size) return;
     let spare = active.filter(isAvailable).length - (surge === 0 ? size - 1 : size);
@@ -95,7 +99,12 @@ export class Orchestrator {
     else pod.process.kill(power);
   }
 
-  #create(): void {
+  hold(pods: readonly Pod[], hold: Pod['hold']): void {
+    for (const pod of pods) pod.hold = hold;
+    this.#publish();
+  }
+
+  create(): Pod {
     const { dice, scenario } = this.#fleet;
     const maxLatencyMs = dice.magnitude(0.1, 10);
     const latency = { minLatencyMs: maxLatencyMs / 2, maxLatencyMs };
@@ -111,27 +120,32 @@ export class Orchestrator {
     this.pods.push(pod);
     this.#publish();
     this.#startAfter(pod, 0);
+    return pod;
   }
 
   #freeAddress(): string {
     const { dice, scenario } = this.#fleet;
-    const taken = new Set(this.pods.map(({ address }) => address));
+    const { taken, used } = this.#fleet.site;
     for (let i = 0; ; i++) {
       const address = `host-${scenario.reusesAddresses ? i : dice.below(10_000)}:7400`;
-      const isUsed = this.#usedAddresses.has(address);
+      const isUsed = used.has(address);
       if (taken.has(address) || (isUsed && !scenario.reusesAddresses)) continue;
       if (isUsed) this.#fleet.met('addressReused');
-      this.#usedAddresses.add(address);
+      used.add(address);
+      taken.add(address);
       return address;
     }
   }
 
   #publish(): void {
-    this.#fleet.discovery.publish(this.pods.map(({ address }) => address));
+    const listed = this.pods.filter(({ hold }) => hold !== 'down');
+    this.#fleet.discovery.publish(listed.map(({ address }) => address));
   }
 
   #remove(pod: Pod): void {
+    if (!this.pods.includes(pod)) return;
     this.pods = this.pods.filter((one) => one !== pod);
+    this.#fleet.site.taken.delete(pod.address);
     if (this.#fleet.dice.chance(0.5)) this.#fleet.dark.add(pod.address);
     this.#publish();
   }
@@ -140,12 +154,16 @@ export class Orchestrator {
     const fleet = this.#fleet;
     fleet.world.after(leastMs + fleet.scenario.startMs * fleet.dice.random(), () => {
       if (pod.isDeleted) return;
+      if (pod.hold !== undefined) return this.#startAfter(pod, BACK_OFF_MS);
       if (pod.moves) {
+        const former = pod.address;
         pod.address = this.#freeAddress();
+        fleet.site.taken.delete(former);
         this.#publish();
       }
       const { address, zone, disk, template } = pod;
-      const setup = { name: `r${++this.#processes}`, address, zone, disk, ...template };
+      const name = `${fleet.letter}${++this.#processes}`;
+      const setup = { name, address, zone, disk, ...template };
       const was = disk.owner !== undefined ? ', on a kept store' : '';
       fleet.note(`${setup.name} starts at ${address} in ${zone}, level ${setup.newestLevel}${was}`);
       pod.moves = false;
@@ -164,6 +182,11 @@ export class Orchestrator {
     if (code === 'wrong-version' && pod.template.newestLevel < NEWEST_LEVEL) {
       this.#fleet.met('releaseRejected');
       this.isRejected ||= pod.template === this.template;
+    } else if (code === 'state-full' && pod.template.stateBytes !== undefined) {
+      this.#fleet.met('memoryRejected');
+      this.isRejected ||= pod.template === this.template;
+    } else if (this.expectsOutdated && (code === 'data-in-use' || code === 'wrong-cluster')) {
+      this.destroy(pod, false);
     } else if (!this.expectsFailures || !code.startsWith('disk-')) {
       const text = why instanceof Error && code === 'internal' ? why.stack : messageOf(why);
       this.#fleet.violations.report('replica-fails', `${id} has ended with ${code}: ${text}`, [id]);

@@ -1,12 +1,15 @@
 /**
  * One process of the service: the real `Replica` and its real nodes, in a simulated environment.
  */
-import { HoldfastError, RELEASE } from '../../src/base/index.ts';
+import { ancestorsOfRestored, HoldfastError, RELEASE } from '../../src/base/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
 import type { NodeId } from '../../src/raft/index.ts';
-import { writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
-import type { HostedNode, NodeStart } from '../../src/replica/index.ts';
-import type { Offer, OfferResponse } from '../../src/transport/index.ts';
+import { RegistryStateMachine } from '../../src/registry/index.ts';
+import type { StoreEdit } from '../../src/replica/contract.ts';
+import { IdleStore, writeEmptySeed, readStoredMember, Replica } from '../../src/replica/index.ts';
+import type { HostedNode, NodeStart, StoreOwner } from '../../src/replica/index.ts';
+import { replayingInto } from '../../src/server/lifecycle/wall-clock.ts';
+import type { Offer, OfferResponse, StateBudget } from '../../src/transport/index.ts';
 import { CLUSTER_NAME, registryApplication } from '../simulation/application.ts';
 import { Clock, SimulatedProcess } from '../simulation/process-clock.ts';
 import { SimulatedNode } from '../simulation/node.ts';
@@ -34,6 +37,7 @@ export class ReplicaProcess implements SimulatedReplica {
   hasResumed = false;
   readonly #fleet: Fleet;
   readonly #store: LogStore;
+  readonly #idle: IdleStore;
   readonly #exited: (why: unknown) => void;
   #replica: Replica | undefined = undefined;
   /** The deadline for handing over after SIGTERM, on the process's own clock. */
@@ -59,6 +63,7 @@ export class ReplicaProcess implements SimulatedReplica {
       real: undefined,
       observer: this.view,
     });
+    this.#idle = new IdleStore(this.#store, incarnation);
     this.#run().then(
       (why) => this.#exit(why, false),
       (error: unknown) => this.#exit(error, false),
@@ -67,6 +72,15 @@ export class ReplicaProcess implements SimulatedReplica {
 
   get hasCluster(): boolean {
     return this.isReady || this.hasResumed || (this.node !== undefined && this.view.lastIndex > 0);
+  }
+
+  get clusterId(): string {
+    return this.#replica?.clusterId ?? '';
+  }
+
+  get #budget(): StateBudget | undefined {
+    const { stateBytes } = this.setup;
+    return stateBytes === undefined ? undefined : { heapBytes: stateBytes, totalBytes: stateBytes };
   }
 
   get waitsFor(): string {
@@ -112,18 +126,22 @@ export class ReplicaProcess implements SimulatedReplica {
     const stored = await readStoredMember(this.#store, incarnation);
     if (incarnation.over) return undefined;
     this.id = stored.id ?? this.id;
-    this.hasResumed = stored.clusterId !== '';
-    if (this.hasResumed) fleet.met('resumed');
-    const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [] };
-    const shared = { voters: fleet.scenario.voters, createUntil: Infinity };
+    const { clusterId: storedClusterId, formerClusterId } = stored;
+    this.hasResumed = storedClusterId !== '' || formerClusterId !== '';
+    if (this.hasResumed) fleet.met(formerClusterId === '' ? 'resumed' : 'spareReturned');
+    const budget = this.#budget;
+    const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [], budget };
+    const { voters, isEphemeral } = fleet.scenario;
+    const shared = { voters, isEphemeral, createUntil: Infinity };
     const replica = new Replica(
-      { id: this.id, address, zone, versions, storedClusterId: stored.clusterId, ...shared },
+      { id: this.id, address, zone, versions, storedClusterId, formerClusterId, ...shared },
       {
         environment: incarnation,
         discover: () => fleet.discovery.lookUp(incarnation),
         send: (to, offer, done) => fleet.send(this, to, offer, done),
         startNode: (start) => this.#startNode(start, replica),
         emptyStore: () => this.#emptyStore(),
+        editStore: (edit) => this.#editStore(edit),
       },
     );
     this.#replica = replica;
@@ -138,6 +156,7 @@ export class ReplicaProcess implements SimulatedReplica {
 
   #becameReady(): void {
     this.isReady = true;
+    this.#fleet.joins(this, this.clusterId);
     this.#fleet.onReady(this);
   }
 
@@ -154,8 +173,18 @@ export class ReplicaProcess implements SimulatedReplica {
 
   async #emptyStore(): Promise<void> {
     if (!this.incarnation.over) this.#fleet.safety.givesUp(this, 'emptied');
-    await this.#store.destroy();
+    await this.#idle.empty();
     this.view.emptied();
+  }
+
+  async #editStore(edit: StoreEdit): Promise<void> {
+    const { id, address, incarnation } = this;
+    if (incarnation.over) return;
+    if (edit.type !== 'spare') this.#fleet.met(edit.type);
+    if (edit.type === 'recover') this.#fleet.safety.recovers();
+    const newMachine: StoreOwner['newMachine'] = () =>
+      replayingInto(new RegistryStateMachine({}), incarnation);
+    await this.#idle.edit(edit, { id, address, clusterName: CLUSTER_NAME, newMachine });
   }
 
   #startNode(start: NodeStart, replica: Replica): HostedNode {
@@ -163,6 +192,8 @@ export class ReplicaProcess implements SimulatedReplica {
     let isStopped = false;
     const failed = (error: unknown): void => void (isStopped || replica.fail(error));
     const create = async (): Promise<void> => {
+      if (start.type === 'join') this.#fleet.joins(this, start.cluster.clusterId);
+      await this.#idle.release();
       if (start.type === 'bootstrap') await this.#writeSeed();
       if (isStopped || this.incarnation.over) return;
       this.node = node = this.#createNode(start, failed);
@@ -186,14 +217,11 @@ export class ReplicaProcess implements SimulatedReplica {
   }
 
   async #writeSeed(): Promise<void> {
-    this.#fleet.safety.bootstraps(this);
+    if (!this.incarnation.over) this.#fleet.safety.bootstraps(this);
     const state = registryApplication({}).stateMachine.snapshot();
-    await writeEmptySeed(
-      this.#store,
-      { id: this.id, clusterName: CLUSTER_NAME },
-      state,
-      this.incarnation,
-    );
+    const ancestors = ancestorsOfRestored(this.setup.restores ?? '');
+    const cluster = { id: this.id, clusterName: CLUSTER_NAME, ancestors };
+    await writeEmptySeed(this.#store, cluster, state, this.incarnation);
   }
 
   #createNode(start: NodeStart, failed: (error: unknown) => void): SimulatedNode {
@@ -216,6 +244,7 @@ export class ReplicaProcess implements SimulatedReplica {
       network,
       store: this.#store,
       settings: scenario.settings,
+      stateBudget: this.#budget,
       application: registryApplication({}),
       machine: safety.machineOf(this),
       traffic: network.options.observer,

@@ -6,9 +6,12 @@ import { injectFaults } from './faults.ts';
 import { Fleet } from './fleet.ts';
 import { copiesOf, hasLostMajority, membershipFault } from './health.ts';
 import { isAvailable, Orchestrator, templateOf } from './orchestrator.ts';
+import { OUTAGES, recover, type Stage } from './outages.ts';
 import { HAND_OVER_MS } from './process.ts';
 import type { SimulatedReplica } from './fleet-view.ts';
-import { drawScenario, type Change, type Deploy, type Scenario, type Step } from './scenario.ts';
+import { BALLAST, drawScenario } from './scenario.ts';
+import type { Change, Deploy, Scenario, Step } from './scenario.ts';
+import { Site } from './site.ts';
 
 const POLL_INTERVAL_MS = 200;
 /** The time allowed per replica for a step to settle. A step gets this times the size plus two. */
@@ -17,6 +20,10 @@ const STEP_MS = 40_000;
 const REST_MS = 2_000;
 /** The extra standbys of a deploy are removed within this time. */
 const IDLE_MS = 65_000;
+/** The survivor of two serves again within this time. */
+const HEAL_MS = 60_000;
+/** The longest copy that fits the time of a hand-over, which settles for one copy after 75%. */
+const FITTING_FILL_MS = 0.75 * HAND_OVER_MS;
 
 export interface ReplicaRunOptions {
   readonly seed: number;
@@ -41,15 +48,17 @@ export interface ReplicaRunResult {
 /** Runs one seed. A violation is reported in the result, not as a rejection. */
 export async function runReplicas(options: ReplicaRunOptions): Promise<ReplicaRunResult> {
   const { seed, print } = options;
-  const fleet = new Fleet(seed, { ...drawScenario(seed), ...options.scenario }, print);
+  const scenario = { ...drawScenario(seed), ...options.scenario };
+  const site = new Site(seed, scenario, print);
+  const fleet = new Fleet(site, scenario, 'r');
   const run = new ReplicaRun(fleet);
   await run.run().catch((error: unknown) => {
     const text = error instanceof Error ? error.stack : String(error);
     fleet.violations.report('harness', `the run was aborted: ${text}`);
   });
-  const { violations, situations, world, trace } = fleet;
+  const { violations, situations, world } = fleet;
   const { faults, operations } = run;
-  const traceHash = trace.text();
+  const traceHash = site.trace.text();
   const result = { situations, faults, operations, durationMs: world.now, traceHash };
   return { seed, violation: violations.first, nodes: fleet.scenario.size, ...result };
 }
@@ -59,6 +68,8 @@ class ReplicaRun {
   operations = 0;
   readonly #fleet: Fleet;
   readonly #orchestrator: Orchestrator;
+  /** The orchestrator of the second service, which deploys during each step of the first. */
+  readonly #neighbor: Orchestrator | undefined;
   #clients: Clients | undefined = undefined;
   /** The highest fencing token so far, in any cluster. */
   #token = 0;
@@ -73,6 +84,12 @@ class ReplicaRun {
   constructor(fleet: Fleet) {
     this.#fleet = fleet;
     this.#orchestrator = new Orchestrator(fleet);
+    const { neighborSize: size } = fleet.scenario;
+    if (size > 0) {
+      const other = new Fleet(fleet.site, { ...fleet.scenario, size, fillMs: 0 }, 'n');
+      [fleet.neighbor, other.neighbor] = [other, fleet];
+      this.#neighbor = Object.assign(new Orchestrator(other), { size, surge: 1 });
+    }
     fleet.onReady = (replica) => this.#checkReady(replica);
     fleet.safety.onBootstrap = () => {
       if (this.#clients !== undefined && !this.#mayLose) {
@@ -83,14 +100,19 @@ class ReplicaRun {
   }
 
   get #isOver(): boolean {
-    return this.#fleet.violations.isOver || this.#fleet.safety.isBeyondAssumption;
+    return this.#fleet.violations.isOver || this.#isBeyondAssumption;
+  }
+
+  get #isBeyondAssumption(): boolean {
+    const { safety, neighbor } = this.#fleet;
+    return safety.isBeyondAssumption || neighbor?.safety.isBeyondAssumption === true;
   }
 
   async run(): Promise<void> {
     const { steps, ...service } = this.#fleet.scenario;
     this.#fleet.note(JSON.stringify(service));
     for (const step of steps) if (!this.#isOver) await this.#step(step);
-    if (this.#fleet.safety.isBeyondAssumption) this.#fleet.met('beyondAssumption');
+    if (this.#isBeyondAssumption) this.#fleet.met('beyondAssumption');
     this.#endClients();
   }
 
@@ -122,8 +144,10 @@ class ReplicaRun {
     const { world, safety, violations } = fleet;
     for (const endMs = world.now + withinMs; world.now < endMs && !this.#isOver;) {
       this.#orchestrator.reconcile();
+      this.#neighbor?.reconcile();
       await world.run(POLL_INTERVAL_MS);
       safety.observeAll();
+      fleet.neighbor?.safety.observeAll();
       if (this.#copiedIndex !== undefined && copiesOf(fleet, this.#copiedIndex) < 2) {
         violations.report('two-copies', 'fewer than two replicas hold the data in a deploy');
       }
@@ -142,6 +166,7 @@ class ReplicaRun {
     const healedAtMs = fleet.world.now + faultsMs;
     fleet.note(`step: ${JSON.stringify(change)}, faults for ${faultsMs} ms`);
     fleet.met(change.type);
+    if (this.#neighbor?.isDone === true) this.#neighbor.template = templateOf(false);
     this.#mayLose = orchestrator.expectsFailures = faultsMs > 0;
     if (faultsMs > 0) this.faults += injectFaults(fleet, orchestrator, faultsMs);
     const before = this.#clients?.history().length;
@@ -149,9 +174,11 @@ class ReplicaRun {
     await this.#pass(healedAtMs - fleet.world.now);
     await this.#settle();
     this.#copiedIndex = undefined;
-    const isSmooth = !this.#mayLose && (change.type === 'deploy' || change.type === 'scale');
+    const isSmooth = !this.#mayLose && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
     const calls = isSmooth ? (this.#clients?.history().slice(before) ?? []) : [];
-    const failed = calls.find(({ error }) => error !== undefined);
+    // Writes queue behind the copies on an uplink of a few kilobytes a second.
+    const isCongested = fleet.scenario.sharesUplink && fleet.scenario.fillMs > 0;
+    const failed = calls.find(({ error }) => error && !(isCongested && error === 'timeout'));
     if (failed !== undefined) {
       fleet.violations.report('calls-succeed', `a call fails with ${failed.error} without a fault`);
     }
@@ -159,7 +186,7 @@ class ReplicaRun {
   }
 
   async #change(change: Change): Promise<void> {
-    const { scenario, safety, dice } = this.#fleet;
+    const { scenario, dice } = this.#fleet;
     const orchestrator = this.#orchestrator;
     const { pods } = orchestrator;
     switch (change.type) {
@@ -167,19 +194,25 @@ class ReplicaRun {
         orchestrator.size = scenario.size;
         return;
       case 'scale':
-        // Scaling in may stop all members at once, and a slow spare may not catch up in time.
-        this.#mayLose ||= change.size < pods.length && scenario.fillMs > HAND_OVER_MS / 2;
+        // Scaling in may stop all members at once, and then one copy has to fit the hand-over.
+        this.#mayLose ||= change.size < pods.length && scenario.fillMs > FITTING_FILL_MS;
         orchestrator.size = change.size;
         return;
       case 'deploy':
         return await this.#deploy(change);
       case 'restart':
         return await this.#restart(change.how);
-      case 'killLeader': {
-        this.#mayLose ||= pods.length < 3;
-        const pod = pods.find(({ process }) => process === safety.cluster.leader);
-        return pod && orchestrator.destroy(pod, dice.chance(0.5));
-      }
+      case 'smallDeploy':
+        if (scenario.fillMs === 0) return;
+        orchestrator.surge = 1;
+        orchestrator.template = { ...templateOf(false), stateBytes: BALLAST.bytes };
+        return;
+      case 'killLeader':
+        return await this.#killLeader();
+      case 'blackout':
+      case 'copy':
+      case 'restore':
+        return await OUTAGES[change.type](this.#stage());
       case 'disaster':
         this.#mayLose = true;
         for (const pod of pods.slice(change.survivors)) orchestrator.destroy(pod, dice.chance(0.5));
@@ -189,6 +222,29 @@ class ReplicaRun {
       default:
         return unreachable(change);
     }
+  }
+
+  #stage(): Stage {
+    return {
+      fleet: this.#fleet,
+      orchestrator: this.#orchestrator,
+      pass: (ms) => this.#pass(ms),
+      settle: () => this.#settle(),
+      endClients: () => this.#endClients(),
+    };
+  }
+
+  async #killLeader(): Promise<void> {
+    const { scenario, safety, dice, violations } = this.#fleet;
+    const { pods } = this.#orchestrator;
+    const { leader } = safety.cluster;
+    const mustHeal = pods.length === 2 && scenario.isEphemeral && !this.#mayLose;
+    this.#mayLose ||= pods.length < 3 && !mustHeal;
+    const pod = pods.find(({ process }) => process === leader);
+    if (pod === undefined) return;
+    this.#orchestrator.destroy(pod, dice.chance(0.5));
+    if (!mustHeal || (await this.#until(() => safety.cluster.leader !== leader, HEAL_MS))) return;
+    if (!this.#isOver) violations.report('heals', 'the survivor of two does not go on');
   }
 
   async #deploy({ surge, isOlder, rollbackMs }: Deploy): Promise<void> {
@@ -246,7 +302,7 @@ class ReplicaRun {
       return orchestrator.isDone && isAtRest && !membershipFault(fleet);
     };
     const isInTime = await this.#until(isSettled, STEP_MS * (orchestrator.size + 2));
-    if (isBlocked() && !this.#isOver) return await this.#replaceAll();
+    if (isBlocked() && !this.#isOver) return await this.#repair();
     if (isInTime || this.#isOver) return;
     if (orchestrator.isDone) {
       violations.report('at-rest', membershipFault(fleet) ?? 'the membership keeps changing');
@@ -258,9 +314,13 @@ class ReplicaRun {
     }
   }
 
-  /** Replaces all replicas by empty ones, as an operator would after the loss of a majority. */
-  async #replaceAll(): Promise<void> {
+  /** After the loss of a majority, an operator recovers, or replaces all replicas by empty ones. */
+  async #repair(): Promise<void> {
     this.#fleet.met('majorityLost');
+    if (this.#fleet.scenario.recovers && recover(this.#fleet)) {
+      await this.#pass(REST_MS);
+      return await this.#settle();
+    }
     this.#fleet.note('the majority is lost: all replicas are replaced');
     for (const pod of this.#orchestrator.pods) this.#orchestrator.destroy(pod, false);
     this.#fleet.safety.forget();
@@ -268,7 +328,9 @@ class ReplicaRun {
   }
 
   async #probe(): Promise<void> {
-    const { violations } = this.#fleet;
+    const { violations, network, scenario } = this.#fleet;
+    // The ballast would take too long to write to all members over one link.
+    network.uplinks = undefined;
     this.#clients ??= new Clients(this.#fleet);
     let token: number | undefined;
     this.#clients.probe().then(
@@ -282,5 +344,6 @@ class ReplicaRun {
       violations.report('tokens-grow', `the token ${token} follows the token ${this.#token}`);
     }
     this.#token = token;
+    if (scenario.sharesUplink) network.uplinks = new Map();
   }
 }

@@ -80,6 +80,12 @@ export class ReplicaSafety {
     this.onBootstrap();
   }
 
+  /** A survivor begins a successor of the cluster. */
+  recovers(): void {
+    this.forget();
+    this.onBootstrap();
+  }
+
   /** Discards what is known of the current cluster, except for its highest term. */
   forget(): void {
     this.#earlierTerm = Math.max(this.#earlierTerm, this.cluster.term);
@@ -94,7 +100,15 @@ export class ReplicaSafety {
   }
 
   observeAll(): void {
-    for (const replica of this.#fleet.running.values()) this.observe(replica);
+    const serving = new Set<string>();
+    for (const replica of this.#fleet.running.values()) {
+      const { id, node } = replica;
+      this.observe(replica);
+      if (node === undefined) continue;
+      const text = `two processes run ${id}, on copies of its store`;
+      if (serving.has(id)) this.#fleet.violations.report('one-copy', text, [id]);
+      serving.add(id);
+    }
   }
 
   /** If the replica is a leader, records its term, commit index and committed memberships. */

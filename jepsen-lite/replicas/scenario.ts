@@ -16,8 +16,20 @@ export type Change =
   | { readonly type: 'killLeader' }
   /** This many replicas survive, and the others are replaced by replicas with empty stores. */
   | { readonly type: 'disaster'; readonly survivors: number }
+  | Outage
+  /** A deploy of replicas that have too little memory for the state. */
+  | { readonly type: 'smallDeploy' }
   /** Nothing changes for longer than a deploy is assumed to last. */
   | { readonly type: 'idle' };
+
+/** All replicas end, and some stores return where they do not belong. */
+export type Outage =
+  /** Discovery lists only running replicas, and a spare returns on its store before the rest. */
+  | { readonly type: 'blackout' }
+  /** Three replicas start on copies of a single replica's store. */
+  | { readonly type: 'copy' }
+  /** New replicas restore a backup. Later the old ones return on their stores. */
+  | { readonly type: 'restore' };
 
 export interface Deploy {
   readonly type: 'deploy';
@@ -52,7 +64,15 @@ export interface Scenario {
   readonly omitted: number;
   /** The least time that it takes to send the data to a new member; 0 for no limit. */
   readonly fillMs: number;
-  /** An operator replaces all replicas this long after the loss of a majority. */
+  /** Whether copies to several members share the sender's bandwidth. */
+  readonly sharesUplink: boolean;
+  /** The option `ephemeral`. */
+  readonly isEphemeral: boolean;
+  /** The size of a second service that takes its addresses from the same pool; 0 for none. */
+  readonly neighborSize: number;
+  /** Whether the operator runs `recover` after the loss of a majority, or replaces all replicas. */
+  readonly recovers: boolean;
+  /** The operator acts this long after the loss of a majority. */
   readonly patienceMs: number;
   readonly maxLatencyMs: number;
   readonly workload: 'register' | 'set';
@@ -61,6 +81,27 @@ export interface Scenario {
 }
 
 export function drawScenario(seed: number): Scenario {
+  const service = drawService(seed);
+  const dice = new RandomSource(randomFor(seed, 'surroundings'));
+  const types = ['blackout', 'copy', 'restore', 'smallDeploy'] as const;
+  const odd = dice.chance(0.35) ? [{ change: { type: dice.pick(types) }, faultsMs: 0 }] : [];
+  const neighborSize = dice.chance(0.2) ? dice.pick([1, 2, 3]) : 0;
+  const isPair = dice.chance(0.15);
+  return {
+    ...service,
+    size: isPair ? 2 : service.size,
+    reusesAddresses: service.reusesAddresses || neighborSize > 0,
+    sharesUplink: dice.chance(0.5),
+    isEphemeral: isPair || dice.chance(0.5),
+    neighborSize,
+    recovers: dice.chance(0.6),
+    steps: [...service.steps, ...odd],
+  };
+}
+
+type Surroundings = 'sharesUplink' | 'isEphemeral' | 'neighborSize' | 'recovers';
+
+function drawService(seed: number): Omit<Scenario, Surroundings> {
   const dice = new RandomSource(randomFor(seed, 'replicas'));
   const hasFaults = dice.chance(0.65);
   const step = (change: Change, share: number): Step => {
@@ -78,7 +119,7 @@ export function drawScenario(seed: number): Scenario {
     startMs: dice.pick([50, 1_000, 5_000]),
     staleMs: dice.pick([0, 500, 5_000]),
     omitted: dice.pick([0, 0, 0.5, 0.9]),
-    fillMs: dice.pick([0, 0, 0, 0, 0, 2_000, 6_000, 18_000]),
+    fillMs: dice.pick([0, 0, 0, 0, 0, 2_000, 12_000, 18_000]),
     patienceMs: dice.pick([10_000, 10_000, 45_000]),
     maxLatencyMs: dice.magnitude(0.3, 15),
     workload: dice.pick(['register', 'set']),

@@ -9,6 +9,8 @@
  * `INDEX` is the first log index in base 36. Each ancestor is the beginning of its own `HASH`.
  */
 
+/** The `SEED` of a cluster that the command `recover` has made from a running replica. */
+export const RECOVERED_SEED = '0000000000000000';
 /** Ancestors kept in a cluster id. A client that missed more restores cannot follow the cluster. */
 const MAX_ANCESTORS = 8;
 const FINGERPRINT = /^[0-9a-f]{12}/;
@@ -47,4 +49,9 @@ export function ancestorsOfRestored(clusterId: string): readonly string[] {
 /** Whether a cluster was restored from another one, directly or through others. */
 export function descendsFrom(clusterId: string, ancestorId: string): boolean {
   return lineageOf(clusterId).ancestors.some((ancestor) => ancestorId.startsWith(ancestor));
+}
+
+/** Whether an operator has given up the cluster's parent, so that the parent's data may go. */
+export function wasRecovered(clusterId: string): boolean {
+  return clusterId.split('-')[1] === RECOVERED_SEED;
 }

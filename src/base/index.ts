@@ -8,7 +8,14 @@ export {
   utf8ToByteString,
 } from './byte-strings.ts';
 export * from './bytes.ts';
-export { ancestorsOfRestored, descendsFrom, formatLineage, lineageOf } from './cluster-lineage.ts';
+export {
+  ancestorsOfRestored,
+  descendsFrom,
+  RECOVERED_SEED,
+  wasRecovered,
+  formatLineage,
+  lineageOf,
+} from './cluster-lineage.ts';
 export type { Consistency } from './consistency.ts';
 export { copyBytes } from './copy-bytes.ts';
 export { crc32 } from './crc32.ts';

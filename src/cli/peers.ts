@@ -22,11 +22,11 @@ export function parsePeers(text: string, option = '--peers'): Record<string, str
 }
 
 /**
- * Parses `--discover`: `dns:...` and `srv:...` are returned unchanged, and addresses as a list. In
- * `dns:7400` or `srv:7400`, the first part is a host name.
+ * Parses `--discover`: `dns:...`, `srv:...` and `local:...` are returned unchanged, and addresses
+ * as a list. In `dns:7400` and the like, the first part is a host name.
  */
 export function parseDiscover(text: string): string | readonly string[] {
-  return /^(?:dns|srv):(?!\d+(?:,|$))/.test(text) ? text : parseAddresses(text);
+  return /^(?:dns|srv|local):(?!\d+(?:,|$))/.test(text) ? text : parseAddresses(text);
 }
 
 export function parseAddresses(text: string): readonly string[] {

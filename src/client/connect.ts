@@ -272,7 +272,8 @@ class ClusterClient implements NodeBoundClient {
 
   constructor(settings: ConnectSettings) {
     this.#settings = settings;
-    const pin = new ClusterPin(settings.clusterId);
+    const { clusterId, clusterName, followsRestores = false } = settings;
+    const pin = new ClusterPin(clusterId, followsRestores ? clusterName : undefined);
     const open = endpointsOf(settings, pin, connectTimeoutMs(settings) * MAX_TIMEOUT_FACTOR);
     this.#open = open;
     this.#endpoints = new Endpoints(

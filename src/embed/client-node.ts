@@ -174,7 +174,13 @@ export abstract class ClientNode implements HoldfastNode {
       return Promise.resolve([...new Set([this.address, ...addresses])]);
     };
     const { connect } = this.#parts.environment;
-    const client = connect({ ...settings, endpoints: [], discovery, login: {} });
+    const client = connect({
+      ...settings,
+      endpoints: [],
+      discovery,
+      login: {},
+      followsRestores: true,
+    });
     this.client = client;
     return client;
   }

@@ -149,6 +149,7 @@ const REPLICA_NAMES = optionNames<ReplicaOptions>({
   voters: true,
   zone: true,
   handOver: true,
+  ephemeral: true,
   restore: true,
   ...ofAll,
   ...ofRegistry,

@@ -297,6 +297,7 @@ class HoldfastNode implements RaftNode {
       snapshotIndex: raft.snapshotIndex,
       firstIndex: raft.firstIndex,
       lastIndex: raft.lastIndex,
+      lastTerm: raft.lastTerm,
       inheritedIndex: raft.inheritedIndex,
       clusterTime: role === 'leader' ? clock.stamp() : applier.time,
       clusterId: engine.peers.clusterId,

@@ -92,6 +92,10 @@ export class Raft {
     return this.#core.log.firstIndex;
   }
 
+  get lastTerm(): Term {
+    return this.#core.log.lastTerm;
+  }
+
   get lastIndex(): LogIndex {
     return this.#core.log.lastIndex;
   }

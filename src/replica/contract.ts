@@ -1,5 +1,5 @@
 /** The dependencies of a replica, so that a simulation can provide them. */
-import type { Environment, JoinedCluster, RaftNode } from '../node/index.ts';
+import type { Environment, JoinedCluster, OutdatedBy, RaftNode } from '../node/index.ts';
 import type { Offer, OfferResult } from '../transport/index.ts';
 
 export interface ReplicaSettings {
@@ -13,8 +13,33 @@ export interface ReplicaSettings {
   readonly createUntil: number;
   /** The cluster whose data the replica's store holds at the start; '' for none. */
   readonly storedClusterId: string;
-  readonly versions: Pick<Offer, 'release' | 'newestLevel' | 'holdsLevel' | 'machines'>;
+  /** The cluster in which the replica was a spare before its start; absent or '' for none. */
+  readonly formerClusterId?: string;
+  /** Whether the store is never used again once the replica has lost its address. */
+  readonly isEphemeral?: boolean;
+  /** Present if discovery always returns the same addresses. */
+  readonly fixedList?: FixedList | undefined;
+  readonly versions: Pick<Offer, 'release' | 'newestLevel' | 'holdsLevel' | 'machines' | 'budget'>;
 }
+
+export interface FixedList {
+  /**
+   * Present if the addresses are ports of this machine that need not all be in use: the number of
+   * replicas that must run for a bootstrap.
+   */
+  readonly expected?: number;
+}
+
+/** A change of a store on which no node runs. */
+export type StoreEdit =
+  /** Records the cluster in the empty store of a spare. */
+  | { readonly type: 'spare'; readonly clusterId: string }
+  /** Keeps any node from starting on the store again. */
+  | { readonly type: 'outdated'; readonly by: OutdatedBy }
+  /** Makes this replica the only voter, if it still is one of two. */
+  | { readonly type: 'soleVoter' }
+  /** Begins a successor of this cluster, with the store's data if it has any. */
+  | { readonly type: 'recover'; readonly clusterId: string };
 
 export type NodeStart =
   /** Writes a seed to the empty store, and becomes the only voter of a new cluster. */
@@ -41,7 +66,8 @@ export interface ReplicaHost {
    * asynchronously, within seconds. Each address gets one offer at a time.
    */
   send(address: string, offer: Offer, done: (result: OfferResult) => void): void;
-  /** Starts a node. Like `emptyStore`, it is called only while no node runs. */
+  /** Starts a node. Like the next two, it is called only while no node runs. */
   startNode(start: NodeStart): HostedNode;
   emptyStore(): Promise<void>;
+  editStore(edit: StoreEdit): Promise<void>;
 }

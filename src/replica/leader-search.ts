@@ -2,11 +2,10 @@
  * Finds the leader, by discovery and by the responses of other replicas, and sends it offers. An
  * offer announces this replica's address, versions and state.
  */
-import { messageOf } from '../base/index.ts';
-import type { Offer, OfferResponse } from '../transport/index.ts';
-import type { BootstrapView } from './bootstrap-rule.ts';
-import type { ReplicaHost } from './contract.ts';
-import { Neighbors, type Neighbor } from './neighbors.ts';
+import type { Listed, Offer, OfferResponse } from '../transport/index.ts';
+import type { ReplicaHost, ReplicaSettings } from './contract.ts';
+import { DISCOVER_MS, Listing } from './listing.ts';
+import { isVacant, Neighbors, responseOf, type Neighbor } from './neighbors.ts';
 
 /** Without a leader, each address is polled this often, and less often if there are many. */
 const ASK_MS = 250;
@@ -20,42 +19,104 @@ const MAX_DIALS = 3;
 const DIAL_MS = 1_000;
 /** After the leader is lost, only the members are polled for this long. */
 const MEMBERS_FIRST_MS = 2_000;
-const DISCOVER_MS = 1_000;
 /** How often a leader scans the discovered addresses for other clusters. */
 const FOREIGN_SCAN_MS = 10_000;
-const DISCOVERY_TIMEOUT_MS = 10_000;
-/**
- * How long an address counts as listed after discovery returned it, since a name service may return
- * only a few random replicas each time. It is shorter than the time for which `Neighbors` remembers
- * an address.
- */
-const LISTED_MS = 15_000;
+/** A leader scans every `DISCOVER_MS` for this long after an offer from an unlisted address. */
+const QUICK_SCAN_MS = 3_000;
+/** A stale record is assumed to end within this time. */
+const STALE_MS = 60_000;
 
 export interface SearchHooks {
   readonly offer: () => Offer;
   /** Returns whether the response is from the leader of this replica's cluster. */
   readonly responded: (response: OfferResponse) => boolean;
+  /** Called when the replica should act on new results without waiting for its next tick. */
+  readonly progressed: () => void;
 }
 
 export class Search {
   readonly neighbors: Neighbors;
-  discovered: BootstrapView['discovered'] = { reason: 'it has not responded yet' };
+  readonly listing: Listing;
   /** The address of the leader, while it responds as the leader. */
   leader: string | undefined;
+  readonly #settings: ReplicaSettings;
   readonly #host: ReplicaHost;
   readonly #hooks: SearchHooks;
-  /** When discovery last listed each address. */
-  readonly #listedAt = new Map<string, number>();
+  /** The cluster whose leader has last placed this replica. */
+  #placedIn = '';
   #ledAtMs = -Infinity;
-  #discoveredAtMs = -Infinity;
-  /** The sequence number of the pending call of `discover`; 0 for none. */
-  #awaited = 0;
-  #discoveries = 0;
+  #quickScanUntilMs = -Infinity;
 
-  constructor(address: string, host: ReplicaHost, hooks: SearchHooks) {
-    this.neighbors = new Neighbors(address);
+  constructor(settings: ReplicaSettings, host: ReplicaHost, hooks: SearchHooks) {
+    this.neighbors = new Neighbors(settings.address);
+    this.listing = new Listing(host, (addresses) => {
+      for (const address of addresses) this.neighbors.heard(address, host.environment.now());
+      if (settings.fixedList !== undefined) hooks.progressed();
+    });
+    this.#settings = settings;
     this.#host = host;
     this.#hooks = hooks;
+  }
+
+  /** Whether discovery lists a replica of this cluster, or did when this one was placed in it. */
+  listsCluster(clusterId: string): boolean {
+    if (clusterId === '') return false;
+    return (
+      clusterId === this.#placedIn || this.listsResponder((one) => one.clusterId === clusterId)
+    );
+  }
+
+  /**
+   * Whether a replica without a cluster may join this one. While a record may still be stale, most
+   * of the listed replicas that have a cluster, or may have one, must belong to it.
+   */
+  mayJoin(clusterId: string): boolean {
+    if (!this.listsCluster(clusterId)) return false;
+    const isSure = this.#settings.fixedList !== undefined || clusterId === this.#placedIn;
+    if (isSure || this.#hooks.offer().uptimeMs > STALE_MS) return true;
+    const counted = this.neighbors.all().filter((one) => {
+      return this.listing.has(one.address) && (!one.result || responseOf(one)?.clusterId);
+    });
+    const its = counted.filter((one) => responseOf(one)?.clusterId === clusterId);
+    return 2 * its.length > counted.length;
+  }
+
+  /** Whether such a response came from an address that discovery has listed since `sinceMs`. */
+  listsResponder(test: (response: OfferResponse) => boolean, sinceMs?: number): boolean {
+    return this.neighbors.all().some((neighbor) => {
+      const response = responseOf(neighbor);
+      return (
+        response !== undefined && test(response) && this.listing.has(neighbor.address, sinceMs)
+      );
+    });
+  }
+
+  /**
+   * Whether discovery has listed the sender of an offer, under any address, since the sender's
+   * start. An earlier record was for another process. If not, it asks discovery again.
+   */
+  listsSender({ id, address, uptimeMs }: Offer): boolean {
+    const nowMs = this.#host.environment.now();
+    const sinceMs = this.#settings.fixedList === undefined ? nowMs - uptimeMs : -Infinity;
+    if (this.listing.has(address, sinceMs)) return true;
+    if (this.listsResponder((one) => one.id === id, sinceMs)) return true;
+    this.#quickScanUntilMs = nowMs + QUICK_SCAN_MS;
+    this.listing.refresh(DISCOVER_MS);
+    return false;
+  }
+
+  /**
+   * Whether it is certain that no other replica runs, by results that are not older than `sinceMs`.
+   * @param replicas the addresses of the replicas that the leader knows
+   */
+  isAlone(sinceMs: number, replicas: readonly string[] = []): boolean {
+    const { id, address, fixedList } = this.#settings;
+    if (fixedList === undefined || 'reason' in this.listing.discovered) return false;
+    if (replicas.some((one) => one !== address && !this.neighbors.get(one))) return false;
+    return this.neighbors.all().every((neighbor) => {
+      if (responseOf(neighbor)?.id === id) return true;
+      return this.#isLocal && isVacant(neighbor) && neighbor.resultAtMs >= sinceMs;
+    });
   }
 
   /** Sends an offer to the leader or, while none is known, to the replicas that may know it. */
@@ -71,7 +132,7 @@ export class Search {
     } else if (nowMs - this.#ledAtMs < MEMBERS_FIRST_MS) {
       this.#askEach(({ address }) => members.includes(address), ASK_MS);
     } else {
-      this.#discover(DISCOVER_MS);
+      this.listing.refresh(DISCOVER_MS);
       const pauseMs = Math.max(ASK_MS, ASK_MS_PER_ADDRESS * this.neighbors.all().length);
       this.#askEach(() => true, pauseMs);
     }
@@ -79,13 +140,24 @@ export class Search {
 
   /**
    * On the leader: polls the discovered addresses that send it no offers, to detect other clusters.
+   * A leader that is leaving polls at once, since it may turn out to be alone.
    */
-  scanForOtherClusters(replicas: readonly string[]): void {
+  scan(replicas: readonly string[], isLeaving: boolean): void {
+    const nowMs = this.#host.environment.now();
+    const everyMs = nowMs < this.#quickScanUntilMs ? DISCOVER_MS : FOREIGN_SCAN_MS;
     this.leader = undefined;
-    this.#ledAtMs = this.#host.environment.now();
-    this.#discover(FOREIGN_SCAN_MS);
-    this.#askEach(({ address }) => !replicas.includes(address), FOREIGN_SCAN_MS);
-    this.neighbors.forgetSilent(this.#ledAtMs);
+    this.#ledAtMs = nowMs;
+    this.listing.refresh(everyMs);
+    // Only a fresh result counts: another service may have the address of an older one.
+    const isUnknown = ({ address, askedAtMs }: Neighbor): boolean =>
+      this.listing.hasNewly(address, askedAtMs) && !replicas.includes(address);
+    if (isLeaving && this.#isLocal) this.#askEach(() => true, ASK_MS);
+    else this.#askEach(isUnknown, ASK_MS);
+    this.neighbors.forgetSilent(nowMs);
+  }
+
+  get #isLocal(): boolean {
+    return this.#settings.fixedList?.expected !== undefined;
   }
 
   #askEach(isWanted: (neighbor: Neighbor) => boolean, pauseMs: number): void {
@@ -100,70 +172,57 @@ export class Search {
       .toSorted((a, b) => isMember(b) - isMember(a) || waitedMs(b) - waitedMs(a));
     let dials = all.filter((one) => isDialing(one, nowMs)).length;
     for (const neighbor of due) {
-      if (hasResponded(neighbor) || ++dials <= MAX_DIALS) this.#ask(neighbor);
+      if (this.#isLocal || responseOf(neighbor) || ++dials <= MAX_DIALS) this.#ask(neighbor);
     }
+  }
+
+  #listed(neighbor: Neighbor): Listed {
+    const { clusterId = '' } = responseOf(neighbor) ?? {};
+    if (this.#settings.fixedList === undefined) return this.mayJoin(clusterId) ? 'yes' : 'no';
+    return this.listing.has(neighbor.address) || this.mayJoin(clusterId) ? 'fixed' : 'no';
   }
 
   #ask(neighbor: Neighbor): void {
     if (neighbor.isAsked) return;
     const { address } = neighbor;
     const sentAtMs = this.#host.environment.now();
+    const offer = { ...this.#hooks.offer(), listed: this.#listed(neighbor) };
     neighbor.isAsked = true;
     neighbor.askedAtMs = sentAtMs;
-    this.#host.send(address, this.#hooks.offer(), (result) => {
+    this.#host.send(address, offer, (result) => {
       neighbor.isAsked = false;
       neighbor.result = result;
       neighbor.resultAtMs = sentAtMs;
       if (this.leader === address) this.leader = undefined;
-      if ('reason' in result) return;
-      neighbor.heardAtMs = Math.max(neighbor.heardAtMs, sentAtMs);
-      for (const one of result.known) this.neighbors.heard(one.address, sentAtMs - one.silentMs);
-      if (!this.#hooks.responded(result)) return;
-      this.leader = address;
-      this.#ledAtMs = this.#host.environment.now();
+      if ('id' in result) this.#responded(neighbor, offer, result);
+      if (this.#isLocal && this.isAlone(-Infinity)) this.#hooks.progressed();
     });
   }
 
-  /** Records a result of discovery, and returns the addresses of all recent results. */
-  #listed(addresses: readonly string[]): string[] {
-    const nowMs = this.#host.environment.now();
-    for (const address of addresses) {
-      this.neighbors.heard(address, nowMs);
-      this.#listedAt.set(address, nowMs);
+  #responded(neighbor: Neighbor, offer: Offer, response: OfferResponse): void {
+    const { address, resultAtMs: sentAtMs } = neighbor;
+    const { clusterId, known } = response;
+    // The address of another service's replica must be forgotten once discovery has dropped it.
+    const isRelated =
+      offer.clusterId === ''
+        ? !response.hasCluster || this.listsCluster(clusterId)
+        : clusterId === offer.clusterId;
+    if (isRelated) {
+      neighbor.heardAtMs = Math.max(neighbor.heardAtMs, sentAtMs);
+      for (const one of known) this.neighbors.heard(one.address, sentAtMs - one.silentMs);
     }
-    for (const [address, atMs] of this.#listedAt) {
-      if (nowMs - atMs > LISTED_MS) this.#listedAt.delete(address);
-    }
-    return [...this.#listedAt.keys()];
+    if (!this.#hooks.responded(response)) return;
+    this.leader = address;
+    this.#placedIn = clusterId;
+    this.#ledAtMs = this.#host.environment.now();
   }
-
-  #discover(everyMs: number): void {
-    const { environment } = this.#host;
-    const sinceMs = environment.now() - this.#discoveredAtMs;
-    if (sinceMs < (this.#awaited === 0 ? everyMs : DISCOVERY_TIMEOUT_MS)) return;
-    if (this.#awaited !== 0)
-      this.discovered = { reason: `no result in ${DISCOVERY_TIMEOUT_MS} ms` };
-    const call = ++this.#discoveries;
-    this.#awaited = call;
-    this.#discoveredAtMs = environment.now();
-    const settle = (discovered: Search['discovered']): void => {
-      if (this.#awaited !== call) return;
-      this.#awaited = 0;
-      this.discovered = 'reason' in discovered ? discovered : this.#listed(discovered);
-    };
-    this.#host.discover().then(settle, (error: unknown) => settle({ reason: messageOf(error) }));
-  }
-}
-
-function hasResponded({ result }: Neighbor): boolean {
-  return result !== undefined && 'id' in result;
 }
 
 function isDialing(neighbor: Neighbor, nowMs: number): boolean {
-  return neighbor.isAsked && !hasResponded(neighbor) && nowMs - neighbor.askedAtMs < DIAL_MS;
+  return neighbor.isAsked && !responseOf(neighbor) && nowMs - neighbor.askedAtMs < DIAL_MS;
 }
 
-function membersNamedBy({ result }: Neighbor): string[] {
-  if (result === undefined || 'reason' in result || !result.hasCluster) return [];
-  return result.known.map(({ address }) => address);
+function membersNamedBy(neighbor: Neighbor): string[] {
+  const response = responseOf(neighbor);
+  return response?.hasCluster === true ? response.known.map(({ address }) => address) : [];
 }

@@ -1,5 +1,5 @@
 /** The addresses at which other replicas may run, and the last response from each. */
-import type { KnownAddress, OfferResult } from '../transport/index.ts';
+import type { KnownAddress, OfferResponse, OfferResult } from '../transport/index.ts';
 
 /** How long a silent address is kept after discovery drops it, since it may belong to a member. */
 const FORGET_MS = 30_000;
@@ -16,8 +16,20 @@ export interface Neighbor {
   /** When the offer that produced `result` was sent. */
   resultAtMs: number;
   askedAtMs: number;
+  /** When the address last sent an offer. */
+  calledAtMs?: number;
   /** An offer to this address is in flight. */
   isAsked: boolean;
+}
+
+export function responseOf({ result }: Neighbor): OfferResponse | undefined {
+  return result !== undefined && 'id' in result ? result : undefined;
+}
+
+/** Whether no process listened at the address when it was last asked, and none has called since. */
+export function isVacant({ result, resultAtMs, calledAtMs = -Infinity }: Neighbor): boolean {
+  const hasNone = result !== undefined && 'reason' in result && result.isVacant === true;
+  return hasNone && calledAtMs < resultAtMs;
 }
 
 export class Neighbors {
@@ -34,6 +46,17 @@ export class Neighbors {
 
   get(address: string): Neighbor | undefined {
     return this.#all.get(address);
+  }
+
+  responses(): OfferResponse[] {
+    return this.all().flatMap((one) => responseOf(one) ?? []);
+  }
+
+  /** Records that the replica at this address has sent an offer. */
+  called(address: string, nowMs: number): void {
+    this.heard(address, nowMs);
+    const caller = this.#all.get(address);
+    if (caller !== undefined) caller.calledAtMs = nowMs;
   }
 
   /** Records that a replica was seen, or reported, at this address at that time. */

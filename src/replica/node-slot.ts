@@ -1,12 +1,20 @@
+import { messageOf } from '../base/index.ts';
 import type { NodeStatus, RaftNode } from '../node/index.ts';
-import type { HostedNode, NodeStart, ReplicaHost } from './contract.ts';
+import type { HostedNode, NodeStart, ReplicaHost, StoreEdit } from './contract.ts';
 
-/** Holds the node that a replica runs while it is a member. Starts and stops never overlap. */
+/**
+ * Holds the node that a replica runs while it is a member. Starts, stops and changes of the store
+ * never overlap.
+ */
 export class NodeSlot {
   readonly #host: ReplicaHost;
   readonly #failed: (error: unknown) => void;
   #node: HostedNode | undefined;
-  #dropping: Promise<void> | undefined;
+  /** The change of the store that is in progress. */
+  #changing: Promise<void> | undefined;
+  #isRewriting = false;
+  /** The cluster that the store records while it has no data. */
+  #remembered = '';
   #isJoining = false;
   #isClosed = false;
 
@@ -17,7 +25,7 @@ export class NodeSlot {
 
   /** No node runs, and the store is empty. */
   get isEmpty(): boolean {
-    return this.#node === undefined && this.#dropping === undefined;
+    return this.#node === undefined && this.#changing === undefined;
   }
 
   get raft(): RaftNode | undefined {
@@ -30,12 +38,14 @@ export class NodeSlot {
 
   start(start: NodeStart): void {
     if (!this.isEmpty || this.#isClosed) return;
+    this.#remembered = '';
     this.#isJoining = start.type === 'join';
     this.#node = this.#host.startNode(start);
   }
 
   /** Whether the store may hold any of the cluster's data. */
   get hasData(): boolean {
+    if (this.#isRewriting) return true;
     return this.#node !== undefined && (!this.#isJoining || (this.status()?.lastIndex ?? 0) > 0);
   }
 
@@ -55,22 +65,72 @@ export class NodeSlot {
     const node = this.#node;
     if (node === undefined || !this.endsBy(removedAt)) return;
     this.#node = undefined;
-    this.#dropping = this.#drop(node, removedAt).catch(this.#failed);
+    this.#changing = this.#drop(node, removedAt).catch(this.#failed);
   }
 
-  async #drop(node: HostedNode, removedAt: number): Promise<void> {
-    await node.stop(true);
+  async #drop(node: HostedNode | undefined, removedAt: number): Promise<void> {
+    await node?.stop(true);
+    this.#remembered = '';
     // Check the log again: the node may have received entries while it was stopping.
-    const isOutside = (node.raft?.status().lastIndex ?? 0) <= removedAt;
+    const isOutside = (node?.raft?.status().lastIndex ?? 0) <= removedAt;
     if (isOutside) await this.#host.emptyStore();
-    this.#dropping = undefined;
+    this.#changing = undefined;
     if (!isOutside) this.start({ type: 'resume' });
+  }
+
+  /**
+   * Records the cluster in the store, if that is empty. Returns false until this is done. A failure
+   * is only logged: a spare needs no disk to serve its program.
+   */
+  remember(clusterId: string): boolean {
+    if (this.#node !== undefined || this.#remembered === clusterId) return true;
+    if (this.isEmpty && !this.#isClosed) this.#changing = this.#remember(clusterId);
+    return false;
+  }
+
+  async #remember(clusterId: string): Promise<void> {
+    await this.#host.editStore({ type: 'spare', clusterId }).catch((error: unknown) => {
+      const text = `this spare cannot record its cluster in its store: ${messageOf(error)}`;
+      this.#host.environment.log('warn', text);
+    });
+    this.#remembered = clusterId;
+    this.#changing = undefined;
+  }
+
+  /**
+   * Stops the node if one runs, changes the store, and starts a node on it. Returns false, and does
+   * nothing, while another change is in progress.
+   */
+  rewrite(edit: StoreEdit): boolean {
+    if (this.#changing !== undefined || this.#isClosed) return false;
+    const node = this.#node;
+    this.#node = undefined;
+    this.#isRewriting = true;
+    this.#changing = this.#rewrite(node, edit).catch(this.#failed);
+    return true;
+  }
+
+  async #rewrite(node: HostedNode | undefined, edit: StoreEdit): Promise<void> {
+    await node?.stop(true);
+    await this.#host.editStore(edit);
+    this.#changing = undefined;
+    this.#isRewriting = false;
+    this.start({ type: 'resume' });
+  }
+
+  /** Stops the node if one runs, and empties the store whatever it holds. */
+  discard(): boolean {
+    if (this.#changing !== undefined || this.#isClosed) return false;
+    const node = this.#node;
+    this.#node = undefined;
+    this.#changing = this.#drop(node, Infinity).catch(this.#failed);
+    return true;
   }
 
   /** Stops the node, and keeps its store. */
   async close(isRemoved: boolean): Promise<void> {
     this.#isClosed = true;
-    await this.#dropping;
+    await this.#changing;
     await this.#node?.stop(isRemoved);
   }
 }

@@ -6,8 +6,8 @@ const WARN_AFTER_MS = 8_000;
 const HAND_OVER_WARN_MS = 3_000;
 const WAITS_AGAIN_MS = 30_000;
 const REPEAT_MS = 600_000;
-/** Another cluster is reported for this long after it was last seen. */
-const SEEN_MS = 60_000;
+/** Another cluster is reported for this long after it was last seen: two scans, and a margin. */
+const SEEN_MS = 25_000;
 
 export class Notices {
   readonly #environment: Environment;
@@ -25,10 +25,13 @@ export class Notices {
   }
 
   foundOtherCluster(own: string, other: string, address: string): void {
-    const text = `${address} belongs to another cluster, ${other}`;
+    const kind = other === own ? 'a second cluster with the id' : 'another cluster,';
+    const text = `${address} belongs to ${kind} ${other}`;
     this.#other = { text, atMs: this.#environment.now() };
     const harm = `this is ${own}, and the two share neither data nor locks`;
-    const remedy = 'Stop all replicas of one of them, and delete their stores';
+    const remedy =
+      'If it belongs to another service, correct discovery, and give each service its own ' +
+      'clusterName. Otherwise stop all replicas of one cluster, and delete their stores';
     this.#log('other', REPEAT_MS, 'error', `${text}: ${harm}. ${remedy}`);
   }
 

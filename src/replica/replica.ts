@@ -8,11 +8,13 @@ import { HoldfastError, messageOf } from '../base/index.ts';
 import type { ReplicaStatus, ReplicaSummary } from '../base/index.ts';
 import type { NodeId } from '../node/index.ts';
 import type { Offer, OfferResponse, Placement } from '../transport/index.ts';
-import { bootstrapBlocker, SETTLE_MS } from './bootstrap-rule.ts';
-import type { ReplicaHost, ReplicaSettings } from './contract.ts';
+import { Affiliation, supersededError } from './affiliation.ts';
+import { bootstrapBlocker, IF_LOST, SETTLE_MS, type BootstrapView } from './bootstrap-rule.ts';
+import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
+import { isSoleSurvivor, otherOfTwo } from './sole-survivor.ts';
 
 /**
  * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
@@ -49,22 +51,20 @@ export class Replica {
   readonly #slot: NodeSlot;
   readonly #search: Search;
   readonly #notices: Notices;
+  readonly #cluster: Affiliation;
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
-  /**
-   * The cluster that this replica is bound to: read from the store, or set once the replica is
-   * ready. It is not set earlier, since waiting replicas that remembered a lost cluster would keep
-   * each other from bootstrapping a new one.
-   */
-  #clusterId: string;
   #placement: Placement | undefined;
   #placedAtMs: number;
   #readyAtMs: number | undefined;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
   /** Between `announceLeaving` and `leave`: the program still needs this replica. */
   #isDraining = false;
-  /** The time since which nothing has prevented a bootstrap; Infinity while something does. */
+  /**
+   * The time since which nothing has kept this replica from going on alone, by a bootstrap or as
+   * the survivor of two; Infinity while something does.
+   */
   #unblockedSinceMs = Infinity;
   #waitsFor = 'it looks for its cluster';
   #cancelTimer: () => void = () => undefined;
@@ -73,13 +73,23 @@ export class Replica {
   constructor(settings: ReplicaSettings, host: ReplicaHost) {
     this.#settings = settings;
     this.#host = host;
-    this.#clusterId = settings.storedClusterId;
     this.#startedAtMs = this.#placedAtMs = host.environment.now();
     this.#slot = new NodeSlot(host, (error) => this.fail(error));
     this.#notices = new Notices(host.environment);
-    this.#search = new Search(settings.address, host, {
+    this.#search = new Search(settings, host, {
       offer: () => this.#offer(),
       responded: (response) => this.#responded(response),
+      progressed: () => this.#tick(),
+    });
+    this.#cluster = new Affiliation({
+      settings,
+      environment: host.environment,
+      slot: this.#slot,
+      search: this.#search,
+      notices: this.#notices,
+      superseded: (by, reason) => {
+        this.#end(supersededError(by, reason), true, { type: 'outdated', by });
+      },
     });
     this.ready = new Promise((resolve, reject) => {
       this.#settleReady = (error) => (error === undefined ? resolve() : reject(error));
@@ -90,13 +100,12 @@ export class Replica {
 
   /** Starts the replica. Call it once the replica's port is open. */
   start(): void {
-    if (this.#clusterId !== '') this.#slot.start({ type: 'resume' });
     this.#tick();
   }
 
   /** The id of this replica's cluster; '' while it has none. */
   get clusterId(): string {
-    return this.#clusterId || (this.#slot.status()?.clusterId ?? '');
+    return this.#cluster.clusterId;
   }
 
   /** The address of the leader, if this replica knows it. */
@@ -125,20 +134,46 @@ export class Replica {
     };
   }
 
-  /** Responds to the offer of another replica. */
+  /** Responds to the offer of another replica, or of the command `recover`. */
   respond(offer: Offer): OfferResponse {
     const { id, address } = this.#settings;
-    const { clusterId } = this;
-    const nowMs = this.#host.environment.now();
-    const { neighbors } = this.#search;
-    if (!this.#hasCluster) {
-      neighbors.heard(offer.address, nowMs);
-      return { id, address, hasCluster: false, clusterId, known: neighbors.known(nowMs) };
+    const { knownId: clusterId, hasCluster, startId } = this.#cluster;
+    const own = { id, address, hasCluster, clusterId, ...(this.#isOver ? {} : { startId }) };
+    const response = { ...own, node: this.#cluster.position(), known: [] };
+    if (offer.abandon !== undefined) {
+      const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
+      if (isAsked && !this.#isOver && this.leaderAddress === undefined) this.#cluster.recover();
+      return response;
     }
-    const response = { id, address, hasCluster: true, clusterId };
-    if (!this.#recordPeer(offer)) return { ...response, known: [] };
+    if (!hasCluster) {
+      const nowMs = this.#host.environment.now();
+      const { neighbors } = this.#search;
+      neighbors.called(offer.address, nowMs);
+      return { ...response, mayCreate: this.#mayCreate, known: neighbors.known(nowMs) };
+    }
+    if (offer.id === id) return response;
+    if (offer.clusterId !== '' && offer.clusterId !== clusterId) {
+      return { ...response, listsSender: this.#search.listsSender(offer) };
+    }
+    return { ...response, ...this.#admit(offer) };
+  }
+
+  /**
+   * Handles the offer of a replica of this cluster, or of none. A new replica is placed only if
+   * each one's discovery lists the other: one stale record must not put it into another service.
+   */
+  #admit(offer: Offer): Pick<OfferResponse, 'known' | 'placement' | 'listsSender'> {
+    const { id, address, clusterId, listed = 'fixed' } = offer;
     const known = this.#memberAddresses().map((member) => ({ address: member, silentMs: 0 }));
-    return { ...response, known, placement: this.#slot.raft?.autopilot?.place(offer) };
+    const autopilot = this.#slot.raft?.autopilot;
+    if (clusterId !== '') autopilot?.peerAt(id, address);
+    const replicas = autopilot?.replicas();
+    if (replicas === undefined || offer.isLeader === true) return { known };
+    if (clusterId === '' && listed !== 'fixed' && !replicas.some((one) => one.id === id)) {
+      if (listed === 'no') return { known };
+      if (!this.#search.listsSender(offer)) return { known, listsSender: false };
+    }
+    return { known, placement: autopilot?.place(offer) };
   }
 
   /**
@@ -174,17 +209,15 @@ export class Replica {
     this.#end(isOurs ? error : new HoldfastError('internal', messageOf(error), { cause: error }));
   }
 
-  get #hasCluster(): boolean {
-    return this.#clusterId !== '' || !this.#slot.isEmpty;
+  get #mayCreate(): boolean {
+    return (this.#host.environment.date?.() ?? 0) < this.#settings.createUntil;
   }
 
-  /** Records where another replica runs. Returns false if it belongs to another cluster. */
-  #recordPeer({ id, address, clusterId }: Pick<Offer, 'id' | 'address' | 'clusterId'>): boolean {
-    const own = this.clusterId;
-    if (own === '' || clusterId === '') return true;
-    if (clusterId === own) this.#slot.raft?.autopilot?.peerAt(id, address);
-    else this.#notices.foundOtherCluster(own, clusterId, address);
-    return clusterId === own;
+  /** Whether it is certain that no other replica runs, so that none is worth waiting for. */
+  #isAlone(sinceMs: number): boolean {
+    if (this.#settings.fixedList === undefined) return false;
+    const replicas = this.status().replicas.map(({ address }) => address);
+    return this.#search.isAlone(sinceMs, [...replicas, ...this.#memberAddresses()]);
   }
 
   #memberAddresses(): string[] {
@@ -209,6 +242,7 @@ export class Replica {
       readyMs: this.#readyAtMs === undefined ? undefined : nowMs - this.#readyAtMs,
       isFilled: this.#slot.status()?.ready === true,
       hasStoreFailed: this.#slot.raft?.hasStoreFailed,
+      isLeader: this.#slot.status()?.role === 'leader',
     };
   }
 
@@ -222,16 +256,22 @@ export class Replica {
       if (leader !== undefined) this.#search.leader = leader;
       this.#search.offer([...this.#memberAddresses(), ...(leader === undefined ? [] : [leader])]);
     } else {
-      this.#search.scanForOtherClusters((own?.replicas() ?? []).map(({ address }) => address));
+      const replicas = (own?.replicas() ?? []).map(({ address }) => address);
+      this.#search.scan(replicas, this.#leaving !== undefined);
       this.#placed(placement, this.clusterId);
     }
+    const surveys = this.#cluster.isSurveying ? this.#cluster.survey() : '';
+    const hasLeader = placement !== undefined || this.#search.leader !== undefined;
+    if (hasLeader) this.#unblockedSinceMs = Infinity;
+    else if (this.#cluster.hasCluster) this.#continueIfSoleSurvivor();
     if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
-    else if (this.#readyAtMs === undefined) this.#wait(placement !== undefined);
+    else if (this.#readyAtMs === undefined) this.#wait(hasLeader, surveys);
+    else if (!this.#cluster.isSurveying) this.#slot.remember(this.clusterId);
     const isCalm =
       this.#readyAtMs !== undefined &&
       this.#leaving === undefined &&
       this.#placement?.waitsFor === '' &&
-      (placement !== undefined || this.#search.leader !== undefined);
+      hasLeader;
     const pauseMs = isCalm ? OFFER_MS : QUICK_OFFER_MS;
     if (this.#isOver) return;
     this.#cancelTimer = this.#host.environment.setTimer(pauseMs, () => this.#tick());
@@ -239,7 +279,8 @@ export class Replica {
 
   #responded(response: OfferResponse): boolean {
     const { placement, clusterId } = response;
-    if (this.#isOver || !this.#recordPeer(response) || placement === undefined) return false;
+    if (this.#isOver || !this.#cluster.meet(response) || placement === undefined) return false;
+    this.#cluster.resume();
     this.#placed(placement, clusterId);
     return true;
   }
@@ -250,6 +291,7 @@ export class Replica {
     this.#placement = placement;
     this.#placedAtMs = environment.now();
     this.#waitsFor = waitsFor;
+    if (this.#readyAtMs !== undefined) this.#cluster.boundId = clusterId;
     if (this.#leaving !== undefined) {
       // A leaving replica ends once it is removed. It keeps its store, from which the next start on
       // this host learns that a cluster exists.
@@ -259,7 +301,8 @@ export class Replica {
     }
     if (lacks !== '') {
       const text = `this replica cannot hold the cluster's data: ${lacks}`;
-      if (this.#readyAtMs === undefined) return this.fail(new HoldfastError('wrong-version', text));
+      const code = placement.lacksMemory === true ? 'state-full' : 'wrong-version';
+      if (this.#readyAtMs === undefined) return this.fail(new HoldfastError(code, text));
       this.#notices.repeat('error', text);
     }
     if (members.some(({ id }) => id === this.#settings.id)) {
@@ -276,9 +319,9 @@ export class Replica {
    * take the whole service down.
    */
   #becomeReady(clusterId: string): void {
-    if (this.#readyAtMs !== undefined) return;
+    if (this.#readyAtMs !== undefined || !this.#slot.remember(clusterId)) return;
     this.#readyAtMs = this.#host.environment.now();
-    this.#clusterId = clusterId;
+    this.#cluster.boundId = clusterId;
     this.#host.environment.log('info', `ready as a ${this.status().role}`);
     this.#settleReady(undefined);
   }
@@ -295,41 +338,80 @@ export class Replica {
     return ready === true && result !== undefined && 'reason' in result && result.isRejected;
   }
 
-  #wait(isLeader: boolean): void {
+  /** @param surveys what the replica waits for before it resumes on its store */
+  #wait(hasLeader: boolean, surveys: string): void {
     const nowMs = this.#host.environment.now();
-    const hasLeader = isLeader || this.#search.leader !== undefined;
-    if (this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
-    if (hasLeader || this.#hasCluster) this.#unblockedSinceMs = Infinity;
-    else this.#bootstrapIfAlone(nowMs);
-    if (!hasLeader && this.#hasCluster) {
-      this.#waitsFor = 'no leader of its cluster responds: a majority of the voters must run';
-      const isForgotten = this.#clusterId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
-      if (isForgotten && !this.#slot.hasData) this.#slot.drop(0);
+    const { hasCluster, boundId, hasData, knownId } = this.#cluster;
+    const { role, ready } = this.#slot.status() ?? {};
+    const leadsAlone = role === 'leader' && ready === true && this.#isAlone(this.#startedAtMs);
+    if (leadsAlone || this.#hasFixedLeader) return this.#becomeReady(this.clusterId);
+    if (!hasLeader && !hasCluster) this.#bootstrapIfAlone();
+    else if (!hasLeader) {
+      const silent = `no leader of its cluster ${knownId} responds`;
+      this.#waitsFor = surveys || `${silent}: a majority of the voters must run. ${IF_LOST}`;
+      const isForgotten = boundId === '' && nowMs - this.#placedAtMs > FORGET_CLUSTER_MS;
+      if (isForgotten && !hasData) this.#slot.drop(0);
     }
     this.#notices.waits(this.#waitsFor, nowMs - this.#startedAtMs);
   }
 
-  #bootstrapIfAlone(nowMs: number): void {
-    const { environment } = this.#host;
-    const { id, address, createUntil } = this.#settings;
-    const { discovered, neighbors } = this.#search;
-    const mayCreate = (environment.date?.() ?? 0) < createUntil;
-    const view = { id, address, mayCreate, discovered, neighbors: neighbors.all(), nowMs };
+  #view(): BootstrapView {
+    const { id, address, fixedList } = this.#settings;
+    const search = this.#search;
+    return {
+      id,
+      address,
+      mayCreate: this.#mayCreate,
+      discovered: search.listing.discovered,
+      listsCluster: (clusterId) => search.listsCluster(clusterId),
+      expected: fixedList?.expected,
+      neighbors: search.neighbors.all(),
+      nowMs: this.#host.environment.now(),
+    };
+  }
+
+  /** Returns whether nothing has kept this replica from going on alone for `forMs`. */
+  #isUnblocked(isBlocked: boolean, forMs: number): boolean {
+    const nowMs = this.#host.environment.now();
+    this.#unblockedSinceMs = isBlocked ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
+    if (nowMs - this.#unblockedSinceMs < forMs) return false;
+    this.#unblockedSinceMs = Infinity;
+    return true;
+  }
+
+  #bootstrapIfAlone(): void {
+    const view = this.#view();
     const blocker = bootstrapBlocker(view);
     this.#placement = undefined;
     this.#waitsFor = blocker ?? 'it is about to bootstrap a cluster';
-    this.#unblockedSinceMs = blocker ? Infinity : Math.min(this.#unblockedSinceMs, nowMs);
-    if (nowMs - this.#unblockedSinceMs < SETTLE_MS) return;
-    this.#placedAtMs = nowMs;
+    // On one machine each replica listens before it asks all others, so one of any two sees the
+    // other at once.
+    const isCertain = view.expected !== undefined || this.#isAlone(-Infinity);
+    if (!this.#isUnblocked(blocker !== undefined, isCertain ? 0 : SETTLE_MS)) return;
+    this.#placedAtMs = view.nowMs;
     this.#slot.start({ type: 'bootstrap' });
+  }
+
+  #continueIfSoleSurvivor(): void {
+    const { id, isEphemeral = false } = this.#settings;
+    const { membership, storeId = '', term = 0 } = this.#slot.status() ?? {};
+    const mayContinue = isEphemeral && membership && this.#slot.raft?.hasStoreFailed !== true;
+    const lostId = mayContinue ? otherOfTwo(membership, id as NodeId, storeId) : undefined;
+    const isGone = (address: string): boolean => this.#search.listing.isGone(address);
+    const own = { clusterId: this.clusterId, term, isGone };
+    const isSole = lostId !== undefined && isSoleSurvivor({ ...this.#view(), ...own, lostId });
+    if (!this.#isUnblocked(!isSole, SETTLE_MS) || !this.#slot.rewrite({ type: 'soleVoter' }))
+      return;
+    const text = `the other voter, ${lostId}, is gone for good. This replica has all its writes`;
+    this.#host.environment.log('warn', `${text}, and goes on as the only voter`);
   }
 
   #endIfDue({ sinceMs, forMs }: { readonly sinceMs: number; readonly forMs: number }): void {
     if (this.#isDraining) return;
     const passedMs = this.#host.environment.now() - sinceMs;
-    const { hasData } = this.#slot;
+    const { hasData } = this.#cluster;
     const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? LEAVE_NOTICE_MS : 0);
-    if (passedMs < limitMs && !this.#hasFixedLeader) {
+    if (passedMs < limitMs && !this.#hasFixedLeader && !this.#isAlone(sinceMs)) {
       if (hasData) this.#notices.handsOver(passedMs, forMs);
       return;
     }
@@ -337,7 +419,8 @@ export class Replica {
     this.#end(undefined);
   }
 
-  #end(why: HoldfastError | undefined, isRemoved = false): void {
+  /** @param edit a last change of the store */
+  #end(why: HoldfastError | undefined, isRemoved = false, edit?: StoreEdit): void {
     if (this.#isOver) return;
     this.#isOver = true;
     this.#cancelTimer();
@@ -345,6 +428,7 @@ export class Replica {
       this.#settleReady(why ?? new HoldfastError('stopped', 'it was stopped before it was ready'));
       this.#settleEnded(why);
     };
-    this.#slot.close(isRemoved).then(settle, settle);
+    const closed = this.#slot.close(isRemoved).then(() => edit && this.#host.editStore(edit));
+    closed.then(settle, settle);
   }
 }

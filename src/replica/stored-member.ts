@@ -9,32 +9,37 @@ import {
   type RecoveredLog,
 } from '../log-store/index.ts';
 import {
+  checkNotOutdated,
   EMPTY_SEED_INDEX,
   isSeed,
   writeSeed,
   type Environment,
   type NodeId,
 } from '../node/index.ts';
-import { decodeMembership, abandonedStoreId, type Membership } from '../raft/index.ts';
+import { decodeMembership, abandonedStoreId, NO_TERM, type Membership } from '../raft/index.ts';
 
 /**
  * The placeholder address in a seed (a new cluster's initial state) that a replica writes for its
  * own bootstrap. Such a seed is not a restored backup, and may be discarded at the next start.
  */
 export const OWN_SEED_ADDRESS = 'bootstrap.invalid:1';
+/** Precedes the cluster's id in a spare's store, in place of a vote. No node has such an id. */
+const SPARE_MARK = 'a spare of ';
 
 export interface StoredMember {
   /** The id of the store's cluster; '' for a store without data. */
   readonly clusterId: string;
   /** The node id; undefined if no membership in the store names this store. */
   readonly id: string | undefined;
+  /** The cluster in which a store without data was that of a spare; '' for none. */
+  readonly formerClusterId: string;
 }
 
 /**
  * Reads the store and closes it. The remains of an interrupted bootstrap or join are deleted:
  * another cluster may exist by now.
  * @throws HoldfastError `configuration-mismatch` for a store with a restored backup;
- * `corrupt-data` for an incomplete copy
+ * `corrupt-data` for an incomplete copy, and for a store that is marked as out of date
  */
 export async function readStoredMember(
   store: LogStore,
@@ -45,13 +50,14 @@ export async function readStoredMember(
   for (const line of recovered.repaired) environment.log('warn', line);
   const operation = markedBy(recovered.metadata);
   if (operation === 'copy') checkComplete(recovered);
+  checkNotOutdated(recovered.metadata);
   const memberships = membershipsOf(recovered);
   const newest = memberships.at(-1);
   if (newest !== undefined && !isSeed(newest)) {
     const storeIds = [recovered.storeId, abandonedStoreId(recovered.storeId)];
     const members = memberships.flatMap((one) => Object.entries(one.members));
     const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
-    return { clusterId: newest.clusterId, id: own?.[0] };
+    return { clusterId: newest.clusterId, id: own?.[0], formerClusterId: '' };
   }
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {
@@ -60,12 +66,26 @@ export async function readStoredMember(
     throw new HoldfastError('configuration-mismatch', text);
   }
   if (!isBlank(recovered)) await store.destroy();
-  return { clusterId: '', id: undefined };
+  const vote = recovered.metadata.votedFor ?? '';
+  const formerClusterId = vote.startsWith(SPARE_MARK) ? vote.slice(SPARE_MARK.length) : '';
+  return { clusterId: '', id: undefined, formerClusterId };
 }
 
-function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membership[] {
+/** Records the cluster in an open store without data. A node that joins overwrites the mark. */
+export function markAsSpare(store: LogStore, clusterId: string): Promise<void> {
+  return store.storeMetadata({ term: NO_TERM, votedFor: `${SPARE_MARK}${clusterId}` as NodeId });
+}
+
+/** Lists the memberships in a store, the oldest first. */
+export function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membership[] {
   const logged = membershipEntries.map(({ data }) => decodeMembership(data));
   return snapshot === undefined ? logged : [snapshot.membership, ...logged];
+}
+
+interface NewCluster {
+  readonly id: string;
+  readonly clusterName: string;
+  readonly ancestors?: readonly string[];
 }
 
 /**
@@ -75,13 +95,13 @@ function membershipsOf({ snapshot, membershipEntries }: RecoveredLog): Membershi
  */
 export function writeEmptySeed(
   store: LogStore,
-  { id, clusterName }: { readonly id: string; readonly clusterName: string },
+  { id, clusterName, ancestors = [] }: NewCluster,
   state: AsyncIterable<Uint8Array>,
   environment: Environment,
 ): Promise<void> {
   const seed = {
     digest: createHash('sha256').digest('hex'),
-    ancestors: [],
+    ancestors,
     clusterName,
     id: id as NodeId,
     peers: new Map([[id as NodeId, OWN_SEED_ADDRESS]]),

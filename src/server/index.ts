@@ -7,10 +7,11 @@ export { RegistryService, type RegistryServiceOptions } from './registry-service
 export type { ServerOptions, ServerTls } from './lifecycle/server-options.ts';
 export { membersOf, reportOf } from './monitoring/status-report.ts';
 export { readStoredRegistry, type StoredRegistry } from './lifecycle/stored-registry.ts';
+export { replayingInto } from './lifecycle/wall-clock.ts';
 export { serveAsSpare } from './connections/spare-client.ts';
 export { emptyRegistry } from './lifecycle/machine-options.ts';
 export { SnapshotImage } from '../registry/index.ts';
 export type { ServerHooks } from './lifecycle/server-instance.ts';
 export { startServer, type RunningServer } from './lifecycle/start-server.ts';
-export { connectionsHeapBytes } from './lifecycle/state-budget.ts';
+export { connectionsHeapBytes, stateBudget } from './lifecycle/state-budget.ts';
 export { trackConnections } from './lifecycle/track-connections.ts';

@@ -32,6 +32,10 @@ const offerSchema = z.object({
   newestLevel: z.int().positive(),
   holdsLevel: z.boolean(),
   machines: z.array(z.tuple([name, z.int().positive()])),
+  listed: z.enum(['no', 'yes', 'fixed']).optional(),
+  isLeader: z.boolean().optional(),
+  budget: z.object({ heapBytes: count, totalBytes: count }).optional(),
+  abandon: name.optional(),
 });
 
 const member = z.object({
@@ -54,8 +58,15 @@ const responseSchema = z.object({
       removedAt: count,
       waitsFor: reason,
       lacks: reason,
+      lacksMemory: z.boolean().optional(),
       wantedVoters: z.int().positive(),
     })
+    .optional(),
+  startId: name.optional(),
+  listsSender: z.boolean().optional(),
+  mayCreate: z.boolean().optional(),
+  node: z
+    .object({ isLeader: z.boolean(), voters: count, lastTerm: count, lastIndex: count })
     .optional(),
 });
 

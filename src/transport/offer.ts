@@ -1,9 +1,16 @@
 /** The messages between replicas that discover each other: the offer, and its response. */
 import type { ReplicaSummary } from '../base/index.ts';
+import type { StateBudget } from './contract.ts';
+
+/**
+ * Whether a replica's discovery lists the cluster of its offer's recipient, so that it would join
+ * that cluster. `fixed`: in a constant list, which cannot be stale.
+ */
+export type Listed = 'no' | 'yes' | 'fixed';
 
 /**
  * A replica's announcement of itself and its state. It is sent to the leader, or to any replica
- * while the sender knows no leader.
+ * while the sender knows no leader. Release 0.4.0 sends none of the fields from `listed` on.
  */
 export interface Offer {
   readonly id: string;
@@ -28,6 +35,16 @@ export interface Offer {
   readonly holdsLevel: boolean;
   /** The newest version that the replica supports of each of its state machines. */
   readonly machines: readonly (readonly [name: string, version: number])[];
+  readonly listed?: Listed | undefined;
+  /** Whether the replica leads, and only looks for other clusters. */
+  readonly isLeader?: boolean | undefined;
+  /** The memory that the replica has for the state. */
+  readonly budget?: StateBudget | undefined;
+  /**
+   * Present if the sender is the command `recover`, and no replica. With the id of the recipient's
+   * cluster, the recipient replaces that cluster by a new one. With '' it only responds.
+   */
+  readonly abandon?: string | undefined;
 }
 
 /** The leader's decision about the replica that made an offer. */
@@ -38,8 +55,10 @@ export interface Placement {
   readonly removedAt: number;
   /** What an orchestrator must wait for before it stops another replica; '' if nothing. */
   readonly waitsFor: string;
-  /** The level or machine version that the replica lacks, in human-readable form; '' for none. */
+  /** Why the replica cannot hold the data, in human-readable form; '' if it can. */
   readonly lacks: string;
+  /** Whether it lacks memory, and not a level or a machine version. */
+  readonly lacksMemory?: boolean | undefined;
   readonly wantedVoters: number;
 }
 
@@ -50,6 +69,17 @@ export interface KnownAddress {
   readonly silentMs: number;
 }
 
+/** The state of the node that a replica runs. */
+export interface NodePosition {
+  readonly isLeader: boolean;
+  /** The number of voters in its newest membership; 0 until the node has opened its store. */
+  readonly voters: number;
+  /** The term and the index of its last log entry. */
+  readonly lastTerm: number;
+  readonly lastIndex: number;
+}
+
+/** Release 0.4.0 sends none of the fields after `placement`. */
 export interface OfferResponse {
   readonly id: string;
   readonly address: string;
@@ -66,6 +96,14 @@ export interface OfferResponse {
    * of its own cluster or without a cluster.
    */
   readonly placement?: Placement | undefined;
+  /** Identifies the process. That of an earlier start sorts first. Absent once it has ended. */
+  readonly startId?: string | undefined;
+  /** Whether the responder's discovery has listed the sender since the sender's start. */
+  readonly listsSender?: boolean | undefined;
+  /** Whether the responder's option `create` allows a bootstrap. */
+  readonly mayCreate?: boolean | undefined;
+  /** Absent if the responder has no data. */
+  readonly node?: NodePosition | undefined;
 }
 
 /** Why an offer got no response. */
@@ -75,6 +113,8 @@ export interface OfferFailure {
    * Whether a process listens at the address but rejects offers, as a node with fixed peers does.
    */
   readonly isRejected: boolean;
+  /** Whether the address's machine has reported that no process listens there. */
+  readonly isVacant?: boolean;
 }
 
 export type OfferResult = OfferResponse | OfferFailure;

@@ -211,6 +211,7 @@ cases.set('[REPLICA-7] two clusters that find each other say so', async () => {
   await using other = new Service();
   const nodes = await Promise.all([one.start(), other.start()]);
   one.listed.add(nodes[1].address);
+  other.listed.add(nodes[0].address);
   await until('both know', () => nodes.every((node) => node.status().replica!.otherCluster !== ''));
   for (const { log } of [one, other])
     assert.ok(log.some((line) => /^error .*another cluster/.test(line)));

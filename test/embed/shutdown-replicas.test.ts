@@ -35,14 +35,13 @@ describe('a replica at a signal', { concurrency: true, timeout: 90_000 }, () => 
   for (const isOnThread of [false, true]) {
     const where = isOnThread ? 'in a Worker' : "on the program's thread";
     test(`[SHUTDOWN-7] is replaced while its service drains with its lock, ${where}`, async () => {
-      const [listen = ''] = await freeAddresses(1);
+      const [listen = '', second = ''] = await freeAddresses(2);
       await using program = replica(listen, isOnThread, '1h');
       const id = await program.said('ready');
-      await using service = new Service({ create: false });
-      service.listed.add(listen);
+      await using service = new Service({ create: false, discover: [listen, second] });
       await program.signalAt('ready');
       await program.said('draining');
-      const successor = await service.start();
+      const successor = await service.start({ listen: second });
       while (successor.members().some((member) => member.id === id)) await sleep(50);
       // Longer than the pause between two offers, by which the replica learns of its removal.
       await sleep(600);

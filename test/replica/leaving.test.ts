@@ -12,7 +12,8 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
   let hasStopped = false;
   const status = { ready: true, leaderAddress: 'leader:1', clusterId: 'c' };
   const raft = { status: () => status } as RaftNode;
-  const environment: Pick<Environment, 'now' | 'log' | 'setTimer'> = {
+  const environment: Pick<Environment, 'now' | 'log' | 'setTimer' | 'newId'> = {
+    newId: () => 'start',
     now: () => nowMs,
     log: () => undefined,
     setTimer: (_delayMs, callback) => {
@@ -30,6 +31,7 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
       send: (_address, _offer, done) => (respond = done),
       startNode: () => ({ raft, stop: () => Promise.resolve(void (hasStopped = true)) }),
       emptyStore: () => Promise.resolve(),
+      editStore: () => Promise.resolve(),
     },
   );
   const hasStoppedAt = async (atMs: number): Promise<boolean> => {
@@ -40,6 +42,9 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
     return hasStopped;
   };
   replica.start();
+  // The node resumes once discovery has responded.
+  await Promise.resolve();
+  tick!();
   replica.leave(20_000);
   assert.equal(await hasStoppedAt(100), false);
   assert.equal(await hasStoppedAt(3_100), true);

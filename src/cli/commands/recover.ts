@@ -10,7 +10,7 @@ import {
   isRecoveryCutOff,
   recoveryPaths,
 } from '../../log-store/data-directory.ts';
-import { globalFormat } from '../context.ts';
+import { clientTarget, globalFormat } from '../context.ts';
 import { removeLockFiles, whileLocked, type StillLocked } from '../data-lock.ts';
 import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
@@ -38,7 +38,7 @@ export function addRecoverCommand(program: Command): void {
     .description(
       'create a new cluster from one surviving node, after a majority is permanently lost',
     )
-    .requiredOption(
+    .option(
       '--data <directory...>',
       'data directories of all surviving nodes, which must be stopped',
     )
@@ -70,35 +70,56 @@ If the command is interrupted, repeat it.
 
 A mount point, or a directory whose parent cannot be written, keeps the old store inside it, as
 holdfast.before-recovery. Without a writable parent, the backup is there too: holdfast.rescued.hfb.
+
+Replicas keep running instead: give --discover in place of --data, and with TLS their own
+certificate. The command prints what would be lost. With --abandon, the replica with the most
+up-to-date log begins the new cluster, and all others join it.
 ${examples(
   'holdfast recover --data data/a data/b',
   'holdfast recover --data data/b --abandon 5d41402abc4b2a76b9719d911017c592-7d793037',
   'holdfast serve --id b --listen 10.0.0.2:7400 --data data/b',
+  'holdfast recover --discover dns:app-replicas:7400',
 )}`,
     )
     .configureHelp({ showGlobalOptions: false })
-    .action(async (flags: RecoverFlags, command: Command) => {
-      const format = globalFormat(command);
-      for (const data of flags.data) await undo(data);
-      if (flags.abandon === undefined) {
-        show(await survivorsOf(flags), format);
-        return;
-      }
-      const [only = '', ...others] = flags.data;
-      const data = others.length === 0 ? only : furthest(await survivorsOf(flags)).data;
-      const { survivor, kept } = await whileLocked(existing(data), (stillLocked) =>
-        recover(flags, data, stillLocked),
-      );
-      await removeLockFiles(kept);
-      if (format === 'json') printJson({ ...survivor, kept });
-      else {
-        printLine(`${data} begins a new cluster, from revision ${survivor.revision}`);
-        printLine(`the old directory is ${kept}`);
-        if (flags.peers === undefined) {
-          printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
-        }
-      }
-    });
+    .action((flags: RecoverFlags, command: Command) =>
+      'data' in (flags as object) ? recoverStopped(flags, command) : recoverRunning(flags, command),
+    );
+}
+
+async function recoverStopped(flags: RecoverFlags, command: Command): Promise<void> {
+  const format = globalFormat(command);
+  for (const data of flags.data) await undo(data);
+  if (flags.abandon === undefined) {
+    show(await survivorsOf(flags), format);
+    return;
+  }
+  const [only = '', ...others] = flags.data;
+  const data = others.length === 0 ? only : furthest(await survivorsOf(flags)).data;
+  const { survivor, kept } = await whileLocked(existing(data), (stillLocked) =>
+    recover(flags, data, stillLocked),
+  );
+  await removeLockFiles(kept);
+  if (format === 'json') printJson({ ...survivor, kept });
+  else {
+    printLine(`${data} begins a new cluster, from revision ${survivor.revision}`);
+    printLine(`the old directory is ${kept}`);
+    if (flags.peers === undefined) {
+      printLine(`next, start ${survivor.node} without --peers, and let the others join it`);
+    }
+  }
+}
+
+async function recoverRunning(flags: RecoverFlags, command: Command): Promise<void> {
+  const { options, target } = await clientTarget(command);
+  if (!options.discover && command.getOptionValueSourceWithGlobals('endpoints') !== 'cli') {
+    const choice =
+      '--data for the directories of stopped nodes, or --discover for running replicas';
+    throw usageError(`recover needs ${choice}`);
+  }
+  const { recoverReplicas } = await import('../recover-replicas.ts');
+  const { cluster: clusterName = 'holdfast', abandon } = flags;
+  await recoverReplicas({ target, clusterName, abandon, format: options.format });
 }
 
 /** A recovery that still runs looks the same, but has the old directory locked. */

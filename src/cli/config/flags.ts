@@ -100,6 +100,11 @@ const TABLE = {
     flag: '--hand-over <duration>',
     help: 'how long a stopping replica waits for other replicas to copy its data (default: "20s")',
   },
+  ephemeral: {
+    rule: 'yesOrNo',
+    flag: '--ephemeral',
+    help: 'stores never outlive their replicas, so the survivor of two goes on by itself',
+  },
   restore: {
     rule: 'text',
     flag: '--restore <file>',

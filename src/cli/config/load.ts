@@ -80,7 +80,7 @@ export function checkConfig(
   throw usageError(faults.join('; '));
 }
 
-const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'restore'] as const;
+const OF_REPLICAS = ['create', 'voters', 'zone', 'hand-over', 'ephemeral', 'restore'] as const;
 const CREATE_ADVICE =
   '. With true, a service that has lost all its stores begins empty. For data that matter, give ' +
   'a date shortly after the first deploy';

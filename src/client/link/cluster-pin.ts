@@ -28,15 +28,19 @@ export class ClusterPin {
   isClusterLost = false;
   readonly #isConfigured: boolean;
   #clusterId: string;
-  #clusterName = '';
+  #clusterName: string;
   #hasMetCluster = false;
   /** Ids of the clusters that this client used before it followed a restore. */
   readonly #formerIds: string[] = [];
 
-  /** @param clusterId the required cluster id; '' to accept the first cluster and its successors */
-  constructor(clusterId: string) {
+  /**
+   * @param clusterId the required cluster id; '' to accept the first cluster and its successors
+   * @param followedName the name of the required cluster, to accept its successors too
+   */
+  constructor(clusterId: string, followedName?: string) {
     this.#clusterId = clusterId;
-    this.#isConfigured = clusterId !== '';
+    this.#clusterName = followedName ?? '';
+    this.#isConfigured = clusterId !== '' && followedName === undefined;
   }
 
   /** The id of the pinned cluster; '' while there is none. */

@@ -8,12 +8,43 @@ export type Discovery = () => Promise<readonly string[]>;
 
 /** `dns:NAME:PORT` or `srv:NAME`, each also with `//SERVER/` after the scheme. */
 const DNS_NAME = /^(dns|srv):(?:\/\/([^/]*)\/)?(.+)$/;
+/** `local:FIRST-LAST`, and optionally `?expect=COUNT`. */
+const LOCAL_PORTS = /^local:(\d{1,5})-(\d{1,5})(?:\?expect=(\d{1,3}))?$/;
+const MAX_LOCAL_PORTS = 100;
 const NO_RECORDS: ReadonlySet<unknown> = new Set(['ENOTFOUND', 'ENODATA']);
-const RULE = "discover is 'dns:NAME:PORT', 'srv:NAME', a list of host:port, or a function";
+const RULE =
+  "discover is 'dns:NAME:PORT', 'srv:NAME', 'local:FIRST-LAST', a list of host:port, or a function";
+
+/** A range of ports on this machine. */
+export interface LocalPorts {
+  readonly addresses: readonly string[];
+  /** The number of replicas that must run for a bootstrap, if the text gives it. */
+  readonly expected: number | undefined;
+}
+
+/**
+ * Parses `local:...`, and returns undefined for any other kind of discovery.
+ * @throws HoldfastError `invalid-argument`
+ */
+export function localPortsOf(discover: Discover): LocalPorts | undefined {
+  if (typeof discover !== 'string' || !discover.startsWith('local:')) return undefined;
+  const [, first, last, expect] = LOCAL_PORTS.exec(discover) ?? [];
+  const length = Number(last) - Number(first) + 1;
+  const expected = expect === undefined ? undefined : Number(expect);
+  if (!(length >= (expected ?? 1) && length <= MAX_LOCAL_PORTS) || expected === 0) {
+    const forms = "'local:7521-7529' or 'local:7521-7529?expect=3'";
+    const rule = `with up to ${MAX_LOCAL_PORTS} ports, and no fewer than it expects`;
+    throw invalid(`discover: write ${forms}, ${rule}; not '${oneLine(discover, 100)}'`);
+  }
+  const addresses = Array.from({ length }, (_, i) => `127.0.0.1:${Number(first) + i}`);
+  return { addresses: checked(addresses), expected };
+}
 
 /** @throws HoldfastError `invalid-argument` */
 export function discoveryOf(discover: Discover): Discovery {
   if (typeof discover === 'function') return async () => checked(await discover());
+  const local = localPortsOf(discover);
+  if (local !== undefined) return discoveryOf(local.addresses);
   if (typeof discover !== 'string') {
     const addresses = checked(discover);
     if (addresses.length === 0) throw invalid('discover lists no address');

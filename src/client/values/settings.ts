@@ -39,6 +39,8 @@ export interface ConnectSettings {
   readonly clusterName: string;
   /** The id that the cluster must have; '' to accept the first cluster that has a leader. */
   readonly clusterId: string;
+  /** Whether the client follows a restore of the cluster with that id. */
+  readonly followsRestores?: boolean;
   readonly tls: ClientTls | undefined;
   readonly login: LoginOptions;
   readonly registry: RegistrySettings;

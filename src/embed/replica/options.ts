@@ -2,8 +2,9 @@
 import { z } from 'zod';
 import { HoldfastError } from '../../base/index.ts';
 import { parseDuration, type Discover, type Duration } from '../../client/index.ts';
-import { discoveryOf, type Discovery } from '../../client/link/discovery.ts';
+import { discoveryOf, localPortsOf, type Discovery } from '../../client/link/discovery.ts';
 import { addressSchema, describeIssues, parseCreate, plainRules } from '../../protocol/index.ts';
+import type { FixedList } from '../../replica/index.ts';
 import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
@@ -28,6 +29,12 @@ export interface DiscoveryOptions {
    * orchestrator's grace period must be longer.
    */
   readonly handOver?: Duration;
+  /**
+   * Declares that no store is used again once its replica has lost its address, as with an
+   * `emptyDir` of Kubernetes. The survivor of two replicas then goes on by itself. True by default
+   * for a store in memory.
+   */
+  readonly ephemeral?: boolean | undefined;
   /** A backup file from which a new cluster is bootstrapped, instead of an empty state. */
   readonly restore?: string | undefined;
   /**
@@ -43,6 +50,8 @@ export interface ResolvedDiscovery {
   /** The node's settings and limits, validated before the replica has an id and an address. */
   readonly node: Pick<ResolvedOptions, 'settings' | 'serviceLimits'>;
   readonly discovery: Discovery;
+  readonly fixedList: FixedList | undefined;
+  readonly isEphemeral: boolean;
   readonly createUntil: number;
   readonly voters: number;
   readonly zone: string;
@@ -68,6 +77,7 @@ const schema = z.object({
     .string('zone is text')
     .max(MAX_ZONE_CHARS, `zone has at most ${MAX_ZONE_CHARS} characters`)
     .default(''),
+  ephemeral: z.boolean('ephemeral is true or false').optional(),
   listen: ownAddress.optional(),
   advertise: ownAddress.optional(),
   restore: z
@@ -80,7 +90,7 @@ const schema = z.object({
 export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
   const parsed = schema.safeParse(options, plainRules);
   if (!parsed.success) throw new HoldfastError('invalid-argument', describeIssues(parsed.error));
-  const { create, voters, zone } = parsed.data;
+  const { create, voters, zone, ephemeral } = parsed.data;
   const { tls, handOver = '20s' } = options;
   if (tls?.joinToken !== undefined || (tls?.peerCertificates ?? 'id') !== 'id') {
     const rule = 'replicas share one certificate, and need neither peerCertificates nor joinToken';
@@ -88,15 +98,28 @@ export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {
   }
   const { listen = ANY_ADDRESS } = options;
   httpBinding(options.http, listen);
+  const node = resolveOptions({ ...options, id: 'a', peers: {}, listen, advertise: ANY_ADDRESS });
+  const isEphemeral = ephemeral ?? options.store.kind === 'memory';
   return {
-    node: resolveOptions({ ...options, id: 'a', peers: {}, listen, advertise: ANY_ADDRESS }),
+    node,
     discovery: discoveryOf(options.discover),
+    fixedList: fixedListOf(options.discover, isEphemeral),
+    isEphemeral,
     createUntil: create instanceof Date ? create.getTime() : create ? Infinity : -Infinity,
     voters,
     zone,
     handOverMs: handOverMs(handOver),
     restore: options.restore,
   };
+}
+
+function fixedListOf(discover: Discover, isEphemeral: boolean): FixedList | undefined {
+  const local = localPortsOf(discover);
+  if (local === undefined) return Array.isArray(discover) ? {} : undefined;
+  if (local.expected !== undefined || isEphemeral) return { expected: local.expected ?? 1 };
+  const problem = 'a free port does not show that no stopped replica has a store';
+  const remedy = "add the number of replicas, as in 'local:7521-7529?expect=1'";
+  throw new HoldfastError('invalid-argument', `discover: ${problem}: ${remedy}`);
 }
 
 export function handOverMs(handOver: Duration): number {

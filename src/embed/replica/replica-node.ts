@@ -14,7 +14,7 @@ import { registrySettings, type RegistrySettings } from '../../client/values/set
 import type { Metric } from '../../metrics/index.ts';
 import { NodeLogger, pollForLeader, systemEnvironment } from '../../node/index.ts';
 import type { Environment, LogLevel, NodeStatus } from '../../node/index.ts';
-import { readStoredMember, StoreLock } from '../../replica/index.ts';
+import { IdleStore, readStoredMember } from '../../replica/index.ts';
 import { checkNotAborted, startError } from '../../server/lifecycle/start-error.ts';
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
@@ -42,18 +42,18 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const log = new NodeLogger(given);
   const environment = systemEnvironment(log);
   const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
-  const lock = new StoreLock(given.store, environment);
+  const idle = new IdleStore(given.store, environment);
   let node: ReplicaNode | undefined;
   const abort = (): void => void node?.stop();
   try {
     checkNotAborted(signal);
     const stored = await readStoredMember(given.store, environment);
-    if (stored.clusterId === '') await lock.take();
+    if (stored.clusterId === '') await idle.take();
     const id = stored.id ?? newId(environment);
     const common = { ...given, id, peers: {}, listen: given.listen ?? '', ...(tls && { tls }) };
     // Open the HTTP port first: the probes must not depend on discovery.
     const listeners = await openListeners(common, discovery.node.serviceLimits, log);
-    const around = { discovery, environment, listeners, lock, storedClusterId: stored.clusterId };
+    const around = { discovery, environment, listeners, idle, stored };
     const search = { discovery: discovery.discovery, environment, http: listeners.http };
     node = await openAtOwnAddress(given, search, async (own) => {
       checkNotAborted(signal);
@@ -71,7 +71,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
     return node;
   } catch (error) {
     await node?.stop();
-    await lock.release();
+    await idle.release();
     throw startError(error, signal);
   } finally {
     removeAbortListener(signal, abort);

@@ -5,8 +5,15 @@ import type { Metric } from '../../metrics/index.ts';
 import type { Environment, NodeStatus, RaftNode } from '../../node/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 import { OWN_SEED_ADDRESS, writeEmptySeed, Replica } from '../../replica/index.ts';
-import type { HostedNode, NodeStart, ReplicaSettings, StoreLock } from '../../replica/index.ts';
-import { emptyRegistry, reportOf, serveAsSpare } from '../../server/index.ts';
+import type { HostedNode, IdleStore, NodeStart, ReplicaSettings } from '../../replica/index.ts';
+import type { StoredMember, StoreOwner } from '../../replica/index.ts';
+import {
+  emptyRegistry,
+  replayingInto,
+  reportOf,
+  serveAsSpare,
+  stateBudget,
+} from '../../server/index.ts';
 import type { RunningServer } from '../../server/index.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
 import { OfferClient, ReplicaPort } from '../../transport/index.ts';
@@ -24,10 +31,10 @@ export interface ReplicaProcessOptions {
   readonly node: RegistryNodeSetup;
   readonly registry: RegistrySettings;
   readonly discovery: ResolvedDiscovery;
-  readonly storedClusterId: string;
+  readonly stored: StoredMember;
   readonly environment: Environment;
   readonly listeners: Listeners;
-  readonly lock: StoreLock;
+  readonly idle: IdleStore;
 }
 
 export class ReplicaProcess {
@@ -73,10 +80,8 @@ export class ReplicaProcess {
       discover: options.discovery.discovery,
       send: (address, offer, done) => this.#offers.send(address, offer, done),
       startNode: (start) => this.#startNode(start),
-      emptyStore: async () => {
-        await node.store.destroy();
-        await options.lock.take();
-      },
+      emptyStore: () => options.idle.empty(),
+      editStore: (edit) => options.idle.edit(edit, this.#owner()),
     });
   }
 
@@ -100,7 +105,7 @@ export class ReplicaProcess {
     this.#options.listeners.etcd?.close();
     this.#options.listeners.http.close();
     await this.#port.close();
-    await this.#options.lock.release();
+    await this.#options.idle.release();
   }
 
   status(): NodeStatus {
@@ -148,12 +153,22 @@ export class ReplicaProcess {
   }
 
   #settings(): ReplicaSettings {
-    const { discovery, storedClusterId } = this.#options;
-    const { id, address, holdLevel: holdsLevel } = this.resolved;
-    const { zone, voters, createUntil } = discovery;
+    const { clusterId: storedClusterId, formerClusterId } = this.#options.stored;
+    const { id, address, holdLevel: holdsLevel, settings } = this.resolved;
+    const { zone, voters, createUntil, fixedList, isEphemeral } = this.#options.discovery;
     const machines = [...this.emptyRegistry.machines.known];
     const versions = { release: RELEASE, newestLevel: NEWEST_LEVEL, holdsLevel, machines };
-    return { id, address, zone, voters, createUntil, storedClusterId, versions };
+    const abilities = { ...versions, budget: stateBudget(settings.maxStateBytes) };
+    const store = { storedClusterId, formerClusterId, isEphemeral };
+    return { id, address, zone, voters, createUntil, fixedList, ...store, versions: abilities };
+  }
+
+  #owner(): StoreOwner {
+    const { id, address, clusterName } = this.resolved;
+    const { environment, node } = this.#options;
+    const newMachine = (): ReturnType<StoreOwner['newMachine']> =>
+      replayingInto(emptyRegistry(this.resolved), environment);
+    return { id, address, clusterName, skipEntries: node.skipEntries, newMachine };
   }
 
   #spareReport(): StatusReport {
@@ -215,9 +230,9 @@ export class ReplicaProcess {
     signal: AbortSignal,
     onStarting: (node: RaftNode) => void,
   ): Promise<ServedRegistry> {
-    const { node, registry, listeners, discovery, environment, lock } = this.#options;
+    const { node, registry, listeners, discovery, environment, idle } = this.#options;
     const isNew = start.type === 'bootstrap';
-    await lock.release();
+    await idle.release();
     if (isNew) await this.#writeSeed();
     const peers = isNew ? { [node.id]: this.resolved.address } : {};
     const served = await serveRegistry({ ...node, peers, signal }, registry, listeners, {

@@ -2,7 +2,7 @@
  * On the leader, adjusts the membership to the running replicas. Each replica regularly sends the
  * leader an offer: its address, zone, versions and state.
  */
-import { releaseOf, type ReplicaSummary } from '../../base/index.ts';
+import { MIB, releaseOf, type ReplicaSummary } from '../../base/index.ts';
 import { isJoint, levelOf, memberOf } from '../../raft/index.ts';
 import type { Member, NodeId, Raft, RaftStatus, Term } from '../../raft/index.ts';
 import type { Offer, Placement } from '../../transport/index.ts';
@@ -88,10 +88,10 @@ export class Autopilot implements AutopilotCalls {
   place(offer: Offer): Placement | undefined {
     const leadership = this.#leadership();
     if (leadership === undefined) return undefined;
-    const lacks = this.#lacks(offer);
+    const lacksVersion = this.#lacksVersion(offer);
+    const lacks = lacksVersion || this.#lacksMemory(offer);
     const nowMs = this.#options.environment.now();
-    // A replica that lacks the cluster's level or a machine version cannot hold the data, so it
-    // counts as leaving.
+    // A replica that cannot hold the data counts as leaving.
     const isKnown = leadership.roster.add(lacks ? { ...offer, state: 'leaving' } : offer, nowMs);
     const { membership, membershipIndex, commitIndex } = this.#raft.status();
     const isRemoved =
@@ -101,6 +101,7 @@ export class Autopilot implements AutopilotCalls {
       removedAt: isRemoved ? commitIndex : 0,
       waitsFor: isKnown ? waitsFor(leadership, offer) : 'the cluster has too many replicas',
       lacks,
+      lacksMemory: lacks !== lacksVersion,
       wantedVoters: this.#wantedVoters,
     };
   }
@@ -202,7 +203,7 @@ export class Autopilot implements AutopilotCalls {
    * Explains which cluster level or machine version the replica lacks to hold the data. Returns ''
    * if it lacks none.
    */
-  #lacks({ release, newestLevel, machines }: Offer): string {
+  #lacksVersion({ release, newestLevel, machines }: Offer): string {
     const level = levelOf(this.#raft.membership);
     if (newestLevel < level) {
       const remedy = `deploy release ${releaseOf(level)} or later`;
@@ -217,6 +218,24 @@ export class Autopilot implements AutopilotCalls {
       return `the cluster uses version ${version} of machine ${name}, and it ${has}: ${remedy}`;
     }
     return '';
+  }
+
+  /**
+   * Explains that the replica has less memory than the state takes, or returns ''. As much as this
+   * leader has is always enough, so that a cluster with full memory can be deployed.
+   */
+  #lacksMemory({ budget }: Offer): string {
+    const { stateMachine, stateBudget: own } = this.#options;
+    const { memory } = stateMachine;
+    if (budget === undefined || memory === undefined) return '';
+    const used = { heapBytes: memory.heapBytes, totalBytes: memory.heapBytes + memory.valueBytes };
+    const short = (['totalBytes', 'heapBytes'] as const).find((kind) => {
+      return budget[kind] < Math.min(used[kind], own?.[kind] ?? Infinity);
+    });
+    if (short === undefined) return '';
+    const [needs, has] = [used, budget].map((bytes) => (bytes[short] / MIB).toFixed(1));
+    const remedy = 'give it more memory (--max-old-space-size) or another maxStateBytes';
+    return `the state takes ${needs} MiB, and it has ${has} MiB for that: ${remedy}`;
   }
 }
 

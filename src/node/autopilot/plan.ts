@@ -27,6 +27,8 @@ export interface Candidate {
   readonly uptimeMs: number;
   /** How long the replica has been ready; 0 before that. */
   readonly readyMs: number;
+  /** The member has made no offer, as a node with fixed peers. Such a node ends once removed. */
+  readonly isFixed?: boolean;
 }
 
 export interface Plan {
@@ -40,7 +42,9 @@ export interface Plan {
  * Returns the next membership, with `wantedVoters` as the wanted number of voters. It is safe to
  * reach from the current one in one joint change. Standbys are Raft's learners.
  */
-export function plan(replicas: readonly Candidate[], wantedVoters: number): Plan {
+export function plan(replicas: readonly Candidate[], configuredVoters: number): Plan {
+  const present = replicas.filter(({ role }) => role === 'voter');
+  const wantedVoters = Math.max(configuredVoters, present.some(mustStay) ? present.length : 0);
   const wanted = wantedMembers(replicas, wantedVoters);
   const successors = wanted.slice(0, wantedVoters);
   const voters = nextVoters(replicas, successors, wantedVoters);
@@ -49,11 +53,33 @@ export function plan(replicas: readonly Candidate[], wantedVoters: number): Plan
     voters.every(({ address }) => address !== one.address);
   const isPending = (one: Candidate): boolean =>
     !one.isFilled || (successors.includes(one) && one.role !== 'voter');
+  const standbys = wanted.filter((one) => !voters.includes(one) && isFree(one));
   return {
     voters: idsOf(voters),
-    standbys: idsOf(wanted.filter((one) => !voters.includes(one) && isFree(one))),
+    standbys: idsOf(isLastCopyLeaving(replicas) ? firstCopy(standbys) : standbys),
     pending: idsOf(wanted.filter(isPending)),
   };
+}
+
+function mustStay({ isFixed, state }: Candidate): boolean {
+  return isFixed === true && (state === 'up' || state === 'quiet');
+}
+
+/** Whether only replicas that are leaving hold the data. */
+function isLastCopyLeaving(replicas: readonly Candidate[]): boolean {
+  return !replicas.some(({ state, role, isFilled }) => {
+    return (state === 'up' || state === 'quiet') && (isFilled || role === 'voter');
+  });
+}
+
+/**
+ * Returns the standbys whose copies have begun, or else one spare. Copies share the leader's link,
+ * so several may all be incomplete when the hand-over's time is over.
+ */
+function firstCopy(standbys: readonly Candidate[]): readonly Candidate[] {
+  const begun = standbys.filter(({ role }) => role !== 'spare');
+  if (begun.some(({ state }) => state === 'up')) return begun;
+  return [...begun, ...standbys.filter(({ role }) => role === 'spare').slice(0, 1)];
 }
 
 /** Returns the replicas that should hold the data. The first `wantedVoters` of them should vote. */
@@ -65,7 +91,7 @@ function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Ca
   // While a voter is unresponsive, keep the current voters instead of rebalancing across zones.
   const wanted = voters.some(({ state }) => state === 'quiet')
     ? voters.toSorted(byPreference([])).slice(0, wantedVoters)
-    : [];
+    : voters.filter(mustStay);
   const fillTo = (size: number, pool: readonly Candidate[]): void => {
     while (wanted.length < size) {
       const [best] = pool.filter((one) => !wanted.includes(one)).toSorted(byPreference(wanted));
@@ -78,7 +104,7 @@ function wantedMembers(replicas: readonly Candidate[], wantedVoters: number): Ca
   const copies = wanted.filter((one) => newest.includes(one)).length;
   fillTo(wanted.length + NEW_COPIES - copies, newest);
   fillTo(wantedVoters + 1, staying);
-  return wanted;
+  return [...new Set([...wanted, ...staying.filter(mustStay)])];
 }
 
 /**

@@ -129,9 +129,11 @@ export class Roster {
     };
   }
 
-  #offered(id: NodeId, nowMs: number): Pick<Candidate, 'id' | 'zone' | 'uptimeMs' | 'readyMs'> {
+  #offered(id: NodeId, nowMs: number): Omit<Candidate, 'address' | 'role' | 'state' | 'isFilled'> {
     const received = this.#offers.get(id);
-    if (received === undefined) return { id, zone: '', uptimeMs: OLDEST_MS, readyMs: OLDEST_MS };
+    if (received === undefined) {
+      return { id, zone: '', uptimeMs: OLDEST_MS, readyMs: OLDEST_MS, isFixed: true };
+    }
     const { zone, uptimeMs, readyMs } = received.offer;
     const ageMs = nowMs - received.atMs;
     const sinceReadyMs = readyMs === undefined ? 0 : readyMs + ageMs;

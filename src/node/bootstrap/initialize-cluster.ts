@@ -62,7 +62,7 @@ async function* noChunks(): AsyncGenerator<Uint8Array> {
 }
 
 /** Yields to the event loop while the chunks are produced, and drops empty ones. */
-async function* pacedChunks(
+export async function* pacedChunks(
   chunks: AsyncIterable<Uint8Array>,
   environment: Environment,
 ): AsyncGenerator<Uint8Array> {

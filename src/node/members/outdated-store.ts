@@ -9,9 +9,9 @@ import type { Metadata, NodeId, Term } from '../../raft/index.ts';
 /**
  * The code of the peer's rejection. `data-in-use`: another process runs on a copy of the store, and
  * acknowledges writes as this member from then on. `corrupt-data`: the store is an older copy of
- * itself.
+ * itself. `wrong-cluster`: a restore has replaced the store's cluster.
  */
-export type OutdatedBy = 'data-in-use' | 'corrupt-data';
+export type OutdatedBy = 'data-in-use' | 'corrupt-data' | 'wrong-cluster';
 
 /**
  * The texts that mark a store as out of date. They are written to `votedFor`, which every store
@@ -20,6 +20,7 @@ export type OutdatedBy = 'data-in-use' | 'corrupt-data';
 const MARKS: Readonly<Record<OutdatedBy, string>> = {
   'data-in-use': 'superseded by another process on a copy of this store',
   'corrupt-data': 'older than what this store had acknowledged',
+  'wrong-cluster': 'of a cluster that a restore has replaced',
 };
 
 const REASONS: Readonly<Record<OutdatedBy, string>> = {
@@ -29,6 +30,7 @@ const REASONS: Readonly<Record<OutdatedBy, string>> = {
   'corrupt-data':
     'this store is an older copy, put back in place of newer data: it lacks writes that it had ' +
     'acknowledged',
+  'wrong-cluster': 'this store belongs to a cluster that a restore from a backup has replaced',
 };
 
 export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<void> {
@@ -42,7 +44,7 @@ export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<voi
  * @throws HoldfastError `corrupt-data`
  */
 export function checkNotOutdated({ votedFor }: Metadata): void {
-  for (const by of ['data-in-use', 'corrupt-data'] as const) {
+  for (const by of Object.keys(MARKS) as OutdatedBy[]) {
     if (votedFor !== MARKS[by]) continue;
     const remedy = 'Delete it, and start the node with an empty store: the cluster fills it';
     throw new HoldfastError('corrupt-data', `${REASONS[by]}. ${remedy}`);

@@ -295,6 +295,8 @@ export interface NodeStatus {
   readonly snapshotIndex: number;
   readonly firstIndex: number;
   readonly lastIndex: number;
+  /** The term of the entry at `lastIndex`. Absent until this node is in a cluster. */
+  readonly lastTerm?: number;
   /**
    * The last entry that this node may have acknowledged before its start. Until it is applied, the
    * state may lack acknowledged writes. Absent until this node is in a cluster.

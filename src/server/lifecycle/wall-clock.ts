@@ -1,7 +1,7 @@
 /** Converts cluster time to dates, using the dates that leaders have recorded in the log. */
 import { ByteReader, ByteWriter } from '../../base/index.ts';
-import type { LogNoteKeeper } from '../../node/index.ts';
-import type { ClockStep, LeaderDates } from '../../registry/index.ts';
+import type { Environment, LogNoteKeeper } from '../../node/index.ts';
+import type { ClockStep, LeaderDates, RegistryStateMachine } from '../../registry/index.ts';
 import { ObservedDates } from './observed-dates.ts';
 
 /**
@@ -72,4 +72,20 @@ export class WallClock implements LogNoteKeeper {
   #originAt(time: number): number {
     return Math.max(0, Math.floor(this.#date() - time));
   }
+}
+
+/** What `replayStore` needs to replay into a registry, and the registry's position afterwards. */
+export interface RegistryReplay {
+  readonly machine: RegistryStateMachine;
+  readonly notes: WallClock;
+  /** The revision, and the cluster time of the last command. */
+  readonly position: () => { readonly revision: number; readonly time: number };
+}
+
+export function replayingInto(
+  machine: RegistryStateMachine,
+  environment: Environment,
+): RegistryReplay {
+  const notes = new WallClock(() => environment.date?.() ?? 0, machine);
+  return { machine, notes, position: () => machine.view };
 }

@@ -18,7 +18,7 @@ import {
 } from '../../wire/index.ts';
 import type { TransportEnvironment } from '../environment.ts';
 import { decodeOffer, decodeOfferResponse, encodeOfferMessage } from '../offer-codec.ts';
-import type { Offer, OfferResponse, OfferResult } from '../offer.ts';
+import type { Offer, OfferFailure, OfferResponse, OfferResult } from '../offer.ts';
 import { dial } from './dial.ts';
 import { rejectInbound, type Introduction } from './inbound-handshake.ts';
 import type { TlsOptions } from './options.ts';
@@ -146,7 +146,9 @@ class OutboundOffers {
     this.#onEnd = onEnd;
     try {
       const socket = dial(address, options.tls, () => this.#sendHello(socket));
-      this.#socket = socket.on('error', (error) => this.end(failureText(error)));
+      this.#socket = socket.on('error', (error: NodeJS.ErrnoException) => {
+        this.end(failureText(error), error.code === 'ECONNREFUSED' ? { isVacant: true } : {});
+      });
       this.#endAfter(CONNECT_TIMEOUT_MS, `no connection within ${CONNECT_TIMEOUT_MS} ms`);
     } catch (error) {
       this.#endAfter(0, messageOf(error));
@@ -158,13 +160,13 @@ class OutboundOffers {
     if (this.#state === 'open') this.#write();
   }
 
-  end(reason: string, isRejected = false): void {
+  end(reason: string, details: Partial<OfferFailure> = {}): void {
     if (this.#state === 'closed') return;
     this.#state = 'closed';
     this.#cancelTimer();
     this.#socket?.destroy();
     this.#onEnd();
-    this.#settle({ reason, isRejected });
+    this.#settle({ reason, isRejected: false, ...details });
   }
 
   #sendHello(socket: Socket): void {
@@ -173,10 +175,10 @@ class OutboundOffers {
     const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;
     const setTimer = environment.setTimer.bind(environment);
     offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
-      if (result.type === 'refused') return this.end(result.reason, true);
+      if (result.type === 'refused') return this.end(result.reason, { isRejected: true });
       // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
       if (result.type === 'failed') {
-        return this.end(result.error.message, result.error.rule === 'closed');
+        return this.end(result.error.message, { isRejected: result.error.rule === 'closed' });
       }
       this.#state = 'open';
       result.decoder.maxFrameBytes = MAX_RESPONSE_BYTES;

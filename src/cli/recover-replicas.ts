@@ -1,0 +1,132 @@
+/** The command `recover` for running replicas that have lost their majority. */
+import { setTimeout as sleep } from 'node:timers/promises';
+import { descendsFrom, HoldfastError } from '../base/index.ts';
+import type { ConnectOptions } from '../client/index.ts';
+import { openOperatorLink } from '../embed/replica/operator-link.ts';
+import type { OfferResponse, OfferResult } from '../embed/replica/operator-link.ts';
+import { usageError } from './exit.ts';
+import { printJson, printLine, type Format } from './output.ts';
+
+const POLL_MS = 200;
+/** How long the command waits for the new cluster. The survivor first replays its whole store. */
+const RECOVERY_MS = 300_000;
+
+export interface ReplicaRecovery {
+  readonly target: Pick<ConnectOptions, 'endpoints' | 'tls'>;
+  readonly clusterName: string;
+  /** The id of the cluster to give up; undefined to only print what that would lose. */
+  readonly abandon: string | undefined;
+  readonly format: Format;
+}
+
+interface Findings {
+  readonly clusterId: string;
+  /** The replicas of that cluster. The first has the most up-to-date log. */
+  readonly survivors: readonly (OfferResponse & { readonly endpoint: string })[];
+  readonly silent: readonly string[];
+}
+
+export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> {
+  const { target, clusterName, abandon, format } = recovery;
+  const { ask, close } = openOperatorLink(clusterName, target.tls);
+  try {
+    const results = target.endpoints.map(async (one) => [one, await ask(one)] as const);
+    const findings = findingsOf(await Promise.all(results));
+    const { clusterId, survivors, silent } = findings;
+    const { id: furthest, endpoint } = survivors[0]!;
+    if (abandon !== undefined && abandon !== clusterId) {
+      throw usageError(`--abandon is '${abandon}', but the replicas belong to ${clusterId}`);
+    }
+    if (format !== 'json') for (const line of consequences(findings)) printLine(line);
+    const successor = abandon && (await recoverAt((id) => ask(endpoint, id), abandon));
+    if (format === 'json') {
+      const logs = survivors.map(({ id, address, node }) => {
+        return { id, address, term: node?.lastTerm, index: node?.lastIndex };
+      });
+      printJson({ clusterId, furthest, survivors: logs, silent, successor });
+    } else if (successor) {
+      printLine(`${furthest} leads the new cluster ${successor}; the other replicas join it`);
+    } else {
+      printLine('nothing was changed. If a majority can come back, start it instead');
+      printLine(`to give the cluster up, repeat the command with --abandon ${clusterId}`);
+    }
+  } finally {
+    close();
+  }
+}
+
+/** @throws HoldfastError unless the replicas show one cluster that has no leader */
+function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findings {
+  const silent = results.flatMap(([at, one]) => ('reason' in one ? `${at} (${one.reason})` : []));
+  const survivors = results
+    .flatMap(([endpoint, one]) => ('id' in one && one.hasCluster ? { ...one, endpoint } : []))
+    .toSorted(
+      ({ node: a }, { node: b }) =>
+        (b?.lastTerm ?? 0) - (a?.lastTerm ?? 0) || (b?.lastIndex ?? 0) - (a?.lastIndex ?? 0),
+    );
+  const clusterId = survivors[0]?.clusterId;
+  if (clusterId === undefined) {
+    const remedy =
+      'Give the clusterName as --cluster, and with TLS the certificate of the replicas';
+    const text = silent.length === 0 ? '' : `. No response from ${silent.join(', ')}. ${remedy}`;
+    throw new HoldfastError('no-leader', `no replica that responds belongs to a cluster${text}`);
+  }
+  for (const one of survivors) {
+    const problem = obstacle(one, clusterId);
+    if (problem === undefined) continue;
+    const text = `${one.id} at ${one.address} ${problem}. Nothing was changed`;
+    throw new HoldfastError('configuration-mismatch', text);
+  }
+  return { clusterId, survivors, silent };
+}
+
+function obstacle(replica: OfferResponse, clusterId: string): string | undefined {
+  const { node, placement, startId } = replica;
+  if (node?.isLeader === true || placement) return 'leads, so the cluster needs no recovery';
+  if (startId === undefined) {
+    return 'is stopping, or runs release 0.4.0: see "Recover from a backup" in docs/replicas.md';
+  }
+  if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';
+  if (replica.clusterId === clusterId) return undefined;
+  return `belongs to ${replica.clusterId}, and others to ${clusterId}: use --endpoints to choose`;
+}
+
+function consequences({ survivors, silent }: Findings): string[] {
+  const { id, node } = survivors[0]!;
+  const logs = survivors.map((one) => {
+    const log =
+      one.node && `its log ends in term ${one.node.lastTerm} with entry ${one.node.lastIndex}`;
+    return `${one.id} at ${one.address}: ${log ?? 'it has no data'}`;
+  });
+  return [
+    ...logs,
+    ...silent.map((one) => `no response from ${one}: it must not return before the recovery ends`),
+    node === undefined
+      ? 'a recovery loses all data, since no survivor holds them. Consider restoring a backup'
+      : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
+    'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
+  ];
+}
+
+/** Asks one replica to recover, and returns the new cluster's id once that replica leads. */
+async function recoverAt(
+  ask: (abandon?: string) => Promise<OfferResult>,
+  clusterId: string,
+): Promise<string> {
+  let result = await ask(clusterId);
+  for (const untilMs = performance.now() + RECOVERY_MS; performance.now() < untilMs;) {
+    await sleep(POLL_MS);
+    result = await ask();
+    if ('reason' in result) {
+      if (result.isVacant === true) break;
+    } else if (descendsFrom(result.clusterId, clusterId)) {
+      if (result.node?.isLeader === true) return result.clusterId;
+    } else if ((result.node?.voters ?? 0) > 0) {
+      const text = `${result.id} has not recovered, since it knows a leader or was busy`;
+      throw new HoldfastError('no-leader', `${text}: check \`holdfast status\`, and repeat`);
+    }
+  }
+  const why = 'reason' in result ? result.reason : 'it does not lead yet';
+  const text = `the recovery may or may not have happened (${why}): read the replica's log`;
+  throw new HoldfastError('timeout', text, { outcome: 'unknown' });
+}

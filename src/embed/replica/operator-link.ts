@@ -1,0 +1,39 @@
+/** How an operator's command talks to running replicas: by offers that ask for no role. */
+import { NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
+import type { ConnectOptions } from '../../client/index.ts';
+import { NodeLogger, systemEnvironment } from '../../node/index.ts';
+import { OfferClient, type OfferResult } from '../../transport/index.ts';
+
+export type { OfferResponse, OfferResult } from '../../transport/index.ts';
+
+export interface OperatorLink {
+  /** Asks a replica for its state. With `abandon`, it also recovers that cluster. */
+  readonly ask: (endpoint: string, abandon?: string) => Promise<OfferResult>;
+  readonly close: () => void;
+}
+
+/** An offer that a replica of release 0.4.0, which ignores `abandon`, gives no role. */
+const OPERATOR = {
+  id: 'recover',
+  address: 'recover.invalid:1',
+  clusterId: '',
+  zone: '',
+  uptimeMs: 0,
+  state: 'leaving',
+  isFilled: false,
+  release: RELEASE,
+  newestLevel: NEWEST_LEVEL,
+  holdsLevel: false,
+  machines: [],
+} as const;
+
+export function openOperatorLink(clusterName: string, given: ConnectOptions['tls']): OperatorLink {
+  const tls = given && ({ key: '', cert: '', ...given } as { key: string; cert: string });
+  const environment = systemEnvironment(new NodeLogger({ logLevel: 'error' }));
+  const offers = new OfferClient({ clusterName, tls, environment });
+  return {
+    ask: (endpoint, abandon = '') =>
+      new Promise((resolve) => offers.send(endpoint, { ...OPERATOR, abandon }, resolve)),
+    close: () => offers.close(),
+  };
+}

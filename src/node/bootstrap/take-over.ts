@@ -1,0 +1,82 @@
+/** Rewrites the store of a stopped node that has lost its majority, so that it can lead alone. */
+import { ancestorsOfRestored, RECOVERED_SEED } from '../../base/index.ts';
+import type { LogStore, RecoveredLog } from '../../log-store/index.ts';
+import { encodeMembership, initialMembership, makeEntry } from '../../raft/index.ts';
+import type { LogIndex, Member, Membership, NodeId, Term } from '../../raft/index.ts';
+import type { Environment } from '../runtime/contract.ts';
+import type { StateMachine } from '../runtime/state-machine.ts';
+import { pacedChunks } from './initialize-cluster.ts';
+import { newClusterId } from './shared-settings.ts';
+
+/**
+ * A recovered cluster begins at least this far above the survivor's last index and revision, in
+ * case they are ahead of the clock. It must exceed the number of writes that the survivor lacks.
+ */
+const LOST_WRITES = 10_000_000;
+
+/**
+ * Appends a membership whose only voter is this node. The cluster goes on with its id, sessions and
+ * locks, so the log must hold every committed entry, and no other node may do the same.
+ * @param store open, and as `recovered` describes it
+ */
+export async function becomeSoleVoter(
+  store: LogStore,
+  recovered: RecoveredLog,
+  { id, membership }: { readonly id: NodeId; readonly membership: Membership },
+  environment: Environment,
+): Promise<void> {
+  const term = termAfter(recovered.metadata.term, environment);
+  const data = encodeMembership(alone(membership, id, membership.members[id]!));
+  const index = (recovered.lastIndex + 1) as LogIndex;
+  const entries = [makeEntry(index, term, recovered.lastTime, 'membership', data)];
+  await store.write({ metadata: { term, votedFor: undefined }, entries });
+}
+
+/** What a replica has of the cluster that it replaces. */
+export interface Survivor {
+  readonly id: NodeId;
+  readonly member: Member;
+  readonly clusterName: string;
+  readonly clusterId: string;
+  /** The newest membership; undefined if the store has no data. */
+  readonly membership: Membership | undefined;
+  /** The state at the end of the log. */
+  readonly machine: StateMachine;
+  /** The highest index or revision of that state. */
+  readonly highest: number;
+  readonly time: number;
+}
+
+/**
+ * Begins a cluster that descends from the survivor's, with this node as its only voter. As after
+ * a restore, sessions have ended, and tokens exceed those of writes that the survivor lacks. The
+ * new snapshot replaces the old data atomically, as one from a leader does.
+ * @param store open
+ */
+export async function beginSuccessor(
+  store: LogStore,
+  { id, member, machine, time, ...old }: Survivor,
+  environment: Environment,
+): Promise<void> {
+  const byDate = Math.floor((environment.date?.() ?? 0) * 1_000);
+  const index = Math.max(byDate, old.highest + LOST_WRITES) as LogIndex;
+  const term = termAfter(store.getMetadata().term, environment);
+  const seed = { digest: RECOVERED_SEED, ancestors: ancestorsOfRestored(old.clusterId) };
+  const storeIds = new Map([[id, `${member.storeId} ${index}`]]);
+  const clusterId = newClusterId(old.clusterName, storeIds, seed, index);
+  const membership = { ...alone(old.membership, id, member), clusterId };
+  const state = (await machine.beginAt?.(index, machine.snapshot())) ?? machine.snapshot();
+  await store.storeMetadata({ term, votedFor: undefined });
+  await store.saveSnapshot({ index, term, time, membership }, pacedChunks(state, environment));
+  await store.write({ compactThrough: index });
+}
+
+/** Keeps the level, the versions and the settings of a membership. */
+function alone(membership: Membership | undefined, id: NodeId, member: Member): Membership {
+  return { ...membership, ...initialMembership(membership?.clusterId ?? '', { [id]: member }) };
+}
+
+/** Terms are fencing tokens too, so the new one follows the date, as a new cluster's does. */
+function termAfter(term: number, environment: Environment): Term {
+  return Math.max(term + 1, Math.floor(environment.date?.() ?? 0)) as Term;
+}

@@ -1,0 +1,180 @@
+/** The cluster to which a replica belongs, and what follows when it meets another one. */
+import { HoldfastError, wasRecovered } from '../base/index.ts';
+import type { Environment, OutdatedBy } from '../node/index.ts';
+import type { NodePosition, OfferResponse } from '../transport/index.ts';
+import type { ReplicaSettings } from './contract.ts';
+import type { Search } from './leader-search.ts';
+import type { NodeSlot } from './node-slot.ts';
+import type { Notices } from './notices.ts';
+import { relationOf, type Relation } from './recognition.ts';
+
+/** The longest wait for discovery and its addresses before a node resumes on its store. */
+const SURVEY_MS = 3_000;
+/** A deposed leader steps down within this time, so one that still leads has its own cluster. */
+const RIVAL_MS = 5_000;
+/** The digits of a date in a start id, so that the ids sort by date. */
+const DATE_DIGITS = 15;
+
+export interface AffiliationParts {
+  readonly settings: ReplicaSettings;
+  readonly environment: Environment;
+  readonly slot: NodeSlot;
+  readonly search: Search;
+  readonly notices: Notices;
+  /** Ends the replica, and marks its store as out of date. */
+  readonly superseded: (by: OutdatedBy, reason: string) => void;
+}
+
+export class Affiliation {
+  readonly startId: string;
+  readonly #parts: AffiliationParts;
+  /**
+   * The cluster that this replica is bound to: read from the store, or set once the replica is
+   * ready. It is not set earlier, since waiting replicas that remembered a lost cluster would keep
+   * each other from bootstrapping a new one.
+   */
+  boundId: string;
+  /** Defined while the store has data, but no node has started on it yet. */
+  #surveysUntilMs: number | undefined;
+  #rival = { id: '', sinceMs: 0 };
+
+  constructor(parts: AffiliationParts) {
+    const { settings, environment } = parts;
+    const date = String(Math.floor(environment.date?.() ?? 0)).padStart(DATE_DIGITS, '0');
+    this.startId = `${date}-${environment.newId()}`;
+    this.#parts = parts;
+    this.boundId = settings.storedClusterId;
+    if (this.boundId !== '') this.#surveysUntilMs = environment.now() + SURVEY_MS;
+  }
+
+  /** The id of this replica's cluster; '' while it has none. */
+  get clusterId(): string {
+    return this.boundId || (this.#parts.slot.status()?.clusterId ?? '');
+  }
+
+  /**
+   * The cluster that keeps this replica from bootstrapping. A former spare has no data, so it may
+   * join any cluster that a new replica would.
+   */
+  get knownId(): string {
+    return this.clusterId || (this.#parts.settings.formerClusterId ?? '');
+  }
+
+  get hasCluster(): boolean {
+    return this.knownId !== '' || !this.#parts.slot.isEmpty;
+  }
+
+  /** Whether the store may hold any of the cluster's data. */
+  get hasData(): boolean {
+    return this.isSurveying || this.#parts.slot.hasData;
+  }
+
+  get isSurveying(): boolean {
+    return this.#surveysUntilMs !== undefined;
+  }
+
+  position(): NodePosition | undefined {
+    const { role, membership, lastTerm = 0, lastIndex = 0 } = this.#parts.slot.status() ?? {};
+    if (!this.hasData) return undefined;
+    const voters = membership?.voters.length ?? 0;
+    return { isLeader: role === 'leader', voters, lastTerm, lastIndex };
+  }
+
+  /**
+   * Resumes on the store once the discovered replicas have responded. Until then, one of them may
+   * belong to a restore of this cluster, or run on a copy of this store.
+   * @returns what it still waits for; '' once the node has started
+   */
+  survey(): string {
+    const { environment, search } = this.#parts;
+    const { listing, neighbors } = search;
+    const newer = neighbors.responses().find((one) => this.#relation(one).endsWith('successor'));
+    if (newer !== undefined) {
+      return `${newer.address} belongs to a restore of its cluster, which may have replaced it`;
+    }
+    const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
+    const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
+    if (!isOver) return 'it asks the discovered replicas before it resumes';
+    this.resume();
+    return '';
+  }
+
+  resume(): void {
+    if (!this.isSurveying) return;
+    this.#surveysUntilMs = undefined;
+    this.#parts.slot.start({ type: 'resume' });
+  }
+
+  /** Acts on a response. Returns whether it is from a replica whose placement counts. */
+  meet(response: OfferResponse): boolean {
+    const { slot, search, notices, superseded } = this.#parts;
+    const { id, address, clusterId } = response;
+    const own = this.clusterId;
+    if (own === '') return search.mayJoin(clusterId);
+    const relation = this.#relation(response);
+    if (relation === 'peer' && clusterId === own) {
+      slot.raft?.autopilot?.peerAt(id, address);
+      return !this.#leadsBeside(response);
+    }
+    if (relation === 'other-cluster') notices.foundOtherCluster(own, clusterId, address);
+    else if (relation === 'successor') this.#yieldTo(response);
+    else if (relation === 'inferior-copy') {
+      notices.repeat('error', `${address} runs on a copy of this replica's store, and has to stop`);
+    } else if (relation === 'superior-copy') {
+      superseded('data-in-use', `${address} runs on a copy of this store, and continues`);
+    }
+    return false;
+  }
+
+  /** Replaces the cluster by a successor that begins with this replica's data. */
+  recover(): void {
+    const { environment, slot } = this.#parts;
+    const clusterId = this.knownId;
+    if (!slot.rewrite({ type: 'recover', clusterId })) return;
+    this.#surveysUntilMs = undefined;
+    this.boundId = '';
+    environment.log('warn', `an operator has abandoned ${clusterId}: this replica recovers it`);
+  }
+
+  #relation(response: OfferResponse): Relation {
+    const { settings, search } = this.#parts;
+    const { startId, clusterId } = this;
+    const hasFixedList = settings.fixedList !== undefined;
+    const own = { id: settings.id, startId, clusterId, node: this.position(), hasFixedList };
+    const isListed = search.listsResponder((one) => {
+      return response.id === own.id ? one === response : one.clusterId === response.clusterId;
+    });
+    return relationOf(own, response, isListed);
+  }
+
+  /** Whether this replica leads. It reports another leader of the same cluster id that stays. */
+  #leadsBeside({ id, address, clusterId, node }: OfferResponse): boolean {
+    if (this.position()?.isLeader !== true) return false;
+    const nowMs = this.#parts.environment.now();
+    if (node?.isLeader !== true) return true;
+    if (this.#rival.id !== id) this.#rival = { id, sinceMs: nowMs };
+    if (nowMs - this.#rival.sinceMs >= RIVAL_MS) {
+      this.#parts.notices.foundOtherCluster(clusterId, clusterId, address);
+    }
+    return true;
+  }
+
+  /**
+   * Joins a successor. Data are given up only if an operator has abandoned them: the option
+   * `restore` may have been left on by mistake, and they may be newer than its backup.
+   */
+  #yieldTo({ address, clusterId }: OfferResponse): void {
+    const { environment, slot, superseded } = this.#parts;
+    const text = `the cluster ${clusterId} at ${address} has replaced ${this.clusterId}`;
+    if (this.hasData && !wasRecovered(clusterId)) return superseded('wrong-cluster', text);
+    if (!slot.discard()) return;
+    this.#surveysUntilMs = undefined;
+    this.boundId = clusterId;
+    environment.log('warn', `${text}: this replica joins it`);
+  }
+}
+
+export function supersededError(by: OutdatedBy, reason: string): HoldfastError {
+  const remedy = 'The data of this replica are out of date: empty its store, and start it again';
+  return new HoldfastError(by, `${reason}. ${remedy}`);
+}

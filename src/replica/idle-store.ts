@@ -1,0 +1,91 @@
+import type { LogStore, RecoveredLog } from '../log-store/index.ts';
+import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
+import type { Environment, LogNoteKeeper, NodeId, StateMachine } from '../node/index.ts';
+import type { StoreEdit } from './contract.ts';
+import { otherOfTwo } from './sole-survivor.ts';
+import { markAsSpare, membershipsOf } from './stored-member.ts';
+
+/** The replica that owns a store. */
+export interface StoreOwner {
+  readonly id: string;
+  readonly address: string;
+  readonly clusterName: string;
+  readonly skipEntries?: readonly string[] | undefined;
+  /** Returns an empty state machine of the kind that the replica's nodes run. */
+  readonly newMachine: () => {
+    readonly machine: StateMachine;
+    readonly notes: Pick<LogNoteKeeper, 'read'>;
+    /** The revision, and the cluster time of the last command. */
+    readonly position: () => { readonly revision: number; readonly time: number };
+  };
+}
+
+/**
+ * The store of a replica while no node runs on it. An empty one is kept open. Otherwise a second
+ * process could start on the same directory, and the first would fail only when it is needed as a
+ * member.
+ */
+export class IdleStore {
+  readonly #store: LogStore;
+  readonly #environment: Environment;
+  #isOpen = false;
+
+  constructor(store: LogStore, environment: Environment) {
+    this.#store = store;
+    this.#environment = environment;
+  }
+
+  /** Opens the store, which locks it. Rejects with `data-in-use` if another process has it open. */
+  async take(): Promise<RecoveredLog> {
+    await this.release();
+    const recovered = await this.#store.open({ newStoreId: this.#environment.newId() });
+    this.#isOpen = true;
+    return recovered;
+  }
+
+  async release(): Promise<void> {
+    if (!this.#isOpen) return;
+    this.#isOpen = false;
+    // Ignore errors: each write was awaited, and the node that opens the store reports a lasting
+    // fault.
+    await this.#store.close().catch(() => undefined);
+  }
+
+  async empty(): Promise<void> {
+    await this.release();
+    await this.#store.destroy();
+    await this.take();
+  }
+
+  /** Changes the store, and keeps it open. */
+  async edit(edit: StoreEdit, owner: StoreOwner): Promise<void> {
+    const store = this.#store;
+    if (edit.type === 'spare' && this.#isOpen) return await markAsSpare(store, edit.clusterId);
+    const recovered = await this.take();
+    if (edit.type === 'spare') return await markAsSpare(store, edit.clusterId);
+    if (edit.type === 'outdated') return await markOutdated(store, edit.by);
+    if (edit.type === 'recover') return await this.#recover(recovered, edit.clusterId, owner);
+    const id = owner.id as NodeId;
+    const membership = membershipsOf(recovered).at(-1);
+    // Check again: the node may have received entries while it was stopping.
+    if (membership === undefined || !otherOfTwo(membership, id, recovered.storeId)) return;
+    await becomeSoleVoter(store, recovered, { id, membership }, this.#environment);
+  }
+
+  async #recover(recovered: RecoveredLog, clusterId: string, owner: StoreOwner): Promise<void> {
+    const { machine, notes, position } = owner.newMachine();
+    const membership = membershipsOf(recovered).at(-1);
+    if (membership !== undefined) {
+      // The replay opens the store itself.
+      await this.release();
+      this.#isOpen = true;
+      await replayStore(this.#store, machine, this.#environment, notes, owner.skipEntries);
+    }
+    const { revision, time } = position();
+    const { id, address, clusterName } = owner;
+    const own = { id: id as NodeId, member: { address, storeId: recovered.storeId }, machine };
+    const highest = Math.max(revision, recovered.lastIndex);
+    const old = { clusterName, clusterId, membership, highest, time };
+    await beginSuccessor(this.#store, { ...own, ...old }, this.#environment);
+  }
+}
