@@ -6,7 +6,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 import { test } from 'node:test';
-import { freePorts } from '../../jepsen-lite/real/process-cluster.ts';
+import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
@@ -16,14 +16,15 @@ test('ten lines give a service a job that runs once', { timeout: 60_000 }, async
   const [jobs = '', server = ''] = blocksOf('docs/replicas.md').map(({ text }) => text);
   const lines = `${jobs}${server}`.split('\n').filter((line) => /^(?!\/\/)./.test(line));
   assert.ok(lines.length <= 10);
-  const ports = await freePorts(3);
   const quick = jobs
-    .replaceAll(/:752(\d)/g, (_, i: string) => `:${ports[Number(i) - 1]}`)
+    .replace('local:7521-7529', await freeRange())
     .replace("'*/10 * * * * *'", "'* * * * * *'");
   await inPackage(async (directory) => {
     writeFileSync(join(directory, 'jobs.mjs'), quick);
     writeFileSync(join(directory, 'server.mjs'), APP + server);
-    const children = ports.map(() => spawn(process.execPath, ['server.mjs'], { cwd: directory }));
+    const children = [1, 2, 3].map(() =>
+      spawn(process.execPath, ['server.mjs'], { cwd: directory }),
+    );
     context.after(() => children.forEach((child) => child.kill('SIGKILL')));
     const runs: string[] = [];
     const outputs = children.map(({ stdout }) => createInterface({ input: stdout }));

@@ -18,6 +18,7 @@ const PLAIN: Partial<Scenario> = {
   staleMs: 500,
   omitted: 0,
   fillMs: 0,
+  neighborSize: 0,
 };
 
 async function passes(seed: number, scenario: Partial<Scenario> = {}): Promise<ReplicaRunResult> {
@@ -73,4 +74,41 @@ test('[REPLICA-1] an address that times out is forgotten once discovery drops it
   const lost = calm([{ type: 'disaster', survivors: 0 }], { staleMs: 5_000, patienceMs: 60_000 });
   const { situations } = await passes(1, lost);
   assert.equal(situations['bootstrappedAgain'], 1);
+});
+
+test('[REPLICA-71] two services that deploy in one pool of addresses stay apart', async () => {
+  const deploy = { type: 'deploy', surge: 0.25, isOlder: false } as const;
+  const pool = { neighborSize: 2, reusesAddresses: true, staleMs: 5_000 };
+  for (let seed = 1; seed <= 30; seed++) {
+    const { situations } = await passes(seed, calm([deploy], pool));
+    if (situations['otherServiceReached'] && !situations['beyondAssumption']) return;
+  }
+  assert.fail('no replica has reached the other service');
+});
+
+test('[REPLICA-72] a replaced cluster yields to its restore', async () => {
+  const { situations } = await passes(1, calm([{ type: 'restore' }]));
+  assert.ok(situations['outdated']! >= 3);
+});
+
+test('[REPLICA-73] a spare that returns first bootstraps nothing', async () => {
+  const { situations } = await passes(1, calm([{ type: 'blackout' }]));
+  assert.deepEqual([situations['bootstrappedAgain'], situations['spareReturned']], [undefined, 1]);
+});
+
+test('[REPLICA-74] of three copies of a store, two stop', async () => {
+  const { situations } = await passes(1, calm([{ type: 'copy' }], { size: 1 }));
+  assert.ok(situations['outdated']! >= 2);
+});
+
+test('[REPLICA-77] the survivor of two goes on only if the other store cannot return', async () => {
+  const pair = { size: 2, recovers: false, patienceMs: 45_000 };
+  const lose = async (isEphemeral: boolean) => {
+    const { situations } = await passes(
+      1,
+      calm([{ type: 'killLeader' }], { ...pair, isEphemeral }),
+    );
+    return situations['majorityLost'];
+  };
+  assert.deepEqual([await lose(true), await lose(false)], [undefined, 1]);
 });

@@ -49,3 +49,16 @@ test('[REPLICA-5] a survivor prevents a new cluster, and the first three are nam
   assert.match(obstacle({}, ...survivors), /^a cluster exists at c:1, d:1, e:1 and 1 more, but/);
   assert.match(obstacle({ mayCreate: false }, survivors[0]!), /^a cluster exists at g:1,/);
 });
+
+test('[REPLICA-75] a lower address that may not bootstrap holds nobody up', () => {
+  assert.equal(obstacle({}, neighbor('a:1', { mayCreate: false })), 'none');
+});
+
+test('[REPLICA-76] on one machine a free port has responded, if enough replicas run', () => {
+  const result = { reason: 'ECONNREFUSED', isRejected: false, isVacant: true };
+  const free = { ...neighbor('c:1'), result };
+  assert.match(obstacle({}, free), /may exist at c:1/);
+  assert.equal(obstacle({ expected: 1 }, free), 'none');
+  assert.equal(obstacle({ expected: 2 }, free), '1 of the 2 expected replicas run');
+  assert.equal(obstacle({ expected: 2 }, free, neighbor('d:1')), 'none');
+});

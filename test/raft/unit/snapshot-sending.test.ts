@@ -128,3 +128,15 @@ test('[RAFT-76] a chunk that takes long to read is not requested again', () => {
   const reads = Array.from({ length: 3 * ELECTION_TICKS }, () => readsOf(heartbeat(raft)));
   assert.deepEqual(reads.flat(), []);
 });
+
+test('[RAFT-112] the response to a repeated part does not repeat the next one', () => {
+  const { raft, outputs } = leaderWithSnapshot();
+  const position = { snapshotIndex: at(4), nextOffset: 10, installed: false };
+  const respond = (): SnapshotReadRequest[] => {
+    raft.step({ type: 'snapshotChunkResponse', from: C, to: A, term: raft.term, ...position });
+    return readsOf(drain(raft));
+  };
+  raft.snapshotChunkSent(readsOf(outputs)[0]!, 'sent');
+  raft.snapshotChunkSent(respond()[0]!, 'sent');
+  assert.deepEqual(respond(), []);
+});
