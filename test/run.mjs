@@ -72,6 +72,7 @@ const LONG = [
   'test/embed/http-logins.test.ts',
   'test/embed/machine-changes.test.ts',
   'test/embed/machine-migrations.test.ts',
+  'test/embed/machine-healing.test.ts',
   'test/embed/member-certificates.test.ts',
   'test/embed/outage-login.test.ts',
   'test/embed/replicas.test.ts',

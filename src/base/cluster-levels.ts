@@ -103,6 +103,10 @@ const FEATURES = {
   migrationSteps: 5,
   /** The effects of timers and schedules have ids that a restore does not change. */
   timerEffectIds: 5,
+  /** A diverged node asks the leader for its state, and snapshots keep uncompared digests. */
+  freshSnapshots: 5,
+  /** Digests cover net changes, and name the leader's Node.js. Hash trees skip error texts. */
+  netDigests: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

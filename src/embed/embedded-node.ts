@@ -105,7 +105,7 @@ export interface EmbeddedNode extends AsyncDisposable {
    *
    * Running effect handlers may finish first, for 2 s at most. Then the node closes its own
    * registry, which releases its locks as `HoldfastClient.close` does, and transfers leadership. It
-   * saves a snapshot if that shortens the next start and fits into the setting `stopTimeoutMs`. It
+   * saves a snapshot, within the setting `stopTimeoutMs`, for its machines or a faster start. It
    * keeps serving its clients meanwhile.
    */
   stop(): Promise<void>;

@@ -29,7 +29,6 @@ import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
 import { NodeLogger, type RaftNode } from '../node/index.ts';
-import { recordDigests } from './shutdown-digests.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
 import { LocalMachines, type LocalDefinition } from './local-machines.ts';
@@ -271,8 +270,11 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     if (finishing !== undefined) await finishing;
     this.leading.end();
     await this.registry.close();
-    await recordDigests(this.#server);
-    await this.#server.node.saveForRestart(this.#skipSnapshot);
+    // A sole node has no other node's state to get, so no command may follow its last snapshot.
+    const { node, registry, service } = this.#server;
+    const isAlone = Object.keys(node.members ?? {}).length === 1;
+    if (isAlone && registry.machines.inForce.size > 0) service.stopAccepting();
+    await node.saveForRestart(this.#skipSnapshot);
     await this.stopServing();
   }
 

@@ -35,7 +35,7 @@ import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
 import { randomOf, type Random } from './random.ts';
 import { nextRun } from './schedules.ts';
-import { addChange, Change, currentDigest, resetDigest } from './state/digest.ts';
+import { addChange, Change, currentDigest, isNet, mixValue, resetDigest } from './state/digest.ts';
 import { lastHash } from './state/json.ts';
 import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';
 import { State, type StateReader } from './state/state.ts';
@@ -54,6 +54,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
    */
   level: number = FIRST_LEVEL;
   digest = 0;
+  readonly runtime: number = Number.parseInt(process.versions.node, 10);
   readonly nextRun: typeof nextRun = nextRun;
   readonly stored: StoredEffects<E>;
   readonly #state: State<S>;
@@ -111,12 +112,12 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     this.#command.randomCount = 0;
     if (!this.#isOpen) this.#decoder.reset();
     resetSources(command.length);
-    this.#begin();
+    this.#begin('level' in context ? context.level : FIRST_LEVEL);
     try {
       const result = this.#execute(command, context);
       if (result !== undefined) {
         checkIsJson(result, 'the result');
-        addChange(Change.result, lastHash());
+        addChange(Change.result, isNet ? mixValue(0, result) : lastHash());
       }
       const encoded = isAwaited ? encodeApplied(context.index, result) : NO_RESULT;
       this.#state.check();
@@ -136,7 +137,7 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
   *migrate(from: number, to: number, level: number): Generator<undefined, void> {
     const steps = this.#migrationSteps(from, to, level);
     for (let digest = 0; ; yield) {
-      this.#begin();
+      this.#begin(level);
       try {
         if (steps.next().done === true) return;
       } finally {
@@ -157,16 +158,17 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     }
   }
 
-  #begin(): void {
-    resetDigest();
+  #begin(level: number): void {
+    resetDigest(supports(level, 'netDigests'));
     this.#state.begin();
     this.#isOpen = true;
   }
 
   #end(): void {
-    this.digest = currentDigest();
     this.#command.context = undefined;
     this.#state.end();
+    this.digest = currentDigest();
+    resetDigest(false);
   }
 
   commit(): void {

@@ -28,7 +28,6 @@ import { OwnMembership } from './members/own-membership.ts';
 import { PeerSender } from './members/peer-sender.ts';
 import type { Peers } from './members/peers.ts';
 import { MissingMembers } from './members/missing-members.ts';
-import { SuspectHandover } from './members/suspect-handover.ts';
 import { Proposals } from './calls/proposals.ts';
 import { Reads } from './calls/reads.ts';
 import type { Runtime } from './runtime/runtime.ts';
@@ -36,6 +35,7 @@ import { RestartCosts } from './snapshots/restart-costs.ts';
 import { SnapshotReceiver } from './snapshots/snapshot-receiver.ts';
 import { SnapshotSaver, type AppliedPosition } from './snapshots/snapshot-saver.ts';
 import { SnapshotSender } from './snapshots/snapshot-sender.ts';
+import { StateRepair } from './snapshots/state-repair.ts';
 import { StateComparisons } from './comparison/state-comparison.ts';
 import { StateCapacity } from './members/state-capacity.ts';
 import { Transfers } from './calls/transfers.ts';
@@ -94,7 +94,6 @@ export class Engine {
   readonly transfers: Transfers;
   readonly memberUpdater: MemberUpdater;
   readonly missingMembers: MissingMembers;
-  readonly suspectHandover: SuspectHandover;
   readonly ownMembership: OwnMembership;
   readonly autopilot: Autopilot | undefined;
   readonly level: ClusterLevel;
@@ -108,6 +107,7 @@ export class Engine {
   readonly notes: LogNotes;
   readonly snapshotSender: SnapshotSender;
   readonly snapshotReceiver: SnapshotReceiver;
+  readonly repair: StateRepair;
 
   constructor(context: EngineContext) {
     const { runtime, options, raft, peers } = context;
@@ -160,7 +160,6 @@ export class Engine {
     this.ownMembership = new OwnMembership(raft, options.id, context.storeId);
     this.memberUpdater = this.#part(new MemberUpdater(runtime, raft, peers, self, stamp));
     this.missingMembers = this.#part(new MissingMembers(runtime, raft, peers, options.address));
-    this.suspectHandover = this.#part(this.#createSuspectHandover());
     this.lease = new WatchedLease(runtime, raft);
     this.leaderSide = this.#part(this.#createLeaderSide(stamp));
     this.calls = this.#part(this.#createCalls(unavailable));
@@ -176,6 +175,7 @@ export class Engine {
     this.comparisons = this.#part(this.#createComparisons(unavailable));
     this.snapshotSender = this.#part(new SnapshotSender(runtime, raft, store, transport));
     this.snapshotReceiver = this.#part(new SnapshotReceiver(runtime, raft, store));
+    this.repair = this.#part(new StateRepair(runtime, options.stateMachine, this));
   }
 
   #part<T extends Part>(part: T): T {
@@ -245,16 +245,6 @@ export class Engine {
     }));
   }
 
-  #createSuspectHandover(): SuspectHandover {
-    const { runtime, raft, options } = this.context;
-    return new SuspectHandover(runtime, raft, {
-      isSuspect: () => options.stateMachine.isSuspect === true,
-      appliedIndex: () => this.applier.index,
-      mayCampaign: () => this.permit.isGranted,
-      send: (message) => this.sender.send(message),
-    });
-  }
-
   #createSaver(): SnapshotSaver {
     const { runtime, raft, options } = this.context;
     return new SnapshotSaver(runtime, raft, options.store, options.stateMachine, {
@@ -320,6 +310,7 @@ export class Engine {
     this.catchUp.restored();
     this.permit.allow('restore');
     this.saver.restored();
+    this.repair.restored(snapshot);
     this.proposals.skippedThrough(snapshot.index);
   }
 

@@ -198,7 +198,7 @@ export class MainLoop {
   }
 
   #handleMessage(message: PeerMessage, peer: PeerIdentity): void {
-    const { raft, clock, peers, calls, comparisons } = this.#engine;
+    const { raft, clock, peers, calls, comparisons, repair } = this.#engine;
     const { received } = this.#engine.context.runtime.instruments;
     received.add(message.type);
     if (message.type === 'heartbeatResponse') this.#engine.sender.roundTrips.received(message);
@@ -209,7 +209,7 @@ export class MainLoop {
     } else if (message.type === 'stateHash' || message.type === 'stateDetail') {
       comparisons.received(message);
     } else if (message.type === 'relief') {
-      this.#engine.suspectHandover.received(message);
+      repair.relief(message);
     } else if (!peers.counts(message, peer)) {
       this.#ignored(message, 'comes from another store than the one on record');
     } else {
@@ -217,6 +217,7 @@ export class MainLoop {
       const reason = raft.step(message);
       if (reason === undefined) this.#messages.received(message);
       else this.#ignored(message, reason);
+      if (reason === undefined) repair.received(message);
       const leads = message.type === 'heartbeatRequest' || message.type === 'appendRequest';
       if (leads && message.term === raft.term) {
         peers.heard(peer.id);
@@ -264,7 +265,7 @@ export class MainLoop {
   /** Carries out one Raft output. The numbered steps are those drawn in ARCHITECTURE.md. */
   #perform(output: Output): void {
     const { writer, applier, reads, entryReader } = this.#engine;
-    const { snapshotSender, snapshotReceiver } = this.#engine;
+    const { repair, snapshotReceiver } = this.#engine;
     // Encode the entries once, so that the same bytes are sent and stored.
     if (output.persist !== undefined) {
       encodeRecords(output.persist.entries);
@@ -288,7 +289,7 @@ export class MainLoop {
     // 5. The remaining outputs may be handled in any order.
     for (const result of output.reads) reads.onResult(result);
     for (const request of output.fetch) entryReader.wanted(request);
-    for (const request of output.snapshotReads) snapshotSender.wanted(request);
+    for (const request of output.snapshotReads) repair.wanted(request);
     for (const chunk of output.snapshotChunks) snapshotReceiver.received(chunk);
     for (const event of output.events) this.#observe(event);
   }

@@ -266,6 +266,7 @@ class HoldfastNode implements RaftNode {
     }
     const { raft, applier, clock } = engine;
     const catchUp = engine.catchUp.work;
+    const machineFault = engine.repair.fault;
     const { membership, leader, role } = raft;
     const isMember = memberOf(membership, id)?.storeId === storeId;
     const state = engine.capacity.status();
@@ -280,11 +281,12 @@ class HoldfastNode implements RaftNode {
     const warning =
       this.#lifecycle.campaignBlocker ?? unhealthy ?? engine.catchUp.restoring ?? fault?.reason;
     const takesPart = phase === 'running' && isMember && leader !== undefined;
+    const isCurrent = takesPart && warning === undefined && catchUp === undefined;
     return {
       id,
       ...(missing === undefined ? {} : { missing }),
       ...(fault?.code === 'removed-node' ? { removed: true } : {}),
-      ready: takesPart && warning === undefined && catchUp === undefined,
+      ready: isCurrent && engine.repair.admits(engine.autopilot !== undefined),
       address,
       storeId,
       store: store.kind,
@@ -309,6 +311,7 @@ class HoldfastNode implements RaftNode {
       ...(slowDisk === undefined ? {} : { slowDisk }),
       ...(blockedLoop === undefined ? {} : { blockedLoop }),
       ...(catchUp === undefined ? {} : { catchingUp: catchUp }),
+      ...(machineFault === undefined ? {} : { machineFault }),
       ...(state === undefined ? {} : { state }),
       ...(machine === undefined ? {} : { machine }),
       ...(machines.length === 0 ? {} : { machines }),

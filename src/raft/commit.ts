@@ -10,7 +10,7 @@ import type { LogIndex } from './types.ts';
 
 /** Adopts the leader's commit index. The log must be known to match the leader's up to there. */
 export function followCommit(core: Core, index: LogIndex): void {
-  if (index <= core.commitIndex) return;
+  if (index <= core.commitIndex || core.snapshotUse.holdsCommit) return;
   invariant(index <= core.log.lastIndex, 'commit beyond the log', {
     index,
     lastIndex: core.log.lastIndex,

@@ -110,6 +110,10 @@ export class Raft {
     return this.#core.log.lastTime;
   }
 
+  get snapshot(): SnapshotMeta | undefined {
+    return this.#core.snapshot;
+  }
+
   /** The index of the newest durable snapshot; 0 without one. */
   get snapshotIndex(): LogIndex {
     return snapshotIndexOf(this.#core);
@@ -269,6 +273,14 @@ export class Raft {
    */
   setObserved(isObserved: boolean): void {
     this.#core.isObserved = isObserved;
+  }
+
+  /**
+   * With `sendsSnapshotFirst` a leader starts every empty follower with a snapshot, and the node
+   * must save one. With `holdsCommit` a follower's commit index advances only by a snapshot.
+   */
+  preferSnapshots(use: Core['snapshotUse']): void {
+    this.#core.snapshotUse = use;
   }
 
   /** Delivers the entries for a request in `Output.fetch`; undefined if they are compacted. */

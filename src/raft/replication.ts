@@ -130,8 +130,9 @@ function sendBatch(
  * initial membership.
  */
 function canSendFrom(core: Core, next: LogIndex): boolean {
-  const needsMembership = next === 1 && core.snapshot !== undefined && core.snapshot.index > 0;
-  return !needsMembership && core.log.canSendFrom(next);
+  const { snapshot, snapshotUse } = core;
+  const isSent = snapshot !== undefined && (snapshot.index > 0 || snapshotUse.sendsSnapshotFirst);
+  return !(next === 1 && isSent) && core.log.canSendFrom(next);
 }
 
 function fetchFor(core: Core, id: NodeId, progress: Progress): void {

@@ -117,6 +117,8 @@ export interface HostedMachine {
    * this machine for divergence.
    */
   readonly digest?: number;
+  /** The major version of Node.js that runs the machine. */
+  readonly runtime?: number;
   /** The state properties that the last restored snapshot had, but this program's machine lacks. */
   readonly unknownProperties?: readonly string[];
   /**
@@ -207,8 +209,8 @@ export interface HostedObserver {
    * On the leader: the machines' date is `ms` ahead of the leader's clock, and does not advance.
    */
   dateIsAhead(ms: number): void;
-  /** The machine's results differ from the leader's at this log index; see `MachineDigests`. */
-  diverged(machine: ByteString, index: number): void;
+  /** The machine's results differ from the leader's in some entry; see `MachineDigests`. */
+  diverged(message: string): void;
   accepted(machine: ByteString): void;
   /** A snapshot was read that has properties which this program does not know. */
   lacksProperties(machine: ByteString, names: readonly string[]): void;
@@ -353,8 +355,9 @@ export class HostedMachines {
   }
 
   /** After a snapshot is restored, reports diverged machines and unknown properties. */
-  reportRestored(): void {
-    for (const [name, index] of this.digests.diverged) this.observer?.diverged(name, index);
+  reportRestored(level: number): void {
+    const { digests, observer } = this;
+    for (const name of digests.diverged.keys()) observer?.diverged(digests.describe(name, level));
     for (const [name, { unknownProperties = [] }] of this.#used) {
       if (unknownProperties.length > 0) this.observer?.lacksProperties(name, unknownProperties);
     }

@@ -11,7 +11,6 @@ export type {
   MachineSize,
 } from './hosted-machines.ts';
 export { OWN_PROGRAM, RejectedCall } from './hosted-machines.ts';
-export { describeDivergence } from './machine-digests.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
 export type { OpenSessions } from './authorization/authorization-state.ts';
 export { authorize } from './authorization/authorize.ts';

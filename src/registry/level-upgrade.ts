@@ -13,6 +13,8 @@ import { NO_SESSION, type Revision } from './schema/basics.ts';
 export function raiseLevel(state: RegistryState, level: number): void {
   if (!supports(state.level, 'reservedQueueKeys')) moveQueueKeys(state);
   if (!supports(state.level, 'loginTerms') && supports(level, 'loginTerms')) storeEndDates(state);
+  // Snapshots will have these digests, of which a replica may lack some after a restore.
+  if (!supports(state.level, 'freshSnapshots')) state.machines.digests.replaceUnchecked([]);
   state.setLevel(level);
   recordLevel(state);
 }

@@ -6,6 +6,7 @@
  * digests to the log, and every replica compares them with its own, also when it replays its log. A
  * mismatch does not change the replicated state, so it cannot stop a cluster.
  */
+import { supports } from '../base/index.ts';
 import type { ByteString } from './schema/basics.ts';
 import type { EntryDigests } from './schema/machine-types.ts';
 
@@ -21,6 +22,8 @@ export class MachineDigests {
   readonly #unchecked = new Map<ByteString, Unchecked>();
   /** For each diverged machine, the first log index that differed. Stored in snapshots. */
   diverged: ReadonlyMap<ByteString, number> = new Map();
+  /** For each diverged machine, the leader's version of Node.js and this node's, if known. */
+  readonly runtimes: Map<ByteString, readonly (number | undefined)[]> = new Map();
 
   /** Mixes a command's digest into the digest of its log entry. */
   note(machine: ByteString, index: number, digest: number): void {
@@ -47,7 +50,14 @@ export class MachineDigests {
       if (indexes.length > 0) all.push({ machine, indexes, digests: own.digests.slice(0, left) });
       left -= indexes.length;
     }
-    return all;
+    return all.toSorted((a, b) => (a.machine < b.machine ? -1 : 1));
+  }
+
+  replaceUnchecked(all: readonly EntryDigests[]): void {
+    this.#unchecked.clear();
+    for (const { machine, indexes, digests } of all) {
+      this.#unchecked.set(machine, { indexes: [...indexes], digests: [...digests] });
+    }
   }
 
   /**
@@ -77,22 +87,29 @@ export class MachineDigests {
     if (!this.diverged.has(machine)) return;
     this.diverged = new Map(Array.from(this.diverged).filter(([name]) => name !== machine));
   }
+
+  /** The message for a diverged machine: what happened, the likely causes, and how to recover. */
+  describe(machine: ByteString, level: number): string {
+    const [leaders, own] = this.runtimes.get(machine) ?? [];
+    const cause =
+      leaders !== undefined && leaders !== own
+        ? `that node ran Node.js ${leaders} and this one runs Node.js ${own}, which changes the ` +
+          'results of functions such as `Math.pow`'
+        : '`apply` depends on a clock, on randomness or on the version of Node.js';
+    const how = supports(level, 'freshSnapshots') ? '' : ' with an empty data directory';
+    return (
+      `machine ${machine} did something else at log index ${this.diverged.get(machine)} than on ` +
+      `the node that led then, so this node does not serve it. Likely causes: ${cause}; or ` +
+      '`apply` was changed without a new `version`. If another node serves the machine, give all ' +
+      `nodes the same deterministic code and the same Node.js, then restart this node${how}: it ` +
+      "gets the leader's state. If none does, restart with the earlier code and Node.js. To " +
+      `accept the present state instead, run \`holdfast machine accept ${machine}\`, or start ` +
+      'the program once with `await node.machine(definition).accept()` before its other calls'
+    );
+  }
 }
 
 function forget({ indexes, digests }: Unchecked, count: number): void {
   indexes.splice(0, count);
   digests.splice(0, count);
-}
-
-/** The message for a diverged machine: what happened, the likely causes, and how to recover. */
-export function describeDivergence(machine: ByteString, index: number): string {
-  return (
-    `machine ${machine} did something else at log index ${index} than on the node that led then, ` +
-    'so this node does not serve it. Likely causes: `apply` was changed without a new `version`, ' +
-    'here or on that leader, or it uses a clock, randomness or other outside data. If it was ' +
-    'changed here, restart with the earlier code. If it was changed on that leader, stop that ' +
-    'node and accept the state of the others. To accept the present state, run ' +
-    `\`holdfast machine accept ${machine}\`, or start the program once with ` +
-    '`await node.machine(definition).accept()` before its other calls'
-  );
 }

@@ -109,6 +109,11 @@ export class RegistryStateMachine {
     return this.#current.state.machines.digests.diverged.size > 0;
   }
 
+  get divergedAt(): number | undefined {
+    const { diverged } = this.#current.state.machines.digests;
+    return diverged.size === 0 ? undefined : Math.max(...diverged.values());
+  }
+
   /** See `StateMachine.skippedEntries`. */
   get skippedEntries(): readonly string[] {
     return skippedEntries(this.#current.state);
@@ -242,7 +247,7 @@ export class RegistryStateMachine {
     state.loginExpiry.inherit(this.#current.state.loginExpiry);
     state.machines.inherit(this.#current.state.machines);
     state.ended.knownAfter = state.store.revision;
-    state.machines.reportRestored();
+    state.machines.reportRestored(state.level);
     this.#current.state = state;
     this.#current.entries = new EntryApplier(state, this.#pool, this.leaderSide.leases);
     state.tree.onWork = this.#treeListener;

@@ -178,7 +178,7 @@ export interface StateDetail {
  * Finds a successor for a leader whose state is suspect (see `StateMachine.isSuspect`). The leader
  * sends it to ask for a voter that has applied `index` and is not suspect. Such a voter responds
  * with `isOffer` set. No state is suspect below cluster level 4, so older releases never receive
- * this message.
+ * this message. From level 5 on, a follower sends it to the leader: see `StateRepair`.
  */
 export interface ReliefMessage {
   readonly type: 'relief';

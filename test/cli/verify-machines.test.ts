@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, defineStateMachine, StateMap } from '../../src/index.ts';
 import { runCli } from './run-cli.ts';
-import { SETTINGS, startCluster } from '../embed/support/cluster.ts';
+import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
 
 /** A large order gets its date from the clock of the node's machine. */
 function ordersAt(now: () => number) {
@@ -16,7 +16,7 @@ function ordersAt(now: () => number) {
   });
 }
 
-test('[TREE-59] [CLI-67] verify names the entry of a machine that differs', async () => {
+test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it', async () => {
   const orders = ordersAt(() => 1_001);
   await using cluster = await startCluster((id) => ({
     machines: { orders: id === 'c' ? ordersAt(() => 1_002) : orders },
@@ -54,4 +54,9 @@ test('[TREE-59] [CLI-67] verify names the entry of a machine that differs', asyn
     found.stderr,
     /diverged: c differ from the majority: the `apply` of a state machine uses/,
   );
+
+  assert.match(found.stderr, /Correct that, then run `holdfast verify --repair`/);
+  const repaired = await runCli(['verify', '--endpoints', endpoints, '--repair']);
+  assert.equal(repaired.code, 0, repaired.stderr);
+  await until('readiness', () => cluster.nodes.every((node) => node.status().ready === true));
 });

@@ -36,7 +36,19 @@ function restarts(t: TestContext) {
       settings: { ...SETTINGS, ...settings },
       log: (_, line) => lines.push(line),
     });
-  return { start, logged: (pattern: RegExp) => lines.filter((line) => pattern.test(line)) };
+  /** A node without time to save its state at its stop, so that the next one replays its log. */
+  const startUnsaved = (machines: Machines) => start(machines, { stopTimeoutMs: 1 });
+  return {
+    start,
+    startUnsaved,
+    logged: (pattern: RegExp) => lines.filter((line) => pattern.test(line)),
+  };
+}
+
+/** Waits until the log has the digests of all commands so far. */
+async function digestsLogged(node: HoldfastNode): Promise<void> {
+  await sleep(300);
+  for (let i = 0; i < 3; i++) await node.registry.put('pause', '');
 }
 
 const seatsUpTo = (most: number) =>
@@ -49,14 +61,15 @@ const seatsUpTo = (most: number) =>
 const other = defineStateMachine({ name: 'other', state: () => ({}), apply: () => 'served' });
 const DIVERGED = { code: 'wrong-version', outcome: 'not-applied', message: /log index \d+/ };
 
-test('[SM-210] an edited apply is noticed on replay, and the earlier code heals it', async (t) => {
-  const { start, logged } = restarts(t);
+test('[SM-210] [SM-853] an edit is noticed on replay, and the earlier code heals it', async (t) => {
+  const { start, startUnsaved, logged } = restarts(t);
   const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
   const indexes: number[] = [];
   {
-    await using node = await start({ seats, other });
+    await using node = await startUnsaved({ seats, other });
     for (let seat = 0; seat < 5; seat++)
       indexes.push((await node.machine(seats).propose(seat)).index);
+    await digestsLogged(node);
   }
   {
     await using node = await start({ seats: edited, other }, { snapshotEveryEntries: 20 });
@@ -67,6 +80,7 @@ test('[SM-210] an edited apply is noticed on replay, and the earlier code heals 
     await assert.rejects(nested.commit(), DIVERGED);
     assert.equal((await node.machine(other).propose(1)).result, 'served');
     for (let i = 0; i < 60; i++) await node.registry.put('key', `${i}`);
+    assert.equal(node.status().ready, false);
     assert.match(formatMetrics(node.metrics()), /holdfast_machine_diverged\{machine="seats"\} 1/);
     assert.equal(
       logged(new RegExp(`seats did something else at log index ${indexes[2]} `)).length,
@@ -78,6 +92,27 @@ test('[SM-210] an edited apply is noticed on replay, and the earlier code heals 
   assert.equal((await node.registry.get('key'))?.text(), '59');
 });
 
+test('[SM-851] after a clean stop an edited apply replays nothing', async (t) => {
+  const { start } = restarts(t);
+  const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
+  {
+    await using node = await start({ seats });
+    for (let seat = 0; seat < 5; seat++) await node.machine(seats).propose(seat);
+  }
+  await using node = await start({ seats: edited });
+  await node.machine(edited).propose(9);
+  assert.equal(await node.machine(edited).query(), 5);
+  assert.match(formatMetrics(node.metrics()), /machine_commands_total\{machine="seats"\} 1\n/);
+});
+
+test('[SM-851] a node without machines saves no snapshot at its stop', async (t) => {
+  const { start } = restarts(t);
+  const node = await start({});
+  await node.registry.put('key', 'value');
+  await node.stop();
+  assert.equal(node.status().snapshotIndex, 0);
+});
+
 const mailsTo = (to: string) =>
   defineStateMachine({
     name: 'mails',
@@ -87,11 +122,12 @@ const mailsTo = (to: string) =>
   });
 
 test('[SM-210] the effects of an edited apply wait until it is accepted', async (t) => {
-  const { start } = restarts(t);
+  const { start, startUnsaved } = restarts(t);
   const [mails, edited] = [mailsTo('Ann'), mailsTo('everybody')];
   {
-    await using node = await start({ mails });
+    await using node = await startUnsaved({ mails });
     await node.machine(mails).propose(null);
+    await digestsLogged(node);
   }
   await using node = await start({ mails: edited });
   const sent: string[] = [];
@@ -103,11 +139,12 @@ test('[SM-210] the effects of an edited apply wait until it is accepted', async 
 });
 
 test('[SM-210] a snapshot keeps the mark, until an operator accepts the state', async (t) => {
-  const { start } = restarts(t);
+  const { start, startUnsaved } = restarts(t);
   const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
   {
-    await using node = await start({ seats });
+    await using node = await startUnsaved({ seats });
     for (let seat = 0; seat < 5; seat++) await node.machine(seats).propose(seat);
+    await digestsLogged(node);
   }
   {
     await using node = await start({ seats: edited });
@@ -165,11 +202,12 @@ test('[SM-210] followers notice randomness in apply, but not that of the context
 });
 
 test('[SM-210] a program that proposes at its start gets on by accepting first', async (t) => {
-  const { start } = restarts(t);
+  const { start, startUnsaved } = restarts(t);
   const [seats, edited] = [seatsUpTo(5), seatsUpTo(2)];
   {
-    await using node = await start({ seats });
+    await using node = await startUnsaved({ seats });
     for (let seat = 0; seat < 5; seat++) await node.machine(seats).propose(seat);
+    await digestsLogged(node);
   }
   {
     await using node = await start({ seats: edited });
@@ -282,7 +320,7 @@ test('[SM-211] the log names a property of a snapshot that the code lacks', asyn
 });
 
 test('[SM-204] a leader that replays its log does not log a dead letter again', async (t) => {
-  const { start, logged } = restarts(t);
+  const { start, startUnsaved, logged } = restarts(t);
   const failing = defineStateMachine({
     name: 'failing',
     state: () => ({}),
@@ -292,7 +330,7 @@ test('[SM-204] a leader that replays its log does not log a dead letter again', 
     },
   });
   {
-    await using node = await start({ failing });
+    await using node = await startUnsaved({ failing });
     await node.machine(failing).propose(false);
     await until('the dead letter', () => logged(/has a dead letter/).length > 0);
   }

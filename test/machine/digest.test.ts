@@ -1,9 +1,11 @@
 /** The digest of a command changes with everything that the command does, and with nothing else. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { levelFor, NEWEST_LEVEL } from '../../src/base/index.ts';
 import { DefinedHostedMachine } from '../../src/machine/hosted-machine.ts';
 import { SortedMap, StateMap, type CommandContext } from '../../src/machine/index.ts';
 import { hashOfText } from '../../src/machine/state/digest.ts';
+import { MachineDigests } from '../../src/registry/machine-digests.ts';
 import { rejected, resultOf, Rig } from '../registry/rig.ts';
 import { digestsOf } from './support/calendar.ts';
 import { commandOf, notesOf, scriptedRig } from './support/scripted.ts';
@@ -18,7 +20,7 @@ type Step = (
   context: CommandContext<unknown, 0, 0 | 1>,
 ) => unknown;
 
-function digestOf(step: Step): number {
+function digestOf(step: Step, level = levelFor('machineDigests')): number {
   const hosted = new DefinedHostedMachine({
     writes: [''],
     state: firstState,
@@ -29,7 +31,7 @@ function digestOf(step: Step): number {
     },
   });
   const rig = new Rig({}, () => new Map([['m', hosted]]));
-  rig.raise();
+  rig.raise({ level });
   for (const body of ['c0', 'c1']) {
     resultOf(
       rig.do({ type: 'machine', machine: 'm', needs: 1, body: Buffer.from(body) }),
@@ -70,7 +72,7 @@ const STEPS: readonly Step[] = [
 ];
 
 test('[SM-210] each kind of change gives another digest, by rules that stay as they are', () => {
-  const digests = STEPS.map(digestOf);
+  const digests = STEPS.map((step) => digestOf(step));
   assert.equal(new Set(digests).size, STEPS.length);
   // Logs keep digests and random values, so this number changes only with a new level.
   assert.equal(
@@ -79,7 +81,21 @@ test('[SM-210] each kind of change gives another digest, by rules that stay as t
   );
 });
 
-test('[SM-210] the order of changes, reads and the length of a value do not matter', () => {
+test('[SM-854] each kind of change gives another net digest, by fixed rules', () => {
+  const events = [0, 1].map((first): Step => {
+    return (_, { emit }) => [emit(first as 0 | 1), emit((1 - first) as 0 | 1)].length;
+  });
+  const results = [{ b: 3 }, [], {}, [[1], 2], [[1, 2]], ''].map((value) => () => value);
+  const steps = [...STEPS, ...events, ...results];
+  const digests = steps.map((step) => digestOf(step, NEWEST_LEVEL));
+  assert.equal(new Set(digests).size, steps.length);
+  assert.equal(
+    digests.reduce((sum, one) => (sum + one) | 0),
+    1495583704,
+  );
+});
+
+test("[SM-210] at level 4 the order of changes, reads and a value's length do not matter", () => {
   const long = 'x'.repeat(200_000);
   const one = digestOf(({ map }) => {
     map.set('a', 1);
@@ -127,4 +143,18 @@ test('[SM-210] a replica whose digest differs rejects queries, until that is acc
   rejected(rig.do({ type: 'acceptMachine', machine: 'other' }), 'no-such-machine');
   resultOf(rig.do({ type: 'acceptMachine', machine: 'm' }), 'done');
   assert.deepEqual(notesOf(rig), ['1000 a']);
+});
+
+test('[SM-853] a snapshot keeps the digests that are still to be compared', () => {
+  const rig = scriptedRig();
+  rig.do(commandOf({ note: 'a' }));
+  const machines = [{ machine: 'm', indexes: [rig.index], digests: [1] }];
+  const restored = rig.restored(rig.snapshot());
+  resultOf(restored.do({ type: 'checkMachines', machines }), 'done');
+  assert.throws(() => notesOf(restored), /then restart this node: it gets the leader's state/);
+});
+
+test('[SM-855] at level 4 a node has to be emptied to get the state of the leader', () => {
+  const digests = new MachineDigests();
+  assert.match(digests.describe('m', levelFor('machineDigests')), /node with an empty data dir/);
 });

@@ -141,7 +141,7 @@ test('[SM-62] each command has an index of its own, also after a restore', () =>
 test('[SM-51] a rejected command has changed nothing', () => {
   const rig = raisedRig();
   rig.do(commandTo('one', { add: 3, to: 'a' }));
-  const before = rig.snapshot();
+  const before = rig.checkedSnapshot();
   rejected(rig.do(commandTo('one', { add: 4, to: 'b', fails: true })), 'invalid-command');
   rejected(rig.do(commandTo('none', { add: 4, to: 'b' })), 'no-such-machine');
   rejected(
@@ -152,7 +152,7 @@ test('[SM-51] a rejected command has changed nothing', () => {
     rig.ask({ type: 'machine', machine: 'one', body: Uint8Array.of(1) }),
     'invalid-argument',
   );
-  assert.ok(rig.snapshot().equals(before));
+  assert.ok(rig.checkedSnapshot().equals(before));
 });
 
 const anyCommand = fc.record({
@@ -215,14 +215,14 @@ test('[SM-60] a machine grows up to its limit, and can shrink above it', () => {
   };
   resultOf(keep(3000), 'machine');
   rig.do({ type: 'changeLimits', limits: { maxMachineBytes: 2000, maxMachineResultBytes: 100 } });
-  const before = rig.snapshot();
+  const before = rig.checkedSnapshot();
   const rule = /^machine "text" would take 300\d bytes: the limit is 2000 \(maxMachineBytes\)$/;
   assert.match(rejected(keep(3001), 'state-full'), rule);
   assert.match(
     rejected(keep(200, true), 'too-large'),
     /the limit is 100 \(maxMachineResultBytes\)/,
   );
-  assert.ok(rig.snapshot().equals(before), 'nothing is left of them');
+  assert.ok(rig.checkedSnapshot().equals(before), 'nothing is left of them');
   resultOf(keep(2500), 'machine');
   resultOf(keep(50, true), 'machine');
   rejected(keep(2500), 'state-full');

@@ -35,7 +35,7 @@ test('[SM-71] where a put of a client is rejected, the whole command has changed
   const [holder, other] = [rig.open(), rig.open()];
   const token = rig.token('open/a', holder);
   responsesOf(rig, [['put', 'open/b', 'before']]);
-  const before = rig.snapshot();
+  const before = rig.checkedSnapshot();
   const cases: [string, Calls[number]][] = [
     ['locked', ['put', 'open/a', 'x']],
     ['locked', ['delete', 'open/a']],
@@ -51,7 +51,7 @@ test('[SM-71] where a put of a client is rejected, the whole command has changed
   rejected(call(rig, [['put', 'open/a', 'x']], other), 'locked');
   const four = ['1', '2', '3', '4'].map((name) => ['put', `open/${name}`, 'x'] as const);
   rejected(call(rig, four), 'too-large');
-  assert.ok(rig.snapshot().equals(before));
+  assert.ok(rig.checkedSnapshot().equals(before));
   const mine = [['demand', 'open/a', token] as const, ['put', 'open/a', 'mine'] as const];
   responsesOf(rig, mine, holder);
   assert.equal(textOf(rig.get('open/a')), 'mine');

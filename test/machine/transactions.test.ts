@@ -69,7 +69,7 @@ test('[SM-76] a rejection anywhere in a transaction rolls back what machines did
   rig.put('open/a', 'before');
   rig.put('text', 'no number');
   rig.token('locked', rig.open());
-  const before = rig.snapshot();
+  const before = rig.checkedSnapshot();
   const step = call([['put', 'open/a', 'after']]);
   const cases: [string, readonly TxnOp[]][] = [
     ['locked', [step, put('locked', 'x')]],
@@ -84,7 +84,7 @@ test('[SM-76] a rejection anywhere in a transaction rolls back what machines did
     ['too-large', [step, call([['put', 'open/b', 'x'.repeat(900)]]), get('open/b'), get('open/b')]],
   ];
   for (const [code, success] of cases) rejected(rig.do(txn(success)), code);
-  assert.ok(rig.snapshot().equals(before));
+  assert.ok(rig.checkedSnapshot().equals(before));
   assert.equal(commandsOf(rig), 0);
   assert.deepEqual(responsesOf(rig, [['get', 'open/a']]), ['before']);
 });
@@ -148,7 +148,7 @@ test('[SM-78] a key that an operation and a machine change rejects the transacti
 test('[SM-79] a restore replaces a machine whose transaction was not finished', () => {
   const rig = rigWith();
   for (let i = 0; i < 700; i++) rig.put(`x${i}`, 'x');
-  const snapshot = rig.snapshot();
+  const snapshot = rig.checkedSnapshot();
   const deletion: TxnOp = { type: 'deleteRange', start: 'x', end: 'y' };
   const command = txn([call([['put', 'open/a', '1']]), deletion]);
   const header = { session: NOBODY, sequence: 0, acknowledged: 0, node: '' };
@@ -159,7 +159,7 @@ test('[SM-79] a restore replaces a machine whose transaction was not finished', 
     for (let left = steps; left > 0; left--) assert.equal(rest.next().done, false);
     restore(rig.machine, [snapshot]);
     rejected(rig.do(txn([call([]), call([['put', 'closed', 'x']])])), 'invalid-command');
-    assert.ok(rig.snapshot().equals(snapshot));
+    assert.ok(rig.checkedSnapshot().equals(snapshot));
   }
   assert.deepEqual(outcomeOf(rig, command), [[null], 'deleteRange']);
   assert.deepEqual([commandsOf(rig), textOf(rig.get('open/a'))], [1, '1']);

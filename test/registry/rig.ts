@@ -183,6 +183,16 @@ export class Rig {
     return Buffer.concat([...this.machine.snapshotChunks()]);
   }
 
+  /** A snapshot once all digests are compared. Until then it has those of rejected commands. */
+  checkedSnapshot(): Buffer {
+    const last = { indexes: [this.index + 1], digests: [0] };
+    const machines = Array.from(this.machine.machines.inForce.keys(), (machine) => {
+      return { machine, ...last };
+    });
+    this.do({ type: 'checkMachines', machines });
+    return this.snapshot();
+  }
+
   /** A registry restored from `snapshot`, at the same log index as this one. */
   restored(snapshot: Uint8Array): Rig {
     const rig = new Rig(this.#limits, this.#machines);

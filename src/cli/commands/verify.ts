@@ -166,7 +166,7 @@ function progressLine({ step, ready, members }: VerifyProgress): string {
 
 const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, chance or something else outside its arguments, ' +
-  'or the nodes have different code for the same version';
+  'or the nodes have different code or Node.js. Correct that, then run `holdfast verify --repair`';
 
 function end({ diverged, majority, members, machines }: Verification): void {
   if (diverged) {

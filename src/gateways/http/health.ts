@@ -5,7 +5,7 @@ import type { Call } from './route.ts';
 
 const WAITS_FOR_CLUSTER = 'it waits for its founding peers, or to be added to a cluster';
 /** The names of the readiness checks that depend on other members. */
-const CLUSTER_CHECKS: readonly string[] = ['leader', 'log'];
+const CLUSTER_CHECKS: readonly string[] = ['leader', 'log', 'machines'];
 
 /**
  * The state that a probe checks: the node, or its startup work while it does not take part in its

@@ -2,7 +2,7 @@
 import { byteStringToUtf8, utf8ToByteString } from '../../base/index.ts';
 import type { MachineCall, TimerRecord } from '../../registry/index.ts';
 import { decodeQueryResponse } from '../messages.ts';
-import { addChange, Change } from '../state/digest.ts';
+import { addChange, Change, countEntry } from '../state/digest.ts';
 import { lastHash, lastSize, notJsonError, sealed } from '../state/json.ts';
 import type { EffectTables } from '../state/state.ts';
 import {
@@ -67,6 +67,7 @@ export class StoredEffects<E> implements EffectSource<E> {
       throw notJsonError('the effect', cause);
     }
     addChange(Change.effect, lastHash());
+    countEntry(Change.effect, id, kept, 1);
     const stored = this.#tables.effects.set(id, kept, lastSize() + id.length);
     if (date !== undefined) this.#note(id, /^\d/.test(id) ? { date } : { date, index });
     return stored;

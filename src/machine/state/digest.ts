@@ -1,7 +1,7 @@
 /**
- * A 32-bit digest of the current command's changes, used to compare replicas. It is a sum, so the
- * order of changes does not matter. Digests are stored in the log: a new algorithm needs a new
- * level.
+ * A 32-bit digest of the current command's changes, used to compare replicas. It is a sum. At level
+ * 4 each call adds to it. From level 5 on an entry that enters the state adds its hash, and one
+ * that leaves subtracts it. Digests are stored in the log: a new algorithm needs a new level.
  */
 
 /**
@@ -17,6 +17,9 @@ const PRIME = 0x01000193;
 
 const float = new DataView(new ArrayBuffer(8));
 let digest = 0;
+/** Whether the current command's digest covers its net change. */
+export let isNet = false;
+let events = 0;
 
 /** The kinds of changes. */
 export const Change = {
@@ -32,8 +35,10 @@ export const Change = {
   key: 10,
 } as const;
 
-export function resetDigest(): void {
+export function resetDigest(ofNetChange: boolean): void {
   digest = 0;
+  isNet = ofNetChange;
+  events = 0;
 }
 
 export function currentDigest(): number {
@@ -42,11 +47,42 @@ export function currentDigest(): number {
 
 /**
  * Adds one change to the digest. `subject` is the hash of what changed, such as a key, and `value`
- * the hash of its new value.
+ * the hash of its new value. A net digest has `countEntry` instead for changes of the state.
  */
 export function addChange(kind: number, subject = 0, value = 0): void {
-  const hash = mix(mix(kind, subject), value);
-  digest = (digest + Math.imul(hash ^ (hash >>> 15), 0x2c1b3c6d)) | 0;
+  if (isNet && (kind <= Change.property || kind === Change.effect)) return;
+  let hash = mix(mix(kind, subject), value);
+  if (isNet && kind === Change.event) hash = stir(stir(hash, 0), ++events);
+  add(hash, 1);
+}
+
+/** Counts an entry that enters or leaves a map or property. `name` is the hash of its name. */
+export function countEntry(name: number, key: unknown, value: unknown, sign: 1 | -1): void {
+  if (isNet) add(mixValue(mixValue(name, key), value), sign);
+}
+
+function add(hash: number, sign: 1 | -1): void {
+  digest = (digest + Math.imul(hash ^ (hash >>> 15), sign * 0x2c1b3c6d)) | 0;
+}
+
+/** Mixes a JSON value into a hash. Values with the same JSON text have the same result. */
+export function mixValue(hash: number, value: unknown): number {
+  if (typeof value === 'string') return stir(stir(hash, 1), hashOfText(value));
+  if (typeof value === 'number') return stir(stir(hash, 2), hashOfNumber(value));
+  if (typeof value !== 'object' || value === null) return stir(hash, hashOfText(String(value)));
+  let mixed = stir(hash, 7);
+  if (Array.isArray(value)) return stir(value.reduce<number>(mixValue, mixed), 8);
+  for (const name in value) {
+    const part = (value as Record<string, unknown>)[name];
+    if (part !== undefined) mixed = mixValue(stir(mixed, hashOfText(name)), part);
+  }
+  return stir(mixed, 9);
+}
+
+/** Like `mix`, but small changes of consecutive parts do not cancel each other. */
+function stir(hash: number, part: number): number {
+  const product = Math.imul(hash ^ part, 0x85ebca6b);
+  return ((product ^ (product >>> 13)) + PRIME) | 0;
 }
 
 export function mix(hash: number, part: number): number {

@@ -1,6 +1,6 @@
 /** Validates and freezes JSON values, so that all replicas store identical values. */
 import { messageOf, MIB } from '../../base/index.ts';
-import { hashOfNumber, hashOfText, mix } from './digest.ts';
+import { hashOfNumber, hashOfText, isNet, mix } from './digest.ts';
 import { compactString } from './strings.ts';
 
 /**
@@ -41,7 +41,7 @@ export function lastSize(): number {
   return size;
 }
 
-/** The hash of the value last passed to `sealed` or `checkJson`, for `addChange`. */
+/** The hash of the value last passed to `sealed` or `checkJson`, for digests of level 4. */
 export function lastHash(): number {
   return hash;
 }
@@ -94,7 +94,7 @@ function visit(value: unknown, name: string | number, depth: number, purpose: Pu
   isUnaltered = true;
   if (typeof value === 'string') {
     size += value.length + QUOTE_BYTES;
-    if (purpose !== 'freeze') hash = mix(hash, hashOfText(value));
+    if (purpose !== 'freeze' && !isNet) hash = mix(hash, hashOfText(value));
     return purpose === 'copy' && size <= COMPACTED_BYTES ? compactString(value) : value;
   }
   size += SCALAR_BYTES;

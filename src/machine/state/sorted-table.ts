@@ -1,3 +1,4 @@
+import { countEntry, isNet } from './digest.ts';
 import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
 import type { Change, Journal } from './undo-journal.ts';
 import { LONG_ENTRY_BYTES, peekValue, readValue, storedValue } from './off-heap.ts';
@@ -63,10 +64,12 @@ export class SortedTable {
    * The undo journal. Undefined for a map outside of a state machine, as in a unit test of `apply`.
    */
   #journal: Journal | undefined = undefined;
+  #name: number | undefined = undefined;
 
-  /** Records changes in this journal from now on, and rejects changes outside of commands. */
-  bind(journal: Journal): void {
+  /** See `Table.bind`. */
+  bind(journal: Journal, name: number): void {
     this.#journal = journal;
+    this.#name = name;
   }
 
   get size(): number {
@@ -122,6 +125,9 @@ export class SortedTable {
   clear(): void {
     const before = { pages: this.#pages, size: this.#size, bytes: this.#bytes, heap: this.#heap };
     this.#journal?.add({ undo: () => this.#replace(before) });
+    for (const { entries } of isNet && this.#name !== undefined ? this.#pages : []) {
+      for (const { key, value } of entries) countEntry(this.#name!, key, peekValue(value), -1);
+    }
     this.#replace({ pages: [], size: 0, bytes: 0, heap: new HeapMeter() });
   }
 
@@ -158,7 +164,9 @@ export class SortedTable {
   #count({ key, value, size }: SortedEntry, sign: 1 | -1): void {
     this.#bytes += sign * size;
     this.#heap.count(key, sign);
-    this.#heap.count(peekValue(value), sign);
+    const plain = peekValue(value);
+    this.#heap.count(plain, sign);
+    if (this.#name !== undefined) countEntry(this.#name, key, plain, sign);
   }
 
   #insert(pageAt: number, at: number, entry: SortedEntry): void {

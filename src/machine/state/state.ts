@@ -1,5 +1,5 @@
 import { HoldfastError, messageOf, type StateEntry } from '../../base/index.ts';
-import { addChange, Change } from './digest.ts';
+import { addChange, Change, countEntry, hashOfText } from './digest.ts';
 import { entriesIn } from './entries.ts';
 import { firstState, type Fields } from './initial-state.ts';
 import { heapBytesOf } from './heap-meter.ts';
@@ -150,6 +150,7 @@ export class State<S extends object> {
 
   /** Ends a command. Until `commit` or `rollBack`, only further commands may change the state. */
   end(): void {
+    for (const { table } of this.#contents.maps) if (table instanceof Table) table.countOrder();
     this.#journal.end();
     keepDecoded(0);
   }
@@ -169,6 +170,8 @@ export class State<S extends object> {
       }
       one.next = this.#sealedField(one.name, one.next);
       addChange(Change.property, one.next === undefined ? 0 : lastHash());
+      countEntry(Change.property, one.name, one.value, -1);
+      countEntry(Change.property, one.name, one.next, 1);
       one.nextSize = sizeOf(one.next);
       one.nextHeapBytes = heapBytesOf(one.next);
     }
@@ -279,7 +282,7 @@ export class State<S extends object> {
       const map = mapIn(field);
       if (map !== undefined) {
         if (first[name] === field) throw notNew(`${KINDS[map.kind]} as ${name}`);
-        map.table.bind(this.#journal);
+        map.table.bind(this.#journal, hashOfText(name));
         const atFirst = mapIn(first[name])?.table;
         firstBytes += atFirst?.bytes ?? 0;
         firstHeapBytes += atFirst?.heapBytes ?? 0;

@@ -1,3 +1,4 @@
+import { countEntry, isNet } from './digest.ts';
 import { ENTRY_BYTES, HeapMeter } from './heap-meter.ts';
 import type { Change, Journal } from './undo-journal.ts';
 import { peekValue, readValue, storedValue } from './off-heap.ts';
@@ -20,6 +21,8 @@ const HASHED = 16;
 /** Entries in insertion order. A removed entry leaves a hole, whose key is undefined. */
 interface Page {
   readonly id: number;
+  /** The rank of the first slot. Ranks grow in insertion order, also after a `clear`. */
+  readonly rank: number;
   keys: (StateKey | undefined)[];
   values: unknown[];
   /** The size of each entry in a snapshot. */
@@ -69,10 +72,37 @@ export class Table {
    * The undo journal. Undefined for a map outside of a state machine, as in a unit test of `apply`.
    */
   #journal: Journal | undefined = undefined;
+  /** The hash of the map's name, while digests cover its entries. */
+  #name: number | undefined = undefined;
+  #nextRank = 0;
+  /** The rank of the first entry that the current command has added, and those that it removed. */
+  #firstAdded = Infinity;
+  #removed: Map<StateKey, number> | undefined = undefined;
 
   /** Records changes in this journal from now on, and rejects changes outside of commands. */
-  bind(journal: Journal): void {
+  bind(journal: Journal, name?: number): void {
     this.#journal = journal;
+    this.#name = name;
+  }
+
+  /** Completes a command's digest with the order of the entries that it has appended. */
+  countOrder(): void {
+    const added: StateKey[] = [];
+    let rank = this.#firstAdded === Infinity ? Infinity : -1;
+    for (let i = this.#order.length - 1; i >= 0 && rank < 0; i--) {
+      const { keys, rank: first } = this.#order[i]!;
+      for (let at = keys.length - 1; at >= 0 && rank < 0; at--) {
+        if (keys[at] === undefined) continue;
+        if (first + at >= this.#firstAdded) added.push(keys[at]!);
+        else rank = first + at;
+      }
+    }
+    // Entries that were removed, and put back where they were, have not moved.
+    const removed = this.#removed;
+    while ((removed?.get(added.at(-1)!) ?? -1) > rank) rank = removed!.get(added.pop()!)!;
+    if (added.length > 0) countEntry(this.#name!, null, added, 1);
+    this.#firstAdded = Infinity;
+    this.#removed = undefined;
   }
 
   get size(): number {
@@ -106,33 +136,47 @@ export class Table {
     const value = storedValue(given, size, this);
     const slot = this.#slotsOf(key).get(key);
     if (slot === undefined) {
-      const page = this.#lastPage();
-      const added = page.id * PAGE + page.keys.length;
-      this.#journal?.add(new EntryChange(this, added, undefined, undefined, 0));
-      this.#put(added, typeof key === 'string' ? compactString(key) : key, value, size);
-      return value;
+      const { id, keys } = this.#lastPage();
+      const own = typeof key === 'string' ? compactString(key) : key;
+      this.#change(id * PAGE + keys.length, own, value, size);
+    } else {
+      this.#change(slot, this.#pageAt(slot).keys[slot & (PAGE - 1)], value, size);
     }
-    const { keys, values, sizes } = this.#pageAt(slot);
-    const at = slot & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, slot, keys[at], values[at], sizes[at]!));
-    this.#put(slot, keys[at], value, size);
     return value;
   }
 
   delete(key: StateKey): boolean {
     const slot = this.#slotsOf(key).get(key);
-    if (slot === undefined) return false;
-    const { keys, values, sizes } = this.#pageAt(slot);
-    const at = slot & (PAGE - 1);
-    this.#journal?.add(new EntryChange(this, slot, keys[at], values[at], sizes[at]!));
-    this.#put(slot, undefined, undefined, 0);
-    return true;
+    if (slot !== undefined) this.#change(slot, undefined, undefined, 0);
+    return slot !== undefined;
   }
 
   clear(): void {
-    const before = new Clearing(this, this.#contents());
-    this.#journal?.add(before);
-    this.replace(new Table().#contents());
+    const before = this.#contents();
+    this.#journal?.add({ undo: () => this.#replace(before) });
+    for (const { keys, values, rank } of isNet ? this.#order : []) {
+      keys.forEach((key, at) => key === undefined || this.#countGone(key, values[at], rank + at));
+    }
+    this.#replace(new Table().#contents());
+  }
+
+  #change(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
+    const { keys, values, sizes, rank } = this.#pageAt(slot);
+    const at = slot & (PAGE - 1);
+    const before = keys[at];
+    this.#journal?.add(new EntryChange(this, slot, before, values[at], sizes[at] ?? 0));
+    if (isNet && this.#name !== undefined) {
+      if (key !== undefined) countEntry(this.#name, key, peekValue(value), 1);
+      if (before === undefined) this.#firstAdded = Math.min(this.#firstAdded, rank + at);
+      else this.#countGone(before, values[at], key === undefined ? rank + at : Infinity);
+    }
+    this.put(slot, key, value, size);
+  }
+
+  /** Counts a value that leaves. `rank` is that of a removed entry, or Infinity if it stays. */
+  #countGone(key: StateKey, value: unknown, rank: number): void {
+    if (this.#name !== undefined) countEntry(this.#name, key, peekValue(value), -1);
+    if (rank < this.#firstAdded) (this.#removed ??= new Map()).set(key, rank);
   }
 
   /** Yields the entries in order, including those added during the iteration, as a `Map` does. */
@@ -177,10 +221,8 @@ export class Table {
     return this.#order.map(({ keys, values, sizes }) => ({ keys, values, sizes }));
   }
 
-  /**
-   * Writes an entry to a slot, or a hole if `key` is undefined, and updates the index and sizes.
-   */
-  #put(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
+  /** Writes an entry to a slot, or a hole if `key` is undefined. It bypasses the journal. */
+  put(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
     const page = this.#pageAt(slot);
     if (page.captures !== this.#captures) this.#copy(page);
     const at = slot & (PAGE - 1);
@@ -210,11 +252,6 @@ export class Table {
     page.sizes[at] = size;
   }
 
-  /** Restores a slot during a rollback. */
-  putBack(slot: number, key: StateKey | undefined, value: unknown, size: number): void {
-    this.#put(slot, key, value, size);
-  }
-
   /** Copy-on-write: gives the page its own arrays, so that existing captures stay unchanged. */
   #copy(page: Page): void {
     page.keys = page.keys.slice();
@@ -232,7 +269,8 @@ export class Table {
     const last = this.#order[this.#order.length - 1];
     if (last !== undefined && last.keys.length < PAGE) return last;
     const id = this.#freeIds.pop() ?? this.#pages.length;
-    const page = { id, keys: [], values: [], sizes: [], entries: 0, captures: this.#captures };
+    const [rank, captures] = [(this.#nextRank += PAGE), this.#captures];
+    const page = { id, rank, keys: [], values: [], sizes: [], entries: 0, captures };
     this.#pages[id] = page;
     this.#order.push(page);
     return page;
@@ -319,7 +357,7 @@ export class Table {
     };
   }
 
-  replace({ slots, pages, freeIds, order, size, bytes, heap }: Contents): void {
+  #replace({ slots, pages, freeIds, order, size, bytes, heap }: Contents): void {
     this.#slots = slots;
     this.#pages = pages;
     this.#freeIds = freeIds;
@@ -372,21 +410,7 @@ class EntryChange implements Change {
   }
 
   undo(): void {
-    this.#table.putBack(this.#slot, this.#key, this.#value, this.#size);
-  }
-}
-
-class Clearing implements Change {
-  readonly #table: Table;
-  readonly #before: Contents;
-
-  constructor(table: Table, before: Contents) {
-    this.#table = table;
-    this.#before = before;
-  }
-
-  undo(): void {
-    this.#table.replace(this.#before);
+    this.#table.put(this.#slot, this.#key, this.#value, this.#size);
   }
 }
 

@@ -316,6 +316,8 @@ export interface NodeStatus {
    * or applying earlier committed entries. Absent once that is done.
    */
   readonly catchingUp?: string;
+  /** Why the node's machines keep it from being `ready`, such as one that has diverged. */
+  readonly machineFault?: string;
   /** Describes a slow disk with which this node may still lead; absent while the disk is fast. */
   readonly slowDisk?: string;
   /** Present for a minute after the node's event loop was blocked for 500 ms or longer. */
@@ -395,9 +397,9 @@ export interface RaftNode {
    */
   saveSnapshot(): Promise<number>;
   /**
-   * Call before `stop`, while the node still accepts calls. Saves the state if that shortens the
-   * next start and fits into `stopTimeoutMs`; a leader transfers leadership first. Returns
-   * undefined if there is nothing to wait for. `signal` ends the wait.
+   * Call before `stop`, while the node still accepts calls. Saves the state within `stopTimeoutMs`,
+   * if it has machines or that shortens the next start; a leader transfers leadership first.
+   * Returns undefined if there is nothing to wait for. `signal` ends the wait.
    */
   saveForRestart(signal?: AbortSignal): Promise<void> | undefined;
   /**

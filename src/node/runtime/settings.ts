@@ -82,7 +82,7 @@ export interface NodeSettings {
   readonly maxStateBytes?: number;
   /**
    * The time between the supervisor's request to stop and the kill. The node may use all but 4 s of
-   * it to save its state, so that it restarts quickly. For a replica it begins after `handOver`.
+   * it to save its state, so that it replays no log. For a replica it begins after `handOver`.
    */
   readonly stopTimeoutMs?: number;
   /** The timeout of a command or a read on the node, unless the call has its own. */

@@ -166,6 +166,8 @@ export interface MachineServerHooks {
    * `ClusterView.machines` shows the leader which versions all members have.
    */
   readonly machines?: InnerMachines | undefined;
+  /** The last log index at which one of `machines` diverged. The node is not ready meanwhile. */
+  readonly divergedAt?: number | undefined;
   /**
    * Returns the commands inside a batch that a client sent as one command, or undefined if the
    * command is no batch. Metrics and diagnostics use it to report each command separately.

@@ -22,7 +22,7 @@ export function saveShutdownSnapshot(
   const withinMs = Math.min(stopTimeoutMs - RESERVE_MS, MAX_TIMER_MS);
   const verdict = saver.verdictAtStop(withinMs);
   if (verdict === 'needless' || signal?.aborted === true) return undefined;
-  const remedy = 'Its next start takes longer; a higher stopTimeoutMs gives it more time';
+  const remedy = 'Its next start replays the log; a higher stopTimeoutMs gives it more time';
   if (verdict === 'too-slow') {
     environment.log('info', `${id} has no time to save its state before it stops. ${remedy}`);
     return undefined;

@@ -191,6 +191,10 @@ export class SnapshotSaver {
     return this.#drops > this.#dropped.saved;
   }
 
+  get hasMachines(): boolean {
+    return (this.#stateMachine.machines?.inForce.size ?? 0) > 0;
+  }
+
   get #drops(): number {
     const { dropped, failedMigrations = 0 } = this.#stateMachine.machines ?? {};
     return (dropped?.size ?? 0) + failedMigrations;
@@ -237,6 +241,18 @@ export class SnapshotSaver {
     this.#save(position);
   }
 
+  /** Whether hosted machines call for a fresh snapshot, and a right one can be saved at once. */
+  get canRefresh(): boolean {
+    if (!this.hasMachines || this.#failure !== undefined) return false;
+    const position = this.#applied();
+    return this.#stateMachine.isSuspect !== true && (!position || this.#isAllowedAt(position));
+  }
+
+  /** Begins a snapshot, unless one is under way. A failure is logged. */
+  refresh(): void {
+    if (!this.#saving && this.#requests.length === 0) this.saveNow().catch(() => undefined);
+  }
+
   /** Saves the current state now; resolves to its log index. */
   saveNow(): Promise<LogIndex> {
     return new Promise((resolve, reject) => {
@@ -248,14 +264,15 @@ export class SnapshotSaver {
   /**
    * Decides whether a node that must stop within this time saves its state. A snapshot is wanted if
    * it shortens the next start, or if the log since the last one changes permissions or drops a
-   * machine.
+   * machine. With hosted machines it always is, since the next start may have other code.
    */
   verdictAtStop(withinMs: number): 'save' | 'needless' | 'too-slow' {
     const bytes = this.#bytes ?? 0;
     const throttle = this.#awaitedAtStop;
     const durationMs = this.#costs.durationMs(bytes - (throttle?.effort.bytes ?? 0));
     const leastGainMs = Math.max(STOPPING.leastGainMs, STOPPING.gainPerDuration * durationMs);
-    const pays = this.#costs.gainMs(bytes, 'snapshot') > leastGainMs || this.#lacksPermissions;
+    const isNeeded = this.#lacksPermissions || this.hasMachines;
+    const pays = isNeeded || this.#costs.gainMs(bytes, 'snapshot') > leastGainMs;
     const isWanted = this.hasUnsavedDrop || throttle !== undefined || (pays && !this.#keepsLog);
     if (this.#isReplaying() || !isWanted) return 'needless';
     // After a machine was dropped, try to save however long it takes: without a snapshot, the next
@@ -265,7 +282,8 @@ export class SnapshotSaver {
 
   /** The snapshot in progress, if a stopping node should finish it instead of starting another. */
   get #awaitedAtStop(): SnapshotThrottle | undefined {
-    return isLarge(this.#bytes ?? 0) && !this.hasUnsavedDrop ? this.#throttle : undefined;
+    const needsNewest = this.hasUnsavedDrop || this.hasMachines;
+    return isLarge(this.#bytes ?? 0) && !needsNewest ? this.#throttle : undefined;
   }
 
   /** Saves the state without throttling, or finishes the snapshot in progress. */

@@ -1,4 +1,5 @@
 /** Stores timers and effects that failed permanently, until they are retried or discarded. */
+import { supports } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { MAX_BATCH } from '../schema/machine-kinds.ts';
@@ -34,10 +35,12 @@ export class DeadLetters {
    * ones are never evicted: the caller keeps the failed timer or effect, and retries later.
    */
   add(machine: ByteString, id: ByteString, { header, body }: TimerRecord): boolean {
-    const { limits, date } = this.#context.state;
+    const { limits, date: failedAt, level } = this.#context.state;
     if (this.#records.countOf(machine) >= limits.maxMachineTimers) return false;
     this.#records.checkChangeCount(MAX_BATCH);
-    const value = encodeTimer({ header: { ...header, failedAt: date }, body });
+    // The position of `failedAt` shows the level of a stored letter: see `comparedLetter`.
+    const dated = supports(level, 'netDigests') ? { failedAt, ...header } : { ...header, failedAt };
+    const value = encodeTimer({ header: dated, body });
     this.#records.put(deadLetterKey(machine, id), { value, expiresAt: undefined });
     this.#added.push([machine, id, header]);
     return true;

@@ -5,12 +5,13 @@ import { checkActive } from './machines.ts';
 
 export function checkMachines(
   { state }: ExecutionContext,
-  { machines }: CommandOf<'checkMachines'>,
+  { machines, runtime }: CommandOf<'checkMachines'>,
 ): RegistryResult {
-  const { digests, observer } = state.machines;
+  const { digests, observer, known } = state.machines;
   for (const leaders of machines) {
-    const index = digests.check(leaders);
-    if (index !== undefined) observer?.diverged(leaders.machine, index);
+    if (digests.check(leaders) === undefined) continue;
+    digests.runtimes.set(leaders.machine, [runtime, known.get(leaders.machine)?.runtime]);
+    observer?.diverged(digests.describe(leaders.machine, state.level));
   }
   return { type: 'done', revision: state.commit() };
 }

@@ -14,7 +14,6 @@ import type { ExecutionContext } from '../execution-context.ts';
 import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
 import { registryError, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
-import { describeDivergence } from '../machine-digests.ts';
 import type { RegistryState } from '../state.ts';
 import { heapOfResults } from '../store/dedup-window.ts';
 import type { ByteString } from '../schema/basics.ts';
@@ -206,12 +205,11 @@ export function noteDigest(
  * local to this replica, and never the result of a log entry.
  */
 export function checkNotDiverged(
-  { machines }: RegistryState,
+  { machines: { digests }, level }: RegistryState,
   machine: ByteString,
 ): RegistryError | undefined {
-  const index = machines.digests.diverged.get(machine);
-  if (index === undefined) return undefined;
-  return registryError('wrong-version', describeDivergence(machine, index));
+  if (!digests.diverged.has(machine)) return undefined;
+  return registryError('wrong-version', digests.describe(machine, level));
 }
 
 /** Returns an error if the machine or its result gets too large. A machine may always shrink. */

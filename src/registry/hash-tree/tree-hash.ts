@@ -10,6 +10,8 @@ import { ByteWriter } from '../../base/index.ts';
 import { writeRecord } from '../schema/codec/record.ts';
 import { type Session, writeSessionFields } from '../store/session-table.ts';
 import { writeLease } from '../schema/lease-id.ts';
+import { reservedKind } from '../schema/reserved-keys.ts';
+import { comparedLetter } from '../schema/timer-record.ts';
 import { TREE_BUCKETS, type TreeHash } from '../schema/tree-types.ts';
 import type { ByteString, KeyRecord } from '../schema/basics.ts';
 
@@ -54,7 +56,9 @@ export class Hasher {
   /** Hashes every field of a record, in the encoding of snapshots. */
   record(record: KeyRecord): void {
     this.#writer.reset();
-    writeRecord(this.#writer, record);
+    const letter = reservedKind(record.key) === 'deadLetter' && comparedLetter(record.value);
+    if (letter) this.#writer.byteString(record.key).bytes(letter).varint(record.modRevision);
+    else writeRecord(this.#writer, record);
     this.#hash(this.#writer.finish());
   }
 

@@ -72,19 +72,16 @@ export class MachineTasks {
     return undefined;
   }
 
-  /**
-   * Returns a command with the digests that are not in the log yet; undefined if there are none.
-   */
-  digests(): Uint8Array | undefined {
-    const machines = this.#state().machines.digests.unchecked(DIGESTS_PER_COMMAND);
-    if (machines.length === 0) return undefined;
-    return encodeCommand(BARE_HEADER, { type: 'checkMachines', machines });
-  }
-
+  /** Returns a command with the digests that are not in the log yet, if any are due. */
   #digestsDue(time: number): Uint8Array | undefined {
-    const command = time < this.#digestsAt ? undefined : this.digests();
-    if (command !== undefined) this.#digestsAt = time + DIGESTS_EVERY_MS;
-    return command;
+    if (time < this.#digestsAt) return undefined;
+    const { machines: hosted, level } = this.#state();
+    const machines = hosted.digests.unchecked(DIGESTS_PER_COMMAND);
+    if (machines.length === 0) return undefined;
+    this.#digestsAt = time + DIGESTS_EVERY_MS;
+    const own = hosted.known.get(machines[0]!.machine)?.runtime;
+    const runtime = supports(level, 'netDigests') ? own : undefined;
+    return encodeCommand(BARE_HEADER, { type: 'checkMachines', machines, runtime });
   }
 
   /** The command with the next runs of the schedules that lack one. */

@@ -53,7 +53,12 @@ export interface EntryDigests {
  */
 export type MachineMaintenanceCommand =
   | { readonly type: 'planSchedules'; readonly plans: readonly SchedulePlan[] }
-  | { readonly type: 'checkMachines'; readonly machines: readonly EntryDigests[] }
+  | {
+      readonly type: 'checkMachines';
+      readonly machines: readonly EntryDigests[];
+      /** From level 5 on: the leader's `HostedMachine.runtime`. */
+      readonly runtime?: number | undefined;
+    }
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
   /** An operator accepts the state of a diverged machine, so that nodes serve it again. */
   | { readonly type: 'acceptMachine'; readonly machine: ByteString }

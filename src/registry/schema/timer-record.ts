@@ -59,3 +59,10 @@ export function decodeTimer(value: Uint8Array): TimerRecord {
   const header = JSON.parse(bytesToByteString(value.subarray(0, end))) as TimerHeader;
   return { header, body: new Uint8Array(value.subarray(end + 1)) };
 }
+
+/** A dead letter from level 5 on, without its error text, which each replica's own code words. */
+export function comparedLetter(value: Uint8Array): Uint8Array | undefined {
+  const { header, body } = decodeTimer(value);
+  if (Object.keys(header)[0] !== 'failedAt') return undefined;
+  return encodeTimer({ header: { ...header, error: '' }, body });
+}

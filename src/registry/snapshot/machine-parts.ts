@@ -1,8 +1,10 @@
-import { type ByteReader, type ByteWriter, finish } from '../../base/index.ts';
+import { type ByteReader, type ByteWriter, finish, supports } from '../../base/index.ts';
 import { liveWithPrefix } from '../commands/live-keys.ts';
 import { type HostedMachine, type MachineReader, HostedMachines } from '../hosted-machines.ts';
 import { readActive } from '../active-machines.ts';
 import type { ByteString } from '../schema/basics.ts';
+import { readDigests, writeDigests } from '../schema/codec/machine-maintenance.ts';
+import type { EntryDigests } from '../schema/machine-types.ts';
 import { DROPPED_PREFIX, MACHINES_KEY } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
 import { byteStringOf } from '../store/key-version.ts';
@@ -19,24 +21,30 @@ export function readMachines({ machines, store }: Pick<RegistryState, 'machines'
 export interface MachineMarks {
   readonly lastDate: number;
   readonly diverged: ReadonlyMap<ByteString, number>;
+  /** From level 5 on: the digests that are still to be compared with the leader's. */
+  readonly unchecked: readonly EntryDigests[] | undefined;
 }
 
-export function marksOf({ lastDate, digests }: HostedMachines): MachineMarks {
-  return { lastDate, diverged: digests.diverged };
+export function marksOf({ machines: { lastDate, digests }, level }: RegistryState): MachineMarks {
+  const unchecked = supports(level, 'freshSnapshots') ? digests.unchecked(Infinity) : undefined;
+  return { lastDate, diverged: digests.diverged, unchecked };
 }
 
-export function writeMarks(writer: ByteWriter, { lastDate, diverged }: MachineMarks): void {
+export function writeMarks(writer: ByteWriter, marks: MachineMarks): void {
+  const { lastDate, diverged, unchecked } = marks;
   writer.varint(lastDate).varint(diverged.size);
   for (const [machine, index] of diverged) writer.byteString(machine).varint(index);
+  if (unchecked !== undefined) writeDigests(writer, unchecked);
 }
 
-export function readMarks(reader: ByteReader, machines: HostedMachines): void {
+export function readMarks(reader: ByteReader, { machines, level }: RegistryState): void {
   machines.lastDate = reader.varint();
   const diverged = new Map<ByteString, number>();
   for (let left = reader.varint(); left > 0; left--) {
     diverged.set(reader.byteString(), reader.varint());
   }
   machines.digests.diverged = diverged;
+  if (supports(level, 'freshSnapshots')) machines.digests.replaceUnchecked(readDigests(reader));
 }
 
 /** Reads the states of users' machines from a snapshot. */

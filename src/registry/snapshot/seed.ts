@@ -95,6 +95,7 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
   // Expired keys and due timers are not processed here. The new cluster does that, since firing a
   // timer needs the machine's code.
   store.index = index;
+  state.machines.digests.replaceUnchecked([]);
   const context = { state, session: NO_SESSION, node: '', index };
   const progress = expireSessions(context, { type: 'expireSessions', sessions });
   if (progress.type === 'unfinished') yield* progress.steps;

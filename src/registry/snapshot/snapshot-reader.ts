@@ -230,7 +230,7 @@ export class SnapshotReader {
     this.#state.rights = this.#state.rights.with(records);
     if (version === withMachines) return;
     this.#state.budget.limit = readMemoryLimit(reader);
-    readMarks(reader, this.#machines.machines);
+    readMarks(reader, this.#state);
   }
 
   #readLevel(reader: ByteReader, state: RegistryState): void {

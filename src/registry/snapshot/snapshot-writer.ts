@@ -92,7 +92,7 @@ export class SnapshotView {
     this.endedLeases = state.store.sessions.endedLeases.visibleFrom(this.compactRevision);
     this.machines = supports(state.level, 'hostedMachines') ? state.machines.capture() : [];
     this.lastMachineIndex = state.machines.lastIndex;
-    this.machineMarks = marksOf(state.machines);
+    this.machineMarks = marksOf(state);
     this.rights = state.rights.records;
     state.compaction.pin(this);
   }

@@ -2,12 +2,7 @@
 import { byteStringToUtf8, messageOf, oneLine } from '../../base/index.ts';
 import { gauge, LabelledCounter, type Metric } from '../../metrics/index.ts';
 import type { Environment } from '../../node/index.ts';
-import {
-  describeDivergence,
-  type HostedObserver,
-  type MachineSize,
-  type TimerHeader,
-} from '../../registry/index.ts';
+import type { HostedObserver, MachineSize, TimerHeader } from '../../registry/index.ts';
 import { effectWaitMs } from './status-report.ts';
 import { callGuarded } from '../../system/index.ts';
 
@@ -108,8 +103,8 @@ export class MachineActivity implements HostedObserver {
     this.#environment.log('warn', `${what}, so ${effect}. ${remedy}. ${reset}`);
   }
 
-  diverged(machine: string, index: number): void {
-    this.#environment.log('error', describeDivergence(machine, index));
+  diverged(message: string): void {
+    this.#environment.log('error', message);
   }
 
   accepted(machine: string): void {

@@ -55,7 +55,7 @@ export function reportOf(status: NodeStatus, around: ReportExtras): StatusReport
     storeId: status.storeId,
     clusterName,
     clusterId: status.clusterId,
-    unhealthy: status.unhealthy ?? status.catchingUp ?? '',
+    unhealthy: status.unhealthy ?? status.catchingUp ?? status.machineFault ?? '',
     ready: status.ready === true,
     ...(status.missing === undefined ? {} : { missing: status.missing }),
     ...(status.removed === true ? { removed: true } : {}),

@@ -103,11 +103,13 @@ await check('effects with timeout, attempts and retryDelay, and a retry', async 
 
 await check('migrate, edited code and accept', async () => {
   const path = join(scratch(), 'diary');
-  const first = await startAt(path, { machines: { diary } });
+  // Without time to save the state at a stop, the edited code has to replay the log.
+  const settings = { ...common.settings, stopTimeoutMs: 1 };
+  const first = await startAt(path, { machines: { diary }, settings });
   await first.machine(diary).propose({ type: 'note', id: 'old' });
   await first.stop();
   const version = { version: 2, migrate: { 2: ({ notes }) => void notes.set('migrated', 1) } };
-  const second = await startAt(path, { machines: { diary: diaryWith(version) } });
+  const second = await startAt(path, { machines: { diary: diaryWith(version) }, settings });
   await until('the migration', () => second.machine(diary).query('migrated'));
   await second.stop();
   const edited = diaryWith({ ...version, apply: () => 'edited' });

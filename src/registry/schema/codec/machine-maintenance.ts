@@ -1,4 +1,4 @@
-import { levelFor, type ByteReader, type ByteWriter } from '../../../base/index.ts';
+import { levelFor, supports, type ByteReader, type ByteWriter } from '../../../base/index.ts';
 import type { Revision } from '../basics.ts';
 import type { EntryDigests, MachineMaintenanceCommand, SchedulePlan } from '../machine-types.ts';
 import type { CommandForms } from './command-form.ts';
@@ -24,13 +24,15 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
     number: 57,
     level: levelFor('machineDigests'),
     leaderOnly: true,
-    write(writer, { machines }) {
-      writer.varint(machines.length);
-      for (const machine of machines) writeDigests(writer, machine);
+    levelOf: ({ runtime }) => levelFor(runtime === undefined ? 'machineDigests' : 'netDigests'),
+    write(writer, { machines, runtime }) {
+      writeDigests(writer, machines);
+      if (runtime !== undefined) writer.varint(runtime);
     },
-    read: (reader) => ({
+    read: (reader, level) => ({
       type: 'checkMachines',
-      machines: Array.from({ length: readCount(reader, 2) }, () => readDigests(reader)),
+      machines: readDigests(reader),
+      ...(supports(level, 'netDigests') && { runtime: reader.varint() }),
     }),
   },
   migrateMachine: {
@@ -72,15 +74,22 @@ function readPlan(reader: ByteReader): SchedulePlan {
   return { key, revision, due: reader.varint(), error: reader.byteString() };
 }
 
-/** Writes one machine's digests. The log indexes are delta-encoded. */
-function writeDigests(writer: ByteWriter, { machine, indexes, digests }: EntryDigests): void {
-  writer.byteString(machine).varint(indexes.length);
-  for (const [i, index] of indexes.entries()) {
-    writer.varint(index - (indexes[i - 1] ?? 0)).u32(digests[i]! >>> 0);
+/** Writes the digests of machines. The log indexes are delta-encoded. */
+export function writeDigests(writer: ByteWriter, machines: readonly EntryDigests[]): void {
+  writer.varint(machines.length);
+  for (const { machine, indexes, digests } of machines) {
+    writer.byteString(machine).varint(indexes.length);
+    for (const [i, index] of indexes.entries()) {
+      writer.varint(index - (indexes[i - 1] ?? 0)).u32(digests[i]! >>> 0);
+    }
   }
 }
 
-function readDigests(reader: ByteReader): EntryDigests {
+export function readDigests(reader: ByteReader): readonly EntryDigests[] {
+  return Array.from({ length: readCount(reader, 2) }, () => readOfMachine(reader));
+}
+
+function readOfMachine(reader: ByteReader): EntryDigests {
   const machine = reader.byteString();
   const indexes: number[] = [];
   const digests: number[] = [];
