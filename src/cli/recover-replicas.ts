@@ -3,11 +3,13 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { descendsFrom, HoldfastError } from '../base/index.ts';
 import type { ConnectOptions } from '../client/index.ts';
 import { openOperatorLink } from '../embed/replica/operator-link.ts';
-import type { OfferResponse, OfferResult } from '../embed/replica/operator-link.ts';
+import type { OfferResponse, OfferResult, OperatorLink } from '../embed/replica/operator-link.ts';
 import { usageError } from './exit.ts';
 import { printJson, printLine, type Format } from './output.ts';
 
 const POLL_MS = 200;
+/** How long a silent replica is asked again. It may only be busy, and have the newest writes. */
+const SILENT_MS = 10_000;
 /** How long the command waits for the new cluster. The survivor first replays its whole store. */
 const RECOVERY_MS = 300_000;
 
@@ -30,7 +32,7 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
   const { target, clusterName, abandon, format } = recovery;
   const { ask, close } = openOperatorLink(clusterName, target.tls);
   try {
-    const results = target.endpoints.map(async (one) => [one, await ask(one)] as const);
+    const results = target.endpoints.map(async (one) => [one, await insist(ask, one)] as const);
     const findings = findingsOf(await Promise.all(results));
     const { clusterId, survivors, silent } = findings;
     const { id: furthest, endpoint } = survivors[0]!;
@@ -55,6 +57,14 @@ export async function recoverReplicas(recovery: ReplicaRecovery): Promise<void> 
   }
 }
 
+async function insist(ask: OperatorLink['ask'], endpoint: string): Promise<OfferResult> {
+  for (const untilMs = performance.now() + SILENT_MS; ; await sleep(POLL_MS)) {
+    const result = await ask(endpoint);
+    const isFinal = !('reason' in result) || result.isRejected || result.isVacant === true;
+    if (isFinal || performance.now() >= untilMs) return result;
+  }
+}
+
 /** @throws HoldfastError unless the replicas show one cluster that has no leader */
 function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findings {
   const silent = results.flatMap(([at, one]) => ('reason' in one ? `${at} (${one.reason})` : []));
@@ -69,7 +79,8 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
     const remedy =
       'Give the clusterName as --cluster, and with TLS the certificate of the replicas';
     const text = silent.length === 0 ? '' : `. No response from ${silent.join(', ')}. ${remedy}`;
-    throw new HoldfastError('no-leader', `no replica that responds belongs to a cluster${text}`);
+    const message = `no replica that responds belongs to a cluster${text}`;
+    throw new HoldfastError('configuration-mismatch', message);
   }
   for (const one of survivors) {
     const problem = obstacle(one, clusterId);
@@ -81,11 +92,12 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
 }
 
 function obstacle(replica: OfferResponse, clusterId: string): string | undefined {
-  const { node, placement, startId } = replica;
+  const { node, placement, startId, known } = replica;
   if (node?.isLeader === true || placement) return 'leads, so the cluster needs no recovery';
   if (startId === undefined) {
     return 'is stopping, or runs release 0.4.0: see "Recover from a backup" in docs/replicas.md';
   }
+  if (known[0]) return `follows the leader at ${known[0].address}, so no recovery is needed`;
   if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';
   if (replica.clusterId === clusterId) return undefined;
   return `belongs to ${replica.clusterId}, and others to ${clusterId}: use --endpoints to choose`;
@@ -102,7 +114,7 @@ function consequences({ survivors, silent }: Findings): string[] {
     ...logs,
     ...silent.map((one) => `no response from ${one}: it must not return before the recovery ends`),
     node === undefined
-      ? 'a recovery loses all data, since no survivor holds them. Consider restoring a backup'
+      ? 'a recovery loses all data and opens access: no survivor holds the data. Consider a backup'
       : `a recovery begins with the data of ${id}, and loses acknowledged writes that it lacks`,
     'all sessions and locks end. A holder that is cut off may not notice that until its TTL ends',
   ];
@@ -121,9 +133,13 @@ async function recoverAt(
       if (result.isVacant === true) break;
     } else if (descendsFrom(result.clusterId, clusterId)) {
       if (result.node?.isLeader === true) return result.clusterId;
-    } else if ((result.node?.voters ?? 0) > 0) {
+    } else if (result.node?.voters !== 0) {
+      // While a replica recovers, it reports a log without voters. A spare reports none otherwise.
       const text = `${result.id} has not recovered, since it knows a leader or was busy`;
-      throw new HoldfastError('no-leader', `${text}: check \`holdfast status\`, and repeat`);
+      throw new HoldfastError(
+        'configuration-mismatch',
+        `${text}: check \`holdfast status\`, and repeat`,
+      );
     }
   }
   const why = 'reason' in result ? result.reason : 'it does not lead yet';

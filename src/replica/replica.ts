@@ -142,7 +142,9 @@ export class Replica {
     const response = { ...own, node: this.#cluster.position(), known: [] };
     if (offer.abandon !== undefined) {
       const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
-      if (isAsked && !this.#isOver && this.leaderAddress === undefined) this.#cluster.recover();
+      const leader = this.leaderAddress;
+      if (leader !== undefined) return { ...response, known: [{ address: leader, silentMs: 0 }] };
+      if (isAsked && !this.#isOver) this.#cluster.recover();
       return response;
     }
     if (!hasCluster) {

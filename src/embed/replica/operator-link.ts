@@ -7,7 +7,10 @@ import { OfferClient, type OfferResult } from '../../transport/index.ts';
 export type { OfferResponse, OfferResult } from '../../transport/index.ts';
 
 export interface OperatorLink {
-  /** Asks a replica for its state. With `abandon`, it also recovers that cluster. */
+  /**
+   * Asks a replica for its state, in which `known` holds only its leader. With `abandon`, a replica
+   * that has no leader also recovers that cluster.
+   */
   readonly ask: (endpoint: string, abandon?: string) => Promise<OfferResult>;
   readonly close: () => void;
 }
