@@ -3,6 +3,9 @@
  * access and empty disks, while an outside client holds a lock. `-- --long` makes twenty deploys in
  * place of two, and has four times the keys. It bounds how long calls wait while a processor is
  * idle. It takes Linux, where all of 127.0.0.0/8 is loopback.
+ *
+ * Then it runs the manual's programs through `scenarios.mjs`, for which it installs pm2 from npm.
+ * `-- --listings [WORD]` runs only the scenarios, or those with that word in their name.
  */
 import assert from 'node:assert/strict';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
@@ -14,18 +17,25 @@ import { callSteadily, shared, tally, trust } from './common.mjs';
 import { startDns } from './dns.mjs';
 import { idleMsWithin } from './idle-time.mjs';
 import { Orchestrator } from './orchestrator.mjs';
+import { installPm2 } from './pm2.mjs';
+import { runScenarios } from './scenarios.mjs';
 
 const IS_LONG = process.argv.includes('--long');
+const WORD = process.argv.slice(2).find((one) => !one.startsWith('--')) ?? '';
 const DEPLOYS = IS_LONG ? 20 : 2;
 const MAX_WAIT_MS = 1_500;
 const MAX_STEP_MS = 120_000;
 const KEYS = IS_LONG ? 200_000 : 50_000;
 const VALUE = 'v'.repeat(256);
 
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-replicas-'));
+const pm2 = installPm2(join(directory, 'pm2'));
+// The scenarios that need pm2 report a failure.
+pm2.catch(() => undefined);
+
 // Reading these certificates would slow the start of each replica.
 delete process.env.NODE_EXTRA_CA_CERTS;
 
-const directory = mkdtempSync(join(tmpdir(), 'holdfast-replicas-'));
 const faults = [];
 /** The number of acknowledged writes of each caller. */
 const acknowledged = new Map();
@@ -121,9 +131,8 @@ async function run() {
 }
 
 try {
-  await run();
+  if (!process.argv.includes('--listings')) await run();
   await service.killAll();
-  rmSync(directory, { recursive: true });
 } catch (error) {
   writeFileSync(join(directory, 'log'), service.log.join('\n'));
   console.error(error, faults, `\nThe replicas' log is in ${join(directory, 'log')}`);
@@ -131,3 +140,6 @@ try {
   process.exit(1);
 }
 dns.close();
+if (!(await runScenarios({ isLong: IS_LONG, word: WORD, pm2, logs: directory }))) process.exit(1);
+await pm2.catch(() => undefined);
+rmSync(directory, { recursive: true });

@@ -1,0 +1,176 @@
+/** What happens to the manual's programs in a service's life. The scenarios mostly wait. */
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { fileURLToPath } from 'node:url';
+import { inPackage } from '../../dist/test/docs/compile.js';
+import { freeAddresses } from '../../dist/test/embed/support/cluster.js';
+import { shared } from './common.mjs';
+import { startDns } from './dns.mjs';
+import { listing, request, responder, Scenario, until } from './listings.mjs';
+import { pm2For } from './pm2.mjs';
+
+const MAX_SCENARIO_MS = 480_000;
+
+const times = (count, make) => Promise.all(Array.from({ length: count }, make));
+const fixture = (name) => fileURLToPath(new URL(`../transport/fixtures/${name}`, import.meta.url));
+const freePort = async () => (await freeAddresses(1))[0].split(':')[1];
+
+/** Each old process drains a stream that never ends, and has to hand over meanwhile. */
+async function deployWithStreams(scenario, isLong) {
+  const discover = await scenario.writeJobs();
+  let services = await times(3, () => scenario.startService());
+  const check = await scenario.writeSteadily({ discover });
+  const replace = async (old) => {
+    const stream = await request(old.port, '/events');
+    const successor = await scenario.startService();
+    assert.equal(await old.kill('SIGTERM'), 0);
+    await stream.ended;
+    assert.match(stream.body, /data: drains/);
+    assert.match(old.output, /has not drained/);
+    return successor;
+  };
+  services = await Promise.all(services.map(replace));
+  if (isLong) for (const old of services) await replace(old);
+  return check();
+}
+
+/** One pod of the page "Deployment" stays. Pairs of others get SIGTERM while they start. */
+async function deleteWhileStarting(scenario, isLong) {
+  const hosts = [1, 2, 3].map((last) => `127.${64 + (process.pid % 128)}.255.${last}`);
+  let listed = 1;
+  const dns = await startDns(() => hosts.slice(0, listed));
+  scenario.defer(() => dns.close());
+  const discover = `dns://${dns.address}/app.test:7400`;
+  const variables = {
+    HOLDFAST_DISCOVER: discover,
+    HOLDFAST_CREATE: 'true',
+    HOLDFAST_ZONE: 'x',
+    HOLDFAST_TLS_CA: fixture('cluster-ca.pem'),
+    HOLDFAST_TLS_CERT: fixture('cluster.pem'),
+    HOLDFAST_TLS_KEY: fixture('cluster.key'),
+    HOLDFAST_TLS_SERVER_NAME: shared.serverName,
+  };
+  let count = 0;
+  const startPod = async (probe) => {
+    const name = `pod-${count++}`;
+    const port = await freePort();
+    const program = listing('docs/deployment.md', "setting('DISCOVER')", {
+      '/data/holdfast': join(scenario.directory, name),
+      '0.0.0.0:7401': `127.0.0.1:${port}`,
+      8080: "0, '127.0.0.1'",
+    });
+    scenario.write(`${name}.mjs`, program);
+    const pod = scenario.start([`${name}.mjs`], variables);
+    await until(
+      `${name} passes ${probe}`,
+      async () => (await request(port, probe))?.status === 200,
+    );
+    return { ...pod, port };
+  };
+  await startPod('/readyz');
+  const check = await scenario.writeSteadily({ discover, tls: shared });
+
+  // Discovery does not list the first pair, which therefore waits on a machine of any speed.
+  await times(2, async () => {
+    const pod = await startPod('/livez');
+    assert.equal((await request(pod.port, '/readyz')).status, 503);
+    assert.equal(await pod.kill('SIGTERM'), 0);
+  });
+  // The others are joining, or on a fast machine have just become ready.
+  for (const delayMs of isLong ? [0, 100, 200, 400, 800, 1_600] : [200]) {
+    const pods = await times(2, () => startPod('/livez'));
+    listed = hosts.length;
+    await sleep(delayMs);
+    assert.deepEqual(await Promise.all(pods.map((pod) => pod.kill('SIGTERM'))), [0, 0]);
+    listed = 1;
+    await check();
+  }
+  return check();
+}
+
+async function reloadUnderPm2(scenario, isLong, installed, instances) {
+  const program = await installed;
+  const [discover, port] = [await scenario.writeJobs(), await freePort()];
+  const pm2 = pm2For(scenario, program, { PORT: port });
+  const known = new Set();
+  const allAreNew = async () => {
+    const wanted = known.size + instances;
+    await until(`${instances} new instances respond`, async () => {
+      const { pid } = (await responder(port)) ?? {};
+      return pid !== undefined && known.add(pid).size >= wanted;
+    });
+  };
+  const timeouts = ['--kill-timeout', '30000', '--listen-timeout', '60000'];
+  await pm2('start', 'server.mjs', '-i', String(instances), ...timeouts);
+  await allAreNew();
+  const check = await scenario.writeSteadily({ discover });
+  for (let left = isLong ? 3 : 1; left > 0; left--) {
+    await pm2('reload', 'server');
+    await allAreNew();
+  }
+  return check();
+}
+
+/** The leader and the follower die in turns. Every third successor starts after the healing. */
+async function killOneOfTwo(scenario, isLong) {
+  const discover = await scenario.writeJobs();
+  let pair = await times(2, () => scenario.startService());
+  const check = await scenario.writeSteadily({ discover });
+  for (let kill = 0; kill < (isLong ? 10 : 3); kill++) {
+    const [leader, follower] = await until('one of the two leads', async () => {
+      const roles = await Promise.all(pair.map(async ({ port }) => (await responder(port))?.role));
+      return roles.includes('leader') && (roles[0] === 'leader' ? pair : pair.toReversed());
+    });
+    const [lost, survivor] = kill % 2 === 0 ? [leader, follower] : [follower, leader];
+    await lost.kill('SIGKILL');
+    if (kill % 3 === 2) await check();
+    pair = [survivor, await scenario.startService()];
+    await check();
+  }
+  return check();
+}
+
+/**
+ * Runs the scenarios side by side, and returns whether all have passed.
+ * `word` selects them by name, `pm2` is the result of `installPm2`, and the directory `logs` gets
+ * the log of each that fails.
+ */
+export async function runScenarios({ isLong, word, pm2, logs }) {
+  const scenarios = {
+    'a deploy with open streams': (one) => deployWithStreams(one, isLong),
+    'pods are deleted while they start': (one) => deleteWhileStarting(one, isLong),
+    'pm2 reloads one instance': (one) => reloadUnderPm2(one, isLong, pm2, 1),
+    'pm2 reloads three instances': (one) => reloadUnderPm2(one, isLong, pm2, 3),
+    'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
+  };
+  const results = await inPackage((directory) => {
+    const chosen = Object.entries(scenarios).filter(([name]) => name.includes(word));
+    assert.ok(chosen.length > 0, `no scenario has '${word}' in its name`);
+    const runs = chosen.map(([name, work], i) => {
+      const scenario = new Scenario(join(directory, String(i)));
+      return passes(name, scenario, work, join(logs, `scenario-${i}.log`));
+    });
+    return Promise.all(runs);
+  });
+  return !results.includes(false);
+}
+
+async function passes(name, scenario, work, logFile) {
+  const began = performance.now();
+  const late = sleep(MAX_SCENARIO_MS, undefined, { ref: false }).then(() =>
+    assert.fail('it hangs'),
+  );
+  try {
+    const writes = await Promise.race([work(scenario), late]).finally(() => scenario.end());
+    assert.equal(scenario.log.join('').match(/has bootstrapped/g)?.length, 1, 'bootstraps');
+    const seconds = ((performance.now() - began) / 1000).toFixed(1);
+    console.log(`${name}: ${seconds} s, ${writes} writes, none lost`);
+    return true;
+  } catch (error) {
+    writeFileSync(logFile, scenario.log.join(''));
+    console.error(`${name}:`, error, `\nThe log is in ${logFile}`);
+    return false;
+  }
+}
