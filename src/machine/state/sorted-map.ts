@@ -1,5 +1,5 @@
 import { optionNames, checkKnownOptions } from '../../base/index.ts';
-import { addChange, Change, hashOfKey } from './digest.ts';
+import { addChange, Change, hashOfKey, isNet } from './digest.ts';
 import { lastHash, lastSize, notJsonError, sealed } from './json.ts';
 import {
   checkKey,
@@ -98,7 +98,7 @@ export class SortedMap<K extends SortedKey, V> {
     } catch (cause) {
       throw notJsonError(`the value of ${JSON.stringify(own)} in a SortedMap`, cause);
     }
-    addChange(Change.set, hashOfKey(own), lastHash());
+    if (!isNet) addChange(Change.set, hashOfKey(own), lastHash());
     this.#table.set(own, kept, lastSize() + keySize(own));
   }
 
@@ -106,7 +106,7 @@ export class SortedMap<K extends SortedKey, V> {
   delete(key: Readonly<K>): boolean {
     checkKey(key);
     const wasThere = this.#table.delete(key);
-    if (wasThere) addChange(Change.delete, hashOfKey(key));
+    if (wasThere && !isNet) addChange(Change.delete, hashOfKey(key));
     return wasThere;
   }
 

@@ -1,4 +1,4 @@
-import { addChange, Change, hashOfKey } from './digest.ts';
+import { addChange, Change, hashOfKey, isNet } from './digest.ts';
 import { lastHash, lastSize, notJsonError, sealed } from './json.ts';
 import { plainKeySize, Table, type StateKey } from './table.ts';
 
@@ -60,14 +60,14 @@ export class StateMap<K extends StateKey, V> {
     // Normalize -0 to 0: JSON has no -0, so a replica restored from a snapshot would have another
     // key.
     const ownKey = key === 0 ? 0 : key;
-    addChange(Change.set, hashOfKey(ownKey), lastHash());
+    if (!isNet) addChange(Change.set, hashOfKey(ownKey), lastHash());
     this.#table.set(ownKey, kept, lastSize() + plainKeySize(ownKey));
   }
 
   /** Returns whether there was such an entry. */
   delete(key: K): boolean {
     const wasThere = this.#table.delete(key);
-    if (wasThere) addChange(Change.delete, hashOfKey(key));
+    if (wasThere && !isNet) addChange(Change.delete, hashOfKey(key));
     return wasThere;
   }
 

@@ -87,6 +87,7 @@ export class Table {
 
   /** Completes a command's digest with the order of the entries that it has appended. */
   countOrder(): void {
+    if (this.#firstAdded === Infinity && this.#removed === undefined) return;
     const added: StateKey[] = [];
     let rank = this.#firstAdded === Infinity ? Infinity : -1;
     for (let i = this.#order.length - 1; i >= 0 && rank < 0; i--) {
