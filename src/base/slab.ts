@@ -11,7 +11,8 @@ let used = 0;
  * writing about a hundred bytes.
  */
 export function allocateShortLived(count: number): Uint8Array {
-  if (count > MAX_SHARED_BYTES) return new Uint8Array(count);
+  // Any count but a whole number would corrupt `used` for all later callers.
+  if (count >>> 0 !== count || count > MAX_SHARED_BYTES) return new Uint8Array(count);
   if (used + count > SLAB_BYTES) {
     slab = new Uint8Array(SLAB_BYTES);
     used = 0;

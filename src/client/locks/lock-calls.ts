@@ -19,7 +19,7 @@ import { MAX_LABEL_LENGTH } from '../sessions/session-choice.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { PendingWork } from '../time/pending-work.ts';
 import { settledWithin } from '../time/waiting.ts';
-import { wholeNumber } from '../values/arguments.ts';
+import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import type { Fences } from './fences.ts';
@@ -90,11 +90,14 @@ export class LockCalls {
     this.#running.add(hold);
     const { environment } = this.#calls;
     const begunAtMs = environment.now();
-    const running = hold.run(body);
+    // The function may close the client before its first `await`, so it is counted first.
+    const running = this.#functions.run(() =>
+      hold.run(body).finally(() => this.#running.delete(hold)),
+    );
     const beganBlocking = environment.now() - begunAtMs >= BLOCKING_MS;
     let failure: unknown;
     try {
-      return await this.#functions.add(running.finally(() => this.#running.delete(hold)));
+      return await running;
     } catch (error) {
       failure = error;
       throw error;
@@ -221,6 +224,8 @@ export class LockCalls {
     }
     if (!(acting instanceof ClientSession)) return claim.leave();
     this.fences.granted(entry, acting).addPut();
+    // The `unlock` of an earlier put has failed, and may still be called again.
+    if (this.#putHolds.find(entry)?.isEnded === true) this.fences.putEnded(entry);
     if (acting.isLive) this.#putHolds.add(entry.name, acting, entry.token, claim);
     else claim.leave();
     if (this.#isClosed) this.#releaseAtClose(entry, acting);
@@ -251,23 +256,29 @@ export class LockCalls {
       await lock.unlock(options);
       throw new HoldfastError('not-held', `this hold of lock '${textOf(key)}' has ended before`);
     }
-    const isSurplus = this.fences.unlocked(entry) === 'surplus';
-    const ofPut = isSurplus ? undefined : this.#putHolds.take(key, session, token);
+    const ofPut = this.#putHolds.find(entry);
+    const isSurplus = ofPut?.isEnded !== true && this.fences.unlocked(entry) === 'surplus';
     // All puts of a session are one hold, which includes those that have no result yet.
     if (isSurplus || ofPut !== undefined) this.locks.claims.endPutsInFlight(entry);
     if (isSurplus) return;
-    if (ofPut?.isShared() === true) return this.locks.releaseInBackground(entry, ofPut);
+    if (ofPut?.claim.isShared() === true) {
+      this.#putHolds.remove(entry);
+      return this.locks.releaseInBackground(entry, ofPut.claim);
+    }
     const release = async (): Promise<void> => {
       await this.#calls.inSession(undefined, deadline, false, (acting) =>
         this.locks.unlock(entry, acting, options),
       );
     };
     const text = `lock '${textOf(key)}' was released by another call of this client`;
-    await this.locks.claims.forceRelease(entry, () => new HoldfastError('not-held', text), release);
+    const reason = (): HoldfastError => new HoldfastError('not-held', text);
+    const released = this.locks.claims.forceRelease(entry, reason, release);
+    await (ofPut === undefined ? released : this.#putHolds.endWith(entry, ofPut, released));
   }
 
   async breakLock(name: Key, token: number, reason: string, options?: CallOptions): Promise<void> {
-    await this.locks.break(encodeKey(name, 'name'), wholeNumber(token, 'token'), reason, options);
+    const key = encodeKey(name, 'name');
+    await this.locks.break(key, wholeNumber(token, 'token'), string(reason, 'reason'), options);
   }
 
   /**

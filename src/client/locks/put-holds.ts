@@ -1,11 +1,14 @@
 /** The holds of `put` with `lock`. They have no handle: `Registry.unlock` ends them. */
-import type { ByteString, FencingToken } from '../../registry/schema/index.ts';
+import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import type { Session } from '../api/sessions.ts';
+import { isOver } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 
 interface PutHold {
   readonly token: FencingToken;
-  readonly claim: Claim;
+  claim: Claim;
+  /** Whether `unlock` has ended the hold, but has not released the lock yet. */
+  isEnded: boolean;
 }
 
 /** A session has one such hold of a lock, however many of its puts have taken that lock. */
@@ -17,16 +20,38 @@ export class PutHolds {
   add(name: ByteString, session: Session, token: FencingToken, claim: Claim): void {
     const holds = this.#holds.get(session.id) ?? this.#begin(session);
     holds.get(name)?.claim.leave();
-    holds.set(name, { token, claim });
+    holds.set(name, { token, claim, isEnded: false });
   }
 
-  /** Removes the record of a hold, and returns its claim; undefined if no put holds the lock. */
-  take(name: ByteString, session: number, token: FencingToken): Claim | undefined {
-    const holds = this.#holds.get(session);
-    const hold = holds?.get(name);
-    if (hold?.token !== token) return undefined;
-    holds!.delete(name);
-    return hold.claim;
+  find({ name, session, token }: QueueEntryRef): PutHold | undefined {
+    const hold = this.#holds.get(session)?.get(name);
+    return hold?.token === token ? hold : undefined;
+  }
+
+  remove(entry: QueueEntryRef): void {
+    if (this.find(entry) !== undefined) this.#holds.get(entry.session)!.delete(entry.name);
+  }
+
+  /**
+   * Ends a hold whose release has just begun. Its record stays, uncounted, until the entry is gone:
+   * a repeated `unlock` then ends no other hold, and `close` still releases the lock.
+   */
+  async endWith(entry: QueueEntryRef, hold: PutHold, released: Promise<void>): Promise<void> {
+    const claim = hold.claim.twin();
+    claim.stopCounting();
+    hold.claim = claim;
+    hold.isEnded = true;
+    const gone = (): void => {
+      claim.gone();
+      this.remove(entry);
+    };
+    try {
+      await released;
+    } catch (error) {
+      if (isOver(error)) gone();
+      throw error;
+    }
+    gone();
   }
 
   #begin(session: Session): Map<ByteString, PutHold> {

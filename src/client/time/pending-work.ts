@@ -19,6 +19,12 @@ export class PendingWork {
     return work.finally(this.#done);
   }
 
+  /** Like `add`, but counts the work before it begins. `begin` must not throw. */
+  run<T>(begin: () => Promise<T>): Promise<T> {
+    this.#count++;
+    return begin().finally(this.#done);
+  }
+
   /** Like `add`, for work whose result the caller does not await. */
   track(work: Promise<unknown>): void {
     this.#count++;

@@ -13,6 +13,12 @@ export function wholeNumber(value: number, what: string): number {
   throw new HoldfastError('invalid-argument', message);
 }
 
+/** @throws HoldfastError `invalid-argument` unless the value is a string. */
+export function string(value: string, what: string): string {
+  if (typeof value === 'string') return value;
+  throw new HoldfastError('invalid-argument', `${what} must be a string, not ${typeof value}`);
+}
+
 /** @throws HoldfastError `invalid-argument` unless `ref` is a session, or the id of one. */
 export function sessionIdOf(ref: number | { readonly id: number }, what = 'session'): SessionId {
   return wholeNumber(typeof ref === 'object' && ref !== null ? ref.id : ref, what) as SessionId;

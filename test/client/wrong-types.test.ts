@@ -1,0 +1,28 @@
+/** Arguments of the wrong type, as programs without TypeScript pass them. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { allocateShortLived } from '../../src/base/index.ts';
+import { failure, harness } from './support/harness.ts';
+
+test('[LOCK-197] breakLock rejects a reason that is not a string', async () => {
+  const { time, registry } = harness();
+  const { token } = await time.until(registry.acquire('k'));
+  for (const reason of [new Error('it hangs'), 7, undefined]) {
+    const error = await time.until(failure(registry.breakLock('k', token, reason as never)));
+    assert.deepEqual([error.code, error.outcome], ['invalid-argument', 'not-applied']);
+  }
+  await time.until(registry.breakLock('k', token, ''));
+});
+
+test('[LOCK-197] a bad size does not affect later allocations', () => {
+  for (const count of [NaN, undefined, -8, 0.5, '8']) {
+    const before = allocateShortLived(8).fill(1);
+    try {
+      allocateShortLived(count as number);
+    } catch (error) {
+      assert.ok(error instanceof RangeError);
+    }
+    assert.deepEqual(allocateShortLived(8), new Uint8Array(8), String(count));
+    assert.deepEqual(before, new Uint8Array(8).fill(1));
+  }
+});
