@@ -235,7 +235,7 @@ export class ReplicaProcess implements SimulatedReplica {
       holdsLevel: false,
       peers: new Map(start.type === 'bootstrap' ? [[id, address]] : []),
       replica: {
-        autopilot: { voters: scenario.voters },
+        autopilot: { voters: scenario.voters, isEphemeral: scenario.isEphemeral },
         joins: start.type === 'join' ? start.cluster : undefined,
       },
       certificate: undefined,

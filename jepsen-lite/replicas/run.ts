@@ -1,5 +1,6 @@
 /** A simulated run of identical replicas, which an orchestrator changes under faults. */
 import { messageOf, unreachable } from '../../src/base/index.ts';
+import type { NodeId } from '../../src/raft/index.ts';
 import type { Violation } from '../simulation/run-record.ts';
 import { Clients } from './clients.ts';
 import { injectFaults } from './faults.ts';
@@ -176,9 +177,7 @@ class ReplicaRun {
     this.#copiedIndex = undefined;
     const isSmooth = !this.#mayLose && ['deploy', 'smallDeploy', 'scale'].includes(change.type);
     const calls = isSmooth ? (this.#clients?.history().slice(before) ?? []) : [];
-    // Writes queue behind the copies on an uplink of a few kilobytes a second.
-    const isCongested = fleet.scenario.sharesUplink && fleet.scenario.fillMs > 0;
-    const failed = calls.find(({ error }) => error && !(isCongested && error === 'timeout'));
+    const failed = calls.find(({ error }) => error !== undefined);
     if (failed !== undefined) {
       fleet.violations.report('calls-succeed', `a call fails with ${failed.error} without a fault`);
     }
@@ -240,10 +239,13 @@ class ReplicaRun {
     const { leader } = safety.cluster;
     const mustHeal = pods.length === 2 && scenario.isEphemeral && !this.#mayLose;
     this.#mayLose ||= pods.length < 3 && !mustHeal;
-    const pod = pods.find(({ process }) => process === leader);
+    const hitsLeader = pods.length !== 2 || dice.chance(0.5);
+    const pod = pods.find(({ process }) => (process === leader) === hitsLeader);
     if (pod === undefined) return;
+    const lostId = pod.process?.id as NodeId;
     this.#orchestrator.destroy(pod, dice.chance(0.5));
-    if (!mustHeal || (await this.#until(() => safety.cluster.leader !== leader, HEAL_MS))) return;
+    const isHealed = (): boolean => safety.cluster.membership?.members[lostId] === undefined;
+    if (!mustHeal || (await this.#until(isHealed, HEAL_MS))) return;
     if (!this.#isOver) violations.report('heals', 'the survivor of two does not go on');
   }
 

@@ -12,7 +12,7 @@ export type Change =
   | { readonly type: 'scale'; readonly size: number }
   /** Each replica is stopped, and started on its store: one after another, or all at once. */
   | { readonly type: 'restart'; readonly how: 'rolling' | 'together' | 'powerLoss' }
-  /** The leader gets SIGKILL, and is replaced by a replica with an empty store. */
+  /** The leader, or either of two, gets SIGKILL, and is replaced by one with an empty store. */
   | { readonly type: 'killLeader' }
   /** This many replicas survive, and the others are replaced by replicas with empty stores. */
   | { readonly type: 'disaster'; readonly survivors: number }
@@ -91,7 +91,8 @@ export function drawScenario(seed: number): Scenario {
     ...service,
     size: isPair ? 2 : service.size,
     reusesAddresses: service.reusesAddresses || neighborSize > 0,
-    sharesUplink: dice.chance(0.5),
+    // A set grows until its writes alone fill such a link.
+    sharesUplink: dice.chance(0.7) && service.workload === 'register',
     isEphemeral: isPair || dice.chance(0.5),
     neighborSize,
     recovers: dice.chance(0.6),

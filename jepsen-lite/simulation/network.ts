@@ -129,9 +129,10 @@ export class SimulatedNetwork {
   /** By link, its bandwidth in bytes per ms, where that is low. */
   readonly #narrow = new Map<string, number>();
   /**
-   * If defined, the bulk messages of one sender share its bandwidth: by sender, when it is free.
+   * If defined, the links of one sender share its bandwidth for bulk messages evenly. By sender and
+   * target, when the link is free.
    */
-  uplinks: Map<string, number> | undefined = undefined;
+  uplinks: Map<string, Map<string, number>> | undefined = undefined;
   #noise = NO_NOISE;
   /**
    * By link, how many messages and handshakes a cut has stopped, and how many messages were slowed
@@ -330,10 +331,12 @@ export class SimulatedNetwork {
     if (bytesPerMs === undefined) return firstMs;
     this.#hit('slow', sender.id, target.id);
     const lane = isBulk(sent.message) ? 'bulk' : 'quick';
+    const fromMs = Math.max(firstMs, link.freeAtMs[lane]);
     const uplinks = lane === 'bulk' ? this.uplinks : undefined;
-    const fromMs = Math.max(firstMs, link.freeAtMs[lane], uplinks?.get(sender.id) ?? 0);
-    const untilMs = fromMs + bytes.length / bytesPerMs;
-    uplinks?.set(sender.id, untilMs);
+    const busy = uplinks?.get(sender.id) ?? new Map<string, number>();
+    const rivals = [...busy].filter(([to, freeAtMs]) => to !== target.id && freeAtMs > fromMs);
+    const untilMs = fromMs + ((rivals.length + 1) * bytes.length) / bytesPerMs;
+    uplinks?.set(sender.id, busy.set(target.id, untilMs));
     link.freeAtMs[lane] = untilMs;
     for (let partMs = fromMs + PART_MS; partMs < untilMs; partMs += PART_MS) {
       this.world.at(partMs, () => {

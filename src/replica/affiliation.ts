@@ -174,7 +174,11 @@ export class Affiliation {
   }
 }
 
+const TO_RESCUE =
+  'This store may hold writes that the other lacks: save them with `backupStore` or ' +
+  '`holdfast recover --data`';
+
 export function supersededError(by: OutdatedBy, reason: string): HoldfastError {
-  const remedy = 'The data of this replica are out of date: empty its store, and start it again';
+  const remedy = `${TO_RESCUE}. Then empty the store, and start the replica again`;
   return new HoldfastError(by, `${reason}. ${remedy}`);
 }

@@ -2,7 +2,7 @@ import type { LogStore, RecoveredLog } from '../log-store/index.ts';
 import { becomeSoleVoter, beginSuccessor, markOutdated, replayStore } from '../node/index.ts';
 import type { Environment, LogNoteKeeper, NodeId, StateMachine } from '../node/index.ts';
 import type { StoreEdit } from './contract.ts';
-import { otherOfTwo } from './sole-survivor.ts';
+import { partnersOf } from './sole-survivor.ts';
 import { markAsSpare, membershipsOf } from './stored-member.ts';
 
 /** The replica that owns a store. */
@@ -68,7 +68,8 @@ export class IdleStore {
     const id = owner.id as NodeId;
     const membership = membershipsOf(recovered).at(-1);
     // Check again: the node may have received entries while it was stopping.
-    if (membership === undefined || !otherOfTwo(membership, id, recovered.storeId)) return;
+    if (membership === undefined || partnersOf(membership, id, recovered.storeId).length === 0)
+      return;
     await becomeSoleVoter(store, recovered, { id, membership }, this.#environment);
   }
 

@@ -13,7 +13,7 @@ const DISCOVERY_TIMEOUT_MS = 10_000;
 const LISTED_MS = 15_000;
 /** An address counts as gone once discovery has worked for this long without listing it. */
 const GONE_MS = 30_000;
-/** A longer gap between two results interrupts that time. */
+/** A longer gap between a result and the next successful call interrupts that time. */
 const MAX_GAP_MS = 5_000;
 
 /** The addresses that discovery has listed lately, or why its last call has no result. */
@@ -30,6 +30,7 @@ export class Listing {
   #calledAtMs = -Infinity;
   /** The times of the first and the last result in the current series without a gap. */
   #series = { fromMs: -Infinity, toMs: -Infinity };
+  #resultAtMs = -Infinity;
   /** The sequence number of the pending call of `discover`; 0 for none. */
   #awaited = 0;
   #calls = 0;
@@ -76,9 +77,10 @@ export class Listing {
   }
 
   #record(addresses: readonly string[], atMs: number): string[] {
-    const { fromMs, toMs } = this.#series;
+    const { fromMs } = this.#series;
     // A working discovery lists at least this replica.
-    const goesOn = addresses.length > 0 && atMs - toMs <= MAX_GAP_MS;
+    const goesOn = addresses.length > 0 && atMs - this.#resultAtMs <= MAX_GAP_MS;
+    this.#resultAtMs = this.#host.environment.now();
     this.#series = { fromMs: goesOn ? fromMs : atMs, toMs: atMs };
     for (const address of addresses) this.#listedAt.set(address, atMs);
     for (const [address, listedAtMs] of this.#listedAt) {

@@ -14,7 +14,7 @@ import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
-import { isSoleSurvivor, otherOfTwo } from './sole-survivor.ts';
+import { isSoleSurvivor, partnersOf } from './sole-survivor.ts';
 
 /**
  * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
@@ -398,12 +398,12 @@ export class Replica {
     const { id, isEphemeral = false } = this.#settings;
     const { membership, storeId = '', term = 0 } = this.#slot.status() ?? {};
     const mayContinue = isEphemeral && membership && this.#slot.raft?.hasStoreFailed !== true;
-    const lostId = mayContinue ? otherOfTwo(membership, id as NodeId, storeId) : undefined;
+    const partners = mayContinue ? partnersOf(membership, id as NodeId, storeId) : [];
     const isGone = (address: string): boolean => this.#search.listing.isGone(address);
     const own = { clusterId: this.clusterId, term, isGone };
-    const isSole = lostId !== undefined && isSoleSurvivor({ ...this.#view(), ...own, lostId });
-    if (!this.#isUnblocked(!isSole, SETTLE_MS) || !this.#slot.rewrite({ type: 'soleVoter' }))
-      return;
+    const lostId = partners.find((one) => isSoleSurvivor({ ...this.#view(), ...own, lostId: one }));
+    if (!this.#isUnblocked(lostId === undefined, SETTLE_MS)) return;
+    if (!this.#slot.rewrite({ type: 'soleVoter' })) return;
     const text = `the other voter, ${lostId}, is gone for good. This replica has all its writes`;
     this.#host.environment.log('warn', `${text}, and goes on as the only voter`);
   }

@@ -10,16 +10,20 @@ import type { Membership, NodeId } from '../raft/index.ts';
 import { evidenceGap, type BootstrapView } from './bootstrap-rule.ts';
 import { responseOf } from './neighbors.ts';
 
-/** Returns the other voter, if this node with this store is one of exactly two. */
-export function otherOfTwo(
+/**
+ * Returns the other voters, if every quorum needs this node with this store. That also holds during
+ * a change between two sets of at most two voters that both have this node.
+ */
+export function partnersOf(
   { voters, outgoing, members }: Membership,
   id: NodeId,
   storeId: string,
-): NodeId | undefined {
+): NodeId[] {
   const own = members[id];
-  const isWhole = voters.includes(id) && own?.storeId === storeId && own.standsDown !== true;
-  const isOfTwo = isWhole && voters.length === 2 && outgoing.length === 0;
-  return isOfTwo ? voters.find((voter) => voter !== id) : undefined;
+  const sets = outgoing.length === 0 ? [voters] : [voters, outgoing];
+  const isNeeded = sets.every((set) => set.length <= 2 && set.includes(id));
+  if (!isNeeded || own?.storeId !== storeId || own.standsDown === true) return [];
+  return sets.flat().filter((voter) => voter !== id);
 }
 
 export interface SurvivorView extends BootstrapView {

@@ -113,7 +113,7 @@ export interface OfferFailure {
    * Whether a process listens at the address but rejects offers, as a node with fixed peers does.
    */
   readonly isRejected: boolean;
-  /** Whether the address's machine has reported that no process listens there. */
+  /** Whether no process listens at the address, or one with another `clusterName`. */
   readonly isVacant?: boolean;
 }
 

@@ -27,6 +27,14 @@ void describe('few replicas', { concurrency: true, timeout: 90_000 }, () => {
     assert.equal((await next.registry.get('k'))?.text(), 'v');
   });
 
+  void test('[REPLICA-76] services with different names share a range', async () => {
+    const discover = await freeRange();
+    await using shop = await start(discover, { clusterName: 'shop' });
+    await using blog = await start(discover, { clusterName: 'blog' });
+    await shop.registry.put('k', 'v');
+    assert.equal(await blog.registry.get('k'), undefined);
+  });
+
   void test('[REPLICA-76] local rejects a bad range, and a disk without a count', async () => {
     for (const discover of ['local:7529-7521', 'local:7521', 'local:7521-7522?expect=3']) {
       await assert.rejects(start(discover), {

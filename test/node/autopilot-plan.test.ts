@@ -133,3 +133,9 @@ test('[REPLICA-75] a running node with fixed peers is neither demoted nor remove
   const fixed = ['v2', 'v3', 'v4', 'v5'].map((id) => replica(id, { isFixed: true }));
   assert.equal(planned('v1', ...fixed), 'v1,v2,v3,v4,v5 |  | ');
 });
+
+test('[REPLICA-13] a dead third voter goes only if the other two can heal', () => {
+  const three = [replica('v1'), replica('v2'), replica('v3', { state: 'dead' })];
+  assert.deepEqual(plan(three, 3, true).voters, ['v1', 'v2']);
+  assert.deepEqual(plan(three, 3, false).voters, ['v1', 'v2', 'v3']);
+});

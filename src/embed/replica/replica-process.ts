@@ -242,6 +242,7 @@ export class ReplicaProcess {
       skipSnapshot: this.#skipSnapshot.signal,
       replica: {
         voters: discovery.voters,
+        isEphemeral: discovery.isEphemeral,
         acceptor: this.#port.attach,
         joins: start.type === 'join' ? start.cluster : undefined,
         status: () => this.replica.status(),

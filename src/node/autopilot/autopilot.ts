@@ -145,7 +145,11 @@ export class Autopilot implements AutopilotCalls {
     if (nowMs < leadership.planFromMs) return;
     const { membership, membershipIndex, commitIndex } = status;
     if (isJoint(membership) || membershipIndex > commitIndex) return;
-    const next = plan(leadership.replicas, this.#wantedVoters);
+    const next = plan(
+      leadership.replicas,
+      this.#wantedVoters,
+      this.#options.autopilot?.isEphemeral,
+    );
     leadership.pending = next.pending;
     if (!this.#propose(status, leadership.replicas, next))
       this.#transferIfLeaving(leadership, nowMs);

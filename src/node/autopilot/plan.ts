@@ -41,13 +41,18 @@ export interface Plan {
 /**
  * Returns the next membership, with `wantedVoters` as the wanted number of voters. It is safe to
  * reach from the current one in one joint change. Standbys are Raft's learners.
+ * @param isEphemeral whether the survivor of two voters goes on by itself
  */
-export function plan(replicas: readonly Candidate[], configuredVoters: number): Plan {
+export function plan(
+  replicas: readonly Candidate[],
+  configuredVoters: number,
+  isEphemeral: boolean = false,
+): Plan {
   const present = replicas.filter(({ role }) => role === 'voter');
   const wantedVoters = Math.max(configuredVoters, present.some(mustStay) ? present.length : 0);
   const wanted = wantedMembers(replicas, wantedVoters);
   const successors = wanted.slice(0, wantedVoters);
-  const voters = nextVoters(replicas, successors, wantedVoters);
+  const voters = nextVoters(replicas, successors, wantedVoters, isEphemeral);
   // A standby must not share a voter's address: each would get the other's connections.
   const isFree = (one: Candidate): boolean =>
     voters.every(({ address }) => address !== one.address);
@@ -146,6 +151,7 @@ function nextVoters(
   replicas: readonly Candidate[],
   successors: readonly Candidate[],
   wantedVoters: number,
+  isEphemeral: boolean,
 ): readonly Candidate[] {
   const present = replicas.filter(({ role }) => role === 'voter');
   const isLate = present.some(({ state }) => state === 'late');
@@ -154,6 +160,8 @@ function nextVoters(
     return isFilled || (role === 'voter' && !(isLate && state === 'up'));
   });
   if (next.length === successors.length || isLate) {
+    // Two voters outlast the loss of one of them, but not with a dead third one.
+    if (isEphemeral && next.length === 2 && next.every(serves)) return next;
     // Dead voters stay while there are too few successors to replace them, since they may return.
     for (const one of present.filter(({ state }) => state === 'dead')) {
       if (next.length < wantedVoters && hasMajority([...next, one], serves)) next.push(one);

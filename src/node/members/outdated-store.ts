@@ -46,7 +46,9 @@ export async function markOutdated(store: LogStore, by: OutdatedBy): Promise<voi
 export function checkNotOutdated({ votedFor }: Metadata): void {
   for (const by of Object.keys(MARKS) as OutdatedBy[]) {
     if (votedFor !== MARKS[by]) continue;
-    const remedy = 'Delete it, and start the node with an empty store: the cluster fills it';
+    const remedy =
+      'Delete it, and start the node with an empty store: the cluster fills it. If it may have ' +
+      'writes that the cluster lacks, first save it with `backupStore` or `holdfast recover`';
     throw new HoldfastError('corrupt-data', `${REASONS[by]}. ${remedy}`);
   }
 }

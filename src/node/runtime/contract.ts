@@ -120,7 +120,7 @@ export interface NodeOptions {
   /** The memory that this node has for the state; absent: it does not limit the state. */
   readonly stateBudget?: StateBudget | undefined;
   /** Makes the leader adjust the membership to the running replicas, aiming at `voters` voters. */
-  readonly autopilot?: { readonly voters: number } | undefined;
+  readonly autopilot?: { readonly voters: number; readonly isEphemeral?: boolean } | undefined;
   /** Keeps the cluster at its level until an operator raises it. */
   readonly holdLevel?: boolean;
   /**

@@ -50,6 +50,7 @@ export interface ServerHooks {
   /** Present if the node belongs to a replica, whose port it shares. */
   readonly replica?: {
     readonly voters: number;
+    readonly isEphemeral: boolean;
     readonly acceptor: TcpTransportOptions['acceptor'];
     readonly joins: NodeOptions['joins'];
     readonly status: () => ReplicaStatus;

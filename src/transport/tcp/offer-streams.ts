@@ -175,7 +175,10 @@ class OutboundOffers {
     const hello = { streamKind: 'offer', version: PROTOCOL_VERSION, payload } as const;
     const setTimer = environment.setTimer.bind(environment);
     offerHello(socket, hello, { timeoutMs: CONNECT_TIMEOUT_MS, setTimer }, (result) => {
-      if (result.type === 'refused') return this.end(result.reason, { isRejected: true });
+      if (result.type === 'refused') {
+        const isVacant = result.code === 'wrong-cluster';
+        return this.end(result.reason, { isRejected: true, isVacant });
+      }
       // A close counts as a rejection: releases before 0.4.0 close a stream of an unknown kind.
       if (result.type === 'failed') {
         return this.end(result.error.message, { isRejected: result.error.rule === 'closed' });
