@@ -123,7 +123,7 @@ export class ReplicaProcess implements SimulatedReplica {
     const { incarnation, address } = this;
     const fleet = this.#fleet;
     const { zone, newestLevel } = this.setup;
-    const stored = await readStoredMember(this.#store, incarnation);
+    const stored = await readStoredMember(this.#idle, incarnation);
     if (incarnation.over) return undefined;
     this.id = stored.id ?? this.id;
     const { clusterId: storedClusterId, formerClusterId } = stored;

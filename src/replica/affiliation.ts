@@ -116,8 +116,9 @@ export class Affiliation {
       slot.raft?.autopilot?.peerAt(id, address);
       return !this.#leadsBeside(response);
     }
-    if (relation === 'other-cluster') notices.foundOtherCluster(own, clusterId, address);
-    else if (relation === 'successor') this.#yieldTo(response);
+    if (relation === 'other-cluster' || relation === 'possible-successor') {
+      notices.foundOtherCluster(own, clusterId, address);
+    } else if (relation === 'successor') this.#yieldTo(response);
     else if (relation === 'inferior-copy') {
       notices.repeat('error', `${address} runs on a copy of this replica's store, and has to stop`);
     } else if (relation === 'superior-copy') {
@@ -139,8 +140,7 @@ export class Affiliation {
   #relation(response: OfferResponse): Relation {
     const { settings, search } = this.#parts;
     const { startId, clusterId } = this;
-    const hasFixedList = settings.fixedList !== undefined;
-    const own = { id: settings.id, startId, clusterId, node: this.position(), hasFixedList };
+    const own = { id: settings.id, startId, clusterId, node: this.position() };
     const isListed = search.listsResponder((one) => {
       return response.id === own.id ? one === response : one.clusterId === response.clusterId;
     });

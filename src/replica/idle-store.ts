@@ -21,9 +21,8 @@ export interface StoreOwner {
 }
 
 /**
- * The store of a replica while no node runs on it. An empty one is kept open. Otherwise a second
- * process could start on the same directory, and the first would fail only when it is needed as a
- * member.
+ * The store of a replica while no node runs on it. It is kept open. Otherwise a second process
+ * could start on the same directory, and the two would take each other for copies.
  */
 export class IdleStore {
   readonly #store: LogStore;

@@ -31,7 +31,6 @@ export interface OwnIdentity {
   readonly startId: string;
   readonly clusterId: string;
   readonly node: NodePosition | undefined;
-  readonly hasFixedList: boolean;
 }
 
 /** @param isListed whether discovery lists the responder, or another replica of its cluster */
@@ -49,7 +48,7 @@ export function relationOf(own: OwnIdentity, other: OfferResponse, isListed: boo
   if (!isListed) return 'unrelated';
   if (descendsFrom(own.clusterId, clusterId)) return 'ancestor';
   if (!descendsFrom(clusterId, own.clusterId)) return 'other-cluster';
-  return own.hasFixedList || other.listsSender === true ? 'successor' : 'possible-successor';
+  return other.listsSender === true ? 'successor' : 'possible-successor';
 }
 
 /**

@@ -36,17 +36,16 @@ export interface StoredMember {
 }
 
 /**
- * Reads the store and closes it. The remains of an interrupted bootstrap or join are deleted:
- * another cluster may exist by now.
+ * Reads the store, and keeps it locked. The remains of an interrupted bootstrap or join are
+ * deleted: another cluster may exist by now.
  * @throws HoldfastError `configuration-mismatch` for a store with a restored backup;
  * `corrupt-data` for an incomplete copy, and for a store that is marked as out of date
  */
 export async function readStoredMember(
-  store: LogStore,
+  store: { take(): Promise<RecoveredLog>; empty(): Promise<void> },
   environment: Environment,
 ): Promise<StoredMember> {
-  const recovered = await store.open({ newStoreId: environment.newId() });
-  await store.close();
+  const recovered = await store.take();
   for (const line of recovered.repaired) environment.log('warn', line);
   const operation = markedBy(recovered.metadata);
   if (operation === 'copy') checkComplete(recovered);
@@ -65,7 +64,7 @@ export async function readStoredMember(
     const text = `this store holds a restored backup, which is for fixed peers: ${remedy}`;
     throw new HoldfastError('configuration-mismatch', text);
   }
-  if (!isBlank(recovered)) await store.destroy();
+  if (!isBlank(recovered)) await store.empty();
   const vote = recovered.metadata.votedFor ?? '';
   const formerClusterId = vote.startsWith(SPARE_MARK) ? vote.slice(SPARE_MARK.length) : '';
   return { clusterId: '', id: undefined, formerClusterId };

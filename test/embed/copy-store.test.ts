@@ -17,7 +17,7 @@ import {
 import { copyLogStore, FileLogStore, MemoryLogStore } from '../../src/log-store/index.ts';
 import type { LogStore, OpenOptions } from '../../src/log-store/index.ts';
 import { systemEnvironment, NodeLogger } from '../../src/node/index.ts';
-import { readStoredMember } from '../../src/replica/index.ts';
+import { IdleStore, readStoredMember } from '../../src/replica/index.ts';
 
 const directory = mkdtempSync(join(tmpdir(), 'holdfast-copy-'));
 after(() => rmSync(directory, { recursive: true, force: true }));
@@ -84,7 +84,9 @@ for (const Store of [MemoryLogStore, OwnStore]) {
       INCOMPLETE,
     );
     const environment = systemEnvironment(new NodeLogger({ log }));
-    await assert.rejects(readStoredMember(store, environment), INCOMPLETE);
+    const idle = new IdleStore(store, environment);
+    await assert.rejects(readStoredMember(idle, environment), INCOMPLETE);
+    await idle.release();
     await assert.rejects(backupStore({ store, file: join(directory, 'never.hfb') }), INCOMPLETE);
     await assert.rejects(copyLogStore(store, new MemoryLogStore()), INCOMPLETE);
   });

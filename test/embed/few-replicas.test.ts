@@ -1,8 +1,18 @@
 /** One and two replicas on one machine, and replicas that must not join. */
 import assert from 'node:assert/strict';
+import { once } from 'node:events';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
-import { FileLogStore, Holdfast, MemoryLogStore, type ReplicaOptions } from '../../src/index.ts';
+import {
+  FileLogStore,
+  Holdfast,
+  MemoryLogStore,
+  saveBackup,
+  type ReplicaOptions,
+} from '../../src/index.ts';
 import { until } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
 
@@ -11,74 +21,108 @@ function start(discover: string, more: Partial<ReplicaOptions> = {}) {
   return Holdfast.start({ discover, create: true, store, log: () => {}, ...more });
 }
 
-void describe('few replicas', { concurrency: true, timeout: 90_000 }, () => {
-  void test('[REPLICA-76] a lone replica does not wait for a successor', async () => {
-    const node = await start(await freeRange(), { handOver: '1h' });
-    await node.registry.put('k', 'v');
-    await node.stop();
-  });
+const cases = new Map<string, () => Promise<void>>();
 
-  void test('[REPLICA-76] a successor takes the data of a lone replica', async () => {
-    const discover = await freeRange();
-    const old = await start(discover);
-    await old.registry.put('k', 'v');
-    await using next = await start(discover);
-    await old.stop();
-    assert.equal((await next.registry.get('k'))?.text(), 'v');
-  });
+cases.set('[REPLICA-76] a lone replica does not wait for a successor', async () => {
+  const node = await start(await freeRange(), { handOver: '1h' });
+  await node.registry.put('k', 'v');
+  await node.stop();
+});
 
-  void test('[REPLICA-76] services with different names share a range', async () => {
-    const discover = await freeRange();
-    await using shop = await start(discover, { clusterName: 'shop' });
-    await using blog = await start(discover, { clusterName: 'blog' });
-    await shop.registry.put('k', 'v');
-    assert.equal(await blog.registry.get('k'), undefined);
-  });
+cases.set('[REPLICA-76] a successor takes the data of a lone replica', async () => {
+  const discover = await freeRange();
+  const old = await start(discover);
+  await old.registry.put('k', 'v');
+  await using next = await start(discover);
+  await old.stop();
+  assert.equal((await next.registry.get('k'))?.text(), 'v');
+});
 
-  void test('[REPLICA-76] local rejects a bad range, and a disk without a count', async () => {
-    for (const discover of ['local:7529-7521', 'local:7521', 'local:7521-7522?expect=3']) {
-      await assert.rejects(start(discover), {
-        code: 'invalid-argument',
-        message: /local:7521-7529/,
-      });
-    }
-    const store = new FileLogStore({ path: 'never-opened' });
-    await assert.rejects(start('local:7521-7529', { store }), /expect=1/);
-  });
+cases.set('[REPLICA-76] services with different names share a range', async () => {
+  const discover = await freeRange();
+  await using shop = await start(discover, { clusterName: 'shop' });
+  await using blog = await start(discover, { clusterName: 'blog' });
+  await shop.registry.put('k', 'v');
+  assert.equal(await blog.registry.get('k'), undefined);
+});
 
-  void test('[REPLICA-77] the survivor of two keeps keys and locks', async () => {
-    const discover = await freeRange();
-    const lost = await start(discover);
-    await using survivor = await start(discover);
-    await until('two voters', () => survivor.status().membership?.voters.length === 2);
-    const lock = await survivor.registry.acquire('job', { ttl: '1h' });
-    await lost.registry.put('k', 'v');
-    await lost.stop({ handOver: 0 });
-    assert.equal((await survivor.registry.get('k', { timeout: '1m' }))?.text(), 'v');
-    assert.deepEqual(survivor.status().membership?.voters, [survivor.id]);
-    await lock.unlock();
-    assert.ok((await survivor.registry.lock('job')).token > lock.token);
-  });
+cases.set('[REPLICA-76] local rejects a bad range, and a disk without a count', async () => {
+  for (const discover of ['local:7529-7521', 'local:7521', 'local:7521-7522?expect=3']) {
+    await assert.rejects(start(discover), {
+      code: 'invalid-argument',
+      message: /local:7521-7529/,
+    });
+  }
+  const store = new FileLogStore({ path: 'never-opened' });
+  await assert.rejects(start('local:7521-7529', { store }), /expect=1/);
+});
 
-  void test('[REPLICA-71] a stale record joins nothing, and raises no alarm', async () => {
-    await using other = new Service();
-    await using service = new Service();
-    const foreign = await other.start();
-    service.listed.add(foreign.address);
-    const starting = service.start();
-    starting.catch(() => {});
-    const reason = /not ready.*its leader's discovery does not list/;
-    await until('the reason', () => service.log.some((line) => reason.test(line)));
-    const { replicas, otherCluster } = foreign.status().replica!;
-    assert.deepEqual([replicas.length, otherCluster], [1, '']);
-  });
+cases.set('[REPLICA-77] the survivor of two keeps keys and locks', async () => {
+  const discover = await freeRange();
+  const lost = await start(discover);
+  await using survivor = await start(discover);
+  await until('two voters', () => survivor.status().membership?.voters.length === 2);
+  const lock = await survivor.registry.acquire('job', { ttl: '1h' });
+  await lost.registry.put('k', 'v');
+  await lost.stop({ handOver: 0 });
+  assert.equal((await survivor.registry.get('k', { timeout: '1m' }))?.text(), 'v');
+  assert.deepEqual(survivor.status().membership?.voters, [survivor.id]);
+  await lock.unlock();
+  assert.ok((await survivor.registry.lock('job')).token > lock.token);
+});
 
-  void test('[REPLICA-75] a replica with too little memory fails, and writes go on', async () => {
-    const discover = await freeRange();
-    await using node = await start(discover);
-    for (let i = 0; i < 6; i++) await node.registry.put(`k${i}`, 'x'.repeat(500_000));
-    const small = start(discover, { settings: { maxStateBytes: 2_000_000 } });
-    await assert.rejects(small, { code: 'state-full' });
-    await node.registry.put('after', 'v');
-  });
+cases.set('[REPLICA-15] a store is locked while its replica waits for discovery', async () => {
+  const path = mkdtempSync(join(tmpdir(), 'holdfast-'));
+  const discover = `${await freeRange()}?expect=1`;
+  const own = () => ({ store: new FileLogStore({ path }) });
+  const first = await start(discover, own());
+  await first.stop();
+  const asked = new EventTarget();
+  const hangs = () => (asked.dispatchEvent(new Event('call')), new Promise<string[]>(() => {}));
+  const resuming = start(discover, { ...own(), discover: hangs, listen: first.address });
+  await once(asked, 'call');
+  await assert.rejects(start(discover, own()), { code: 'data-in-use' });
+  await (await resuming.catch(() => undefined))?.stop({ handOver: 0 });
+  await (await start(discover, own())).stop();
+  rmSync(path, { recursive: true });
+});
+
+cases.set('[REPLICA-72] a restore that does not list the cluster leaves it running', async () => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-'));
+  const restore = join(directory, 'backup');
+  const discover = await freeRange();
+  await using node = await start(discover);
+  await saveBackup(node.backup(), restore);
+  const listen = `127.0.0.1:${discover.split('-')[1]}`;
+  const rehearsal = await start(discover, { discover: [listen], restore });
+  await until('the alarm', () => node.status().replica!.otherCluster !== '');
+  await rehearsal.stop();
+  await node.registry.put('k', 'v');
+  rmSync(directory, { recursive: true });
+});
+
+cases.set('[REPLICA-71] a stale record joins nothing, and raises no alarm', async () => {
+  await using other = new Service();
+  await using service = new Service();
+  const foreign = await other.start();
+  service.listed.add(foreign.address);
+  const starting = service.start();
+  starting.catch(() => {});
+  const reason = /not ready.*its leader's discovery does not list/;
+  await until('the reason', () => service.log.some((line) => reason.test(line)));
+  const { replicas, otherCluster } = foreign.status().replica!;
+  assert.deepEqual([replicas.length, otherCluster], [1, '']);
+});
+
+cases.set('[REPLICA-75] a replica with too little memory fails, and writes go on', async () => {
+  const discover = await freeRange();
+  await using node = await start(discover);
+  for (let i = 0; i < 6; i++) await node.registry.put(`k${i}`, 'x'.repeat(500_000));
+  const small = start(discover, { settings: { maxStateBytes: 2_000_000 } });
+  await assert.rejects(small, { code: 'state-full' });
+  await node.registry.put('after', 'v');
+});
+
+void describe('few replicas', { concurrency: true, timeout: 120_000 }, () => {
+  for (const [name, run] of cases) void test(name, run);
 });

@@ -177,16 +177,20 @@ test('[SHUTDOWN-5] a signal gives up starts that wait, and none of them settles'
 test('[SHUTDOWN-6] a worker of node:cluster exits after a signal or disconnect', async () => {
   await using program = new Program(`
     const { default: cluster } = await import('node:cluster');
+    const net = await import('node:net');
     if (cluster.isPrimary) {
       for (const end of ['kill', 'disconnect']) {
         const worker = cluster.fork();
-        await once(worker, 'message');
+        const [port] = await once(worker, 'message');
+        // An open connection holds back the event of the disconnect.
+        await once(net.connect(port, '127.0.0.1').on('error', () => {}), 'data');
         worker[end]();
         say(end, (await once(worker, 'exit'))[0]);
       }
     } else {
       await Holdfast.start({ ...alone(), shutdown: { drain: () => say('drained') } });
-      process.send('ready');
+      const server = net.createServer((socket) => socket.write('open'));
+      server.listen(0, '127.0.0.1', () => process.send(server.address().port));
     }`);
   assert.equal(await program.ended, 0);
   assert.deepEqual(program.lines, ['drained', 'kill 0', 'drained', 'disconnect 0']);

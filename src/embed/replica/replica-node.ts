@@ -47,8 +47,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const abort = (): void => void node?.stop();
   try {
     checkNotAborted(signal);
-    const stored = await readStoredMember(given.store, environment);
-    if (stored.clusterId === '') await idle.take();
+    const stored = await readStoredMember(idle, environment);
     const id = stored.id ?? newId(environment);
     const common = { ...given, id, peers: {}, listen: given.listen ?? '', ...(tls && { tls }) };
     // Open the HTTP port first: the probes must not depend on discovery.

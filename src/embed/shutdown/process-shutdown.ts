@@ -15,6 +15,7 @@ import type { Participant } from './participant.ts';
 type Request = NodeJS.Signals | 'disconnect';
 
 const EXIT_FAILED = 1;
+const DISCONNECT_POLL_MS = 250;
 /** The errors of calls that were still waiting when the node stopped. */
 const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
 
@@ -70,7 +71,15 @@ function updateListeners(): void {
     const listener = (): void => requested(request);
     process.on(request, listener);
     listeners.set(request, listener);
+    if (request === 'disconnect') pollForDisconnect(listener);
   }
+}
+
+/** Node.js emits the event only once the worker's servers have lost all their connections. */
+function pollForDisconnect(listener: () => void): void {
+  if (listeners.get('disconnect') !== listener) return;
+  if (cluster.worker?.exitedAfterDisconnect === true) listener();
+  else setTimeout(() => pollForDisconnect(listener), DISCONNECT_POLL_MS).unref();
 }
 
 function requested(request: Request): void {
