@@ -158,6 +158,7 @@ const LONG = [
   'test/node/large-states.test.ts',
   'test/process/connection-floods.test.ts',
   'test/process/large-ranges.test.ts',
+  'test/process/machine-years.test.ts',
   'test/process/skip-runbook.test.ts',
   'test/process/typed-settings.test.ts',
   'test/runner/ci-script.test.ts',
