@@ -12,6 +12,7 @@ const POLL_MS = 200;
 const SILENT_MS = 10_000;
 /** How long the command waits for the new cluster. The survivor first replays its whole store. */
 const RECOVERY_MS = 300_000;
+const NOT_NEEDED = 'so the cluster needs no recovery';
 
 export interface ReplicaRecovery {
   readonly target: Pick<ConnectOptions, 'endpoints' | 'tls'>;
@@ -93,11 +94,11 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
 
 function obstacle(replica: OfferResponse, clusterId: string): string | undefined {
   const { node, placement, startId, known } = replica;
-  if (node?.isLeader === true || placement) return 'leads, so the cluster needs no recovery';
+  if (node?.isLeader === true || placement) return `leads, ${NOT_NEEDED}`;
   if (startId === undefined) {
     return 'is stopping, or runs release 0.4.0: see "Recover from a backup" in docs/replicas.md';
   }
-  if (known[0]) return `follows the leader at ${known[0].address}, so no recovery is needed`;
+  if (known[0]) return `follows the leader at ${known[0].address}, ${NOT_NEEDED}`;
   if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';
   if (replica.clusterId === clusterId) return undefined;
   return `belongs to ${replica.clusterId}, and others to ${clusterId}: use --endpoints to choose`;
