@@ -103,7 +103,7 @@ export class RegistryClient implements Registry {
     this.access = new ClientAccess(calls);
     this.hashTree = new ClientHashTree(calls, members);
     this.#lockCalls = new LockCalls(calls);
-    this.#commit = commitThrough(calls, (txn, ref) => this.#lockCalls.fences.ofTxn(txn, ref));
+    this.#commit = commitThrough(calls, this.#lockCalls.fences);
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
   }

@@ -1,8 +1,9 @@
 /** The end of one hold, or a failed attempt at it, leaves the other holds alone. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { op, type Registry, type RegistryRecord } from '../../src/client/index.ts';
 import { failure, harness, type Harness } from './support/harness.ts';
-import { HOLDS_IN_SESSION, running } from './support/holds.ts';
+import { HOLDS_IN_SESSION, HOLDS_WITH_SESSION, running } from './support/holds.ts';
 
 async function isTaken({ time, another }: Harness, name = 'k'): Promise<boolean> {
   return (await time.until(another().lockQueue(name))).length > 0;
@@ -64,4 +65,112 @@ test('[LOCK-196] a repeated unlock, or close, releases the lock of a put', async
     await (closes ? one.time.until(one.registry.close()) : one.unlock());
     assert.equal(await isTaken(one), false);
   }
+});
+
+test('[LOCK-188] the rejection of any write lets a put lock again', async () => {
+  const writes: Record<string, (to: Registry) => Promise<unknown>> = {
+    put: (to) => to.put('k', '2'),
+    delete: (to) => to.delete('k'),
+    persist: (to) => to.persist('k'),
+    increment: (to) => to.increment('k'),
+  };
+  for (const [kind, write] of Object.entries(writes)) {
+    const { time, cluster, registry, another } = harness();
+    cluster.raise();
+    const { lock } = await time.until(registry.put('k', '1', { lock: true }));
+    await time.until(another().breakLock('k', lock!.token, 'test'));
+    assert.equal((await time.until(failure(write(registry)))).code, 'not-held', kind);
+    await time.until(registry.put('k', '3', { lock: true }));
+  }
+});
+
+test('[LOCK-188] the rejection of a transaction ends no fence of another lock', async () => {
+  const { time, cluster, registry, another } = harness();
+  cluster.raise();
+  const put = (key: string): Promise<RegistryRecord> => registry.put(key, '1', { lock: true });
+  const [a, b] = await time.until(Promise.all([put('a'), put('b')]));
+  await time.until(another().breakLock('a', a.lock!.token, 'test'));
+  await time.until(failure(registry.txn().then(op.delete('a'), op.delete('b')).commit()));
+  await time.until(another().breakLock('b', b.lock!.token, 'test'));
+  assert.equal((await time.until(failure(put('b')))).code, 'not-held');
+});
+
+test('[LOCK-198] the end of a hold skips no lock-delay of another lock', async () => {
+  for (const [kind, take] of Object.entries(HOLDS_WITH_SESSION)) {
+    const one = harness({ sessionTtl: '3s' });
+    const { time, registry } = one;
+    const held = await time.until(take(registry, 'a'));
+    const other = await time.until(registry.lock('k', { session: held.session, lockDelay: '4s' }));
+    await time.until(held.end());
+    assert.deepEqual([other.signal.aborted, await isTaken(one, 'a')], [true, false], kind);
+    await time.advance(6_000);
+    assert.equal(await isTaken(one), true, kind);
+    await time.advance(2_000);
+    assert.equal(await isTaken(one), false, kind);
+  }
+});
+
+test('[LOCK-198] a session is closed if no other lock has a delay to wait out', async () => {
+  const one = harness();
+  const { time, registry } = one;
+  const held = await time.until(registry.acquire('a'));
+  const { session } = held;
+  await time.until(registry.lock('k', { session }));
+  await time.until((await time.until(registry.lock('b', { session, lockDelay: '4s' }))).unlock());
+  await time.until(held.unlock());
+  assert.equal(await time.until(registry.session(session)), undefined);
+});
+
+test('[LOCK-193] other locks expire also if a function outlasts the leadership', async () => {
+  const one = harness();
+  const { time, registry, another } = one;
+  const { session, token } = await time.until(registry.election('a').campaign('me', { ttl: '3s' }));
+  await time.until(registry.lock('k', { session }));
+  const held = await time.until(running(registry, 'c', { session }));
+  await time.until(another().breakLock('a', token, 'test'));
+  await time.advance(100);
+  await time.until(held.end());
+  await time.advance(2_000);
+  assert.deepEqual([await isTaken(one), await isTaken(one, 'c')], [true, false]);
+  await time.advance(2_000);
+  assert.equal(await isTaken(one), false);
+});
+
+test('[LOCK-199] a call gives up in time while the cluster is away', async () => {
+  const { time, cluster, registry, another } = harness();
+  await time.until(another().acquire('k'));
+  const begunAt = time.now();
+  const calls = [
+    registry.acquire('k', { wait: '1s' }),
+    registry.election('k').campaign('me', { wait: '1s' }),
+  ].map(failure);
+  await time.advance(500);
+  cluster.fateOf = () => ({ type: 'lost' });
+  for (const { code } of await time.until(Promise.all(calls))) assert.equal(code, 'lock-timeout');
+  assert.ok(time.now() - begunAt < 1_600);
+});
+
+test('[LOCK-200] a signal that is first read after unlock does not abort', async () => {
+  for (const kind of ['lock', 'acquire'] as const) {
+    for (const isAwaited of [true, false]) {
+      const { time, registry } = harness();
+      const lock = await time.until(registry[kind]('k'));
+      const unlocking = lock.unlock();
+      if (isAwaited) await time.until(unlocking);
+      const { signal } = lock;
+      await time.advance(1_000);
+      assert.equal(signal.aborted, false, kind);
+    }
+  }
+});
+
+test('[LOCK-200] a signal that is first read during a failing unlock reports a break', async () => {
+  const { time, registry, another } = harness();
+  const lock = await time.until(registry.lock('k'));
+  const failed = failure(lock.unlock({ signal: AbortSignal.abort() }));
+  const { signal } = lock;
+  await time.until(failed);
+  await time.until(another().breakLock('k', lock.token, 'test'));
+  await time.advance(1_000);
+  assert.equal(signal.aborted, true);
 });

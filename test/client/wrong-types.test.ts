@@ -26,3 +26,36 @@ test('[LOCK-197] a bad size does not affect later allocations', () => {
     assert.deepEqual(before, new Uint8Array(8).fill(1));
   }
 });
+
+test('[LOCK-197] names and lists of the wrong type are invalid arguments', async () => {
+  const { time, cluster, registry } = harness();
+  cluster.raise();
+  const { access } = registry;
+  const calls: ((bad: never) => Promise<unknown>)[] = [
+    (bad) => registry.authors(bad),
+    (bad) => access.ownersOf(bad),
+    (bad) => access.authorsOf(bad),
+    (bad) => access.addUser('ann', { roles: bad }),
+    (bad) => access.close({ guestRoles: bad }),
+    (bad) => access.removeUser(bad),
+    (bad) => access.removeRole(bad),
+    (bad) => access.createToken(bad),
+  ];
+  for (const call of calls) {
+    for (const bad of [7, {}, [null], null]) {
+      const error = await time.until(failure(call(bad as never)));
+      assert.equal(error.code, 'invalid-argument', String(call));
+    }
+  }
+});
+
+test('[API-960] a ttl of the wrong type is rejected beside a session', async () => {
+  const { time, registry } = harness();
+  const session = await time.until(registry.openSession());
+  const run = (ttl: unknown): Promise<void> =>
+    registry.withLock('k', { session, ttl: ttl as never }, () => Promise.resolve());
+  for (const ttl of ['banana', {}]) {
+    assert.equal((await time.until(failure(run(ttl)))).code, 'invalid-argument');
+  }
+  for (const ttl of ['5s', 0, null]) await time.until(run(ttl));
+});

@@ -38,7 +38,7 @@ import { explainUnknown } from '../history/past-reads.ts';
 import { passwordLogin, tokenLogin } from '../auth/new-login.ts';
 import { newSecret } from '../time/environment.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
-import { consistencyOf, parseDuration, wholeNumber } from '../values/arguments.ts';
+import { consistencyOf, list, parseDuration, wholeNumber } from '../values/arguments.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 import { KnownRights } from './known-rights.ts';
 import { type RoleRights, withoutRight, withRight } from './right-values.ts';
@@ -82,7 +82,7 @@ export class ClientAccess implements ClusterAccess {
     const deadline = this.#calls.deadline(options, 'closeAccess');
     const secret = newSecret(this.#calls.environment, SECRET_BYTES);
     await this.#change(deadline, (rights) => {
-      const roles = guestRoles.map((name) => rights.role(name).id);
+      const roles = list(guestRoles, 'guestRoles').map((name) => rights.role(name).id);
       return { type: 'setGuest', roles, secret };
     });
   }
@@ -112,7 +112,7 @@ export class ClientAccess implements ClusterAccess {
       rights.checkNewName('user', user.name);
       return {
         type: 'putUser',
-        user: { ...user, roles: roles.map((role) => rights.role(role).id) },
+        user: { ...user, roles: list(roles, 'roles').map((role) => rights.role(role).id) },
       };
     });
     for (const method of methods) await this.#addLogin(deadline, id, method).catch(throwAsUnknown);
@@ -122,7 +122,7 @@ export class ClientAccess implements ClusterAccess {
     sessions: readonly number[],
     options: ReadOptions = {},
   ): Promise<readonly SessionOwner[]> {
-    const ids = sessions.map((id) => wholeNumber(id, 'session') as SessionId);
+    const ids = list(sessions, 'sessions').map((id) => wholeNumber(id, 'session') as SessionId);
     return await this.#owners(ids, (some) => ({ sessions: some, revisions: [] }), options);
   }
 
@@ -130,7 +130,9 @@ export class ClientAccess implements ClusterAccess {
     revisions: readonly number[],
     options: ReadOptions = {},
   ): Promise<readonly SessionOwner[]> {
-    const asked = revisions.map((revision) => wholeNumber(revision, 'revision') as Revision);
+    const asked = list(revisions, 'revisions').map(
+      (revision) => wholeNumber(revision, 'revision') as Revision,
+    );
     return await this.#owners(asked, (some) => ({ sessions: [], revisions: some }), options);
   }
 

@@ -20,6 +20,7 @@ import type {
   RoleDetails,
   UserDetails,
 } from '../api/access.ts';
+import { string } from '../values/arguments.ts';
 import { textOf } from '../values/records.ts';
 import { roleDetails } from './right-values.ts';
 
@@ -94,14 +95,14 @@ export class KnownRights {
 
   /** @throws HoldfastError `not-found` if this name is unknown */
   user(name: string): User {
-    const user = findNamed(this.#result.rights.users.values(), name);
+    const user = findNamed(this.#result.rights.users.values(), string(name, 'user'));
     if (user !== undefined) return user;
     throw new HoldfastError('not-found', `there is no user ${JSON.stringify(name)}`);
   }
 
   /** Whether `name` is the name of the user that this client is logged in as. */
   isOwn(name: string): boolean {
-    return isOwnName(this.#result.rights, this.#result.user, name);
+    return isOwnName(this.#result.rights, this.#result.user, string(name, 'user'));
   }
 
   /**
@@ -120,7 +121,7 @@ export class KnownRights {
 
   /** @throws HoldfastError `not-found` if this name is unknown */
   role(name: string): Role {
-    const role = findNamed([ROOT, ...this.#result.rights.roles.values()], name);
+    const role = findNamed([ROOT, ...this.#result.rights.roles.values()], string(name, 'role'));
     if (role !== undefined) return role;
     throw new HoldfastError('not-found', `there is no role ${JSON.stringify(name)}`);
   }

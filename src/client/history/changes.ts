@@ -26,7 +26,7 @@ import type { ReadOptions } from '../api/keys.ts';
 import { queryLimit } from '../calls/reads.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
-import { wholeNumber } from '../values/arguments.ts';
+import { list, wholeNumber } from '../values/arguments.ts';
 import { prefixRange, textOf, toReadRecord } from '../values/records.ts';
 import { reader } from './past-reads.ts';
 
@@ -62,7 +62,9 @@ export async function authors(
   options: ReadOptions,
 ): Promise<(KnownSession | undefined)[]> {
   const read = reader(calls, options, calls.deadline(options, 'read'));
-  const asked = revisions.map((revision) => wholeNumber(revision, 'revision') as Revision);
+  const asked = list(revisions, 'revisions').map(
+    (revision) => wholeNumber(revision, 'revision') as Revision,
+  );
   const found: (KnownSession | undefined)[] = [];
   while (found.length < asked.length) {
     const some = asked.slice(found.length, found.length + MAX_ASKED);

@@ -25,6 +25,7 @@ interface KeyLocks {
       command: Command,
       session: SessionRef | undefined,
     ): Command | Promise<never>;
+    rejected(command: KeyCommand, error: unknown): Promise<never>;
   };
   /** Sends a put with `lock`, and counts its hold. */
   put(
@@ -55,7 +56,9 @@ export function putKey(
     const fenced = locks.fences.ofKey(command, session);
     if (fenced instanceof Promise) return fenced;
     if (command.lock) return locks.put(fenced, session, deadline).then(putRecord);
-    return calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
+    const put = calls.proposeFor(fenced, session, deadline, command.ephemeral, putRecord);
+    if (fenced === command) return put;
+    return put.catch((error: unknown) => locks.fences.rejected(fenced, error));
   } catch (error) {
     return Promise.reject(error);
   }
@@ -83,6 +86,6 @@ export async function changeKey(
     return viewToReadRecord(resultOf(result, 'key').view);
   } catch (error) {
     if (error instanceof HoldfastError && error.code === 'not-found') return undefined;
-    throw error;
+    return await locks.fences.rejected(fenced, error);
   }
 }

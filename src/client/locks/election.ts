@@ -60,7 +60,7 @@ export class RegistryElection implements Election {
       return leadership;
     } catch (error) {
       leadership.end();
-      await hold[Symbol.asyncDispose]();
+      await this.#lockCalls.cleanUp(hold);
       throw error;
     }
   }
@@ -254,12 +254,12 @@ class LeadershipHandle implements Leadership {
     if (loss.code === 'closed' && !this.#lock.isRenewed) return;
     // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
     // either directly or by closing the campaign's own session.
-    const { closesSession, isBorrowed, entry } = this.#lock;
+    const { closesSession, isBorrowed } = this.#lock;
     if (!closesSession && (!isBorrowed || loss.code === 'not-held'))
       void this.#locks.persistently(this.session, () => this.#withdraw());
     // A client that closes releases its locks itself, once its running functions have ended.
     if (loss.code === 'closed') return;
-    if (closesSession) this.#locks.expireIfHoldingOthers(entry);
+    this.#lock.endsByLoss();
     void this.#lock[Symbol.asyncDispose]();
   }
 

@@ -171,10 +171,24 @@ export class Fences {
     return this.#isCarried(fence) ? { ...command, fence: fence.token } : command;
   }
 
-  /** Rejects with the error by which the cluster has reported the loss of a write's lock. */
-  rejected({ key, fence: token }: KeyCommand, error: unknown): Promise<never> {
-    const fence = this.#withToken(key, token);
-    return fence === undefined ? Promise.reject(error) : this.#report(fence, error);
+  /** Rejects with the error of a write, which may report the loss of the write's lock. */
+  rejected(command: KeyCommand | TxnCommand, error: unknown): Promise<never> {
+    const code = error instanceof HoldfastError ? error.code : undefined;
+    const carried =
+      command.type === 'txn'
+        ? [...(command.fences ?? [])]
+        : [[command.key, command.fence] as const];
+    const reports = carried.flatMap(([name, token]) => {
+      const fence = this.#withToken(name, token);
+      // A transaction's error may be about another of its locks, or about the owner of a key.
+      const isLost =
+        code === 'not-held'
+          ? carried.length === 1
+          : code === 'session-expired' && fence?.hasSessionEnded === true;
+      return isLost && fence !== undefined ? [this.#report(fence, error)] : [];
+    });
+    if (reports.length === 0) return Promise.reject(error);
+    return Promise.allSettled(reports).then(() => Promise.reject(error));
   }
 
   /**

@@ -85,7 +85,7 @@ export class Hold implements Lock {
 
   /** Whether the end of this hold closes its session, and so deletes its ephemeral keys. */
   get closesSession(): boolean {
-    return this.#lockSession?.hasOneUser === true;
+    return this.#lockSession?.closesWithUser === true;
   }
 
   /** Whether this client renews the hold's session, and so releases the lock when it closes. */
@@ -109,6 +109,16 @@ export class Hold implements Lock {
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;
+  }
+
+  /** Whether the caller has not ended the hold, and its signal has not aborted. */
+  get isActive(): boolean {
+    return this.#isFenced && !this.signal.aborted;
+  }
+
+  /** Records that the hold ends by its loss, which must not release other locks of its session. */
+  endsByLoss(): void {
+    this.#lockSession?.lose();
   }
 
   belongsTo(host: HoldHost): boolean {
@@ -171,6 +181,7 @@ export class Hold implements Lock {
           lost(error);
         }),
       () => this.#checkDeadline(),
+      this.isEnded,
     );
     return this.#loss;
   }
@@ -187,9 +198,8 @@ export class Hold implements Lock {
   unlock(options?: CallOptions): Promise<void> {
     this.endFence();
     if (this.#released === undefined) {
-      this.#cancelWatch?.();
-      this.#released =
-        this.#loss === undefined ? this.#end(options) : this.#loss.during(() => this.#end(options));
+      this.endWatch();
+      this.#released = this.#end(options);
       // This settles before the caller goes on, whose next `lock` would otherwise wait for it.
       this.#claim.releasing(this.#released);
       this.#host.work.track(this.#released);
@@ -214,6 +224,7 @@ export class Hold implements Lock {
         if (isProof) this.lossAtRelease = error;
       }
       if (this.#cancelWatch !== undefined && this.#loss === undefined) this.watched();
+      this.#loss?.watch();
       throw error;
     }
     this.#leaveSession();

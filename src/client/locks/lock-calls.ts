@@ -23,14 +23,14 @@ import { string, wholeNumber } from '../values/arguments.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { encodeKey, textOf } from '../values/records.ts';
 import type { Fences } from './fences.ts';
-import { Hold, isOver, lostError } from './hold.ts';
+import { Hold, lostError } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 import { LockSessions } from './lock-sessions.ts';
 import { lockRequest, type LockRequest } from './lock-values.ts';
 import { Locks } from './locks.ts';
 import { PutHolds } from './put-holds.ts';
 
-/** How long `withLock` waits for the cluster after its function has ended. */
+/** How long a call waits for the cluster after its function has ended, or after it has failed. */
 const RELEASE_MS = 500;
 /** A function of `withLock` that runs this long before its first `await` counts as blocking. */
 const BLOCKING_MS = 20;
@@ -151,6 +151,7 @@ export class LockCalls {
     });
     const lockSession = this.#lockSessions.find(hold.entry.session);
     if (lockSession?.name === name) hold.keepOpen(lockSession);
+    else if (request.terms.delayMs > 0) lockSession?.addDelayed(hold);
     return hold;
   }
 
@@ -163,15 +164,30 @@ export class LockCalls {
       ...(timeout === undefined ? {} : { timeout }),
       ...(signal === undefined ? {} : { signal }),
     });
-    this.#lockSessions.add(name, session);
+    this.#lockSessions.add(name, session, this);
     try {
       const hold = await this.#holdIn(name, request, session);
       hold.fence.ownsSession = true;
       return hold;
     } catch (error) {
-      await session[Symbol.asyncDispose]();
+      await this.cleanUp(session);
       throw error;
     }
+  }
+
+  /** Disposes of what a failed call has left. Without a timely response, that goes on unawaited. */
+  cleanUp(left: AsyncDisposable): Promise<void> {
+    const disposing = this.locks.work.add(Promise.resolve(left[Symbol.asyncDispose]()));
+    return settledWithin(disposing, RELEASE_MS, this.#calls.environment);
+  }
+
+  expire(session: number): void {
+    this.#calls.sessions.leaveToCluster(session);
+  }
+
+  expireIfHoldingOthers(name: ByteString, session: number): void {
+    const held = this.locks.claims.held();
+    if (held.some((one) => one.session === session && one.name !== name)) this.expire(session);
   }
 
   /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
@@ -205,8 +221,7 @@ export class LockCalls {
       return applied;
     } catch (error) {
       claim.leave();
-      if (isOver(error)) return await this.fences.rejected(command, error);
-      throw error;
+      return await this.fences.rejected(command, error);
     }
   }
 

@@ -1,9 +1,9 @@
 /** Converts lock options and details between the public types and the registry's. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
-import { parseDuration, wholeNumber } from '../values/arguments.ts';
+import { parseDuration, parseTtl, wholeNumber } from '../values/arguments.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
-import type { LockDetails, LockOptions, LockPlace } from '../api/locks.ts';
+import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
 
 function termsOf(options: LockOptions): LockTerms {
   const { mode, limit, permits, lockDelay } = options;
@@ -74,7 +74,10 @@ export interface LockRequest {
 }
 
 /** @throws HoldfastError `invalid-argument` for invalid options */
-export function lockRequest(options: LockOptions): LockRequest {
+export function lockRequest(options: WithLockOptions): LockRequest {
+  // Beside `session` the TTL has no effect, so only its type is checked.
+  const ttl = options.ttl ?? 0;
+  if (typeof ttl !== 'number') parseTtl(ttl);
   const waitMs = waitOf(options);
   const metadata = encodeMetadata(options.metadata);
   const terms = termsOf(options);

@@ -236,7 +236,7 @@ export class Locks implements HoldHost {
 
   /** Begins a transaction that no fence rejects, for the cleanup after a lost lock. */
   unfencedTxn(): Transaction<[], []> {
-    return transaction(commitThrough(this.#calls, (txn) => txn));
+    return transaction(commitThrough(this.#calls));
   }
 
   /** Forcibly releases a lock for an operator, whichever session holds it. */
@@ -281,14 +281,6 @@ export class Locks implements HoldHost {
     await pause(ttlMs + (entry.delayMs ?? 0), environment, this.#closed.signal);
     if (opened !== undefined) opened.lostLocks--;
     this.releaseInBackground(entry, claim);
-  }
-
-  /** Lets the session of a lost lock expire if it holds other locks, which a close would free. */
-  expireIfHoldingOthers({ name, session }: QueueEntryRef): void {
-    const holdsOthers = this.claims
-      .held()
-      .some((one) => one.session === session && one.name !== name);
-    if (holdsOthers) this.#calls.sessions.leaveToCluster(session);
   }
 
   /**

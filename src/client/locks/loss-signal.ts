@@ -18,10 +18,13 @@ export class LossSignal {
   readonly #startWatch: StartWatch;
   #watching: WaitEnd | undefined = undefined;
 
-  /** @param check called when the signal is read; expires the lock's session if it is overdue */
-  constructor(startWatch: StartWatch, check: () => void) {
+  /**
+   * @param check called when the signal is read; expires the lock's session if it is overdue
+   * @param isReleased whether the release has begun, so that only `watch` starts the watch
+   */
+  constructor(startWatch: StartWatch, check: () => void, isReleased: boolean) {
     this.#startWatch = startWatch;
-    this.#begin();
+    if (!isReleased) this.watch();
     checkOnRead(this.signal, check);
   }
 
@@ -29,22 +32,9 @@ export class LossSignal {
     return this.#controller.signal;
   }
 
-  /**
-   * Runs `release` with the watch suspended. If it fails, the lock may still be held, so the watch
-   * resumes.
-   */
-  async during(release: () => Promise<void>): Promise<void> {
-    this.stop();
-    try {
-      await release();
-    } catch (error) {
-      this.#begin();
-      throw error;
-    }
-  }
-
-  #begin(): void {
-    if (this.signal.aborted) return;
+  /** Starts the watch, or resumes it after a failed release: the lock may still be held. */
+  watch(): void {
+    if (this.signal.aborted || this.#watching !== undefined) return;
     this.#watching = this.#startWatch((error) => this.lose(error));
     // The loss may have been reported before `startWatch` returned.
     if (this.signal.aborted) this.stop();

@@ -4,18 +4,26 @@ import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import type { Commit } from './transaction.ts';
 
-/** Returns the function that sends a client's transactions, with the fences that `fenced` adds. */
-export function commitThrough(
-  calls: RegistryCalls,
-  fenced: (txn: TxnCommand, session: SessionRef | undefined) => TxnCommand | Promise<never>,
-): Commit {
+/** The fences of the client's locks, as transactions use them. */
+interface TxnFences {
+  ofTxn(txn: TxnCommand, session: SessionRef | undefined): TxnCommand | Promise<never>;
+  rejected(txn: TxnCommand, error: unknown): Promise<never>;
+}
+
+/** Returns the function that sends a client's transactions, with its fences if they are given. */
+export function commitThrough(calls: RegistryCalls, fences?: TxnFences): Commit {
   return async (encode, needsSession, options) => {
     const command = encode(calls.settings.defaultTtlMs);
     const deadline = calls.deadline(options);
     const { session } = options;
-    const txn = fenced(command, session);
+    const txn = fences?.ofTxn(command, session) ?? command;
     if (txn instanceof Promise) return await txn;
-    const { result } = await calls.propose(txn, session, deadline, needsSession);
-    return resultOf(result, 'txn');
+    try {
+      const { result } = await calls.propose(txn, session, deadline, needsSession);
+      return resultOf(result, 'txn');
+    } catch (error) {
+      if (fences === undefined) throw error;
+      return await fences.rejected(txn, error);
+    }
   };
 }

@@ -19,6 +19,12 @@ export function string(value: string, what: string): string {
   throw new HoldfastError('invalid-argument', `${what} must be a string, not ${typeof value}`);
 }
 
+/** @throws HoldfastError `invalid-argument` unless the value is an array or a typed array. */
+export function list<T>(value: readonly T[], what: string): readonly T[] {
+  if (typeof value?.map === 'function') return value;
+  throw new HoldfastError('invalid-argument', `${what} must be an array, not ${typeof value}`);
+}
+
 /** @throws HoldfastError `invalid-argument` unless `ref` is a session, or the id of one. */
 export function sessionIdOf(ref: number | { readonly id: number }, what = 'session'): SessionId {
   return wholeNumber(typeof ref === 'object' && ref !== null ? ref.id : ref, what) as SessionId;
