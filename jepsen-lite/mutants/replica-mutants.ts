@@ -97,7 +97,7 @@ const bugs: readonly Mutant[] = [
     id: 'ancestor-serves',
     breaks: 'a cluster serves beside the restore that has replaced it',
     file: RECOGNITION,
-    text: 'if (!descendsFrom(clusterId, own.clusterId))',
+    text: 'if (!replaces(clusterId, own.clusterId))',
     replacement: 'if (true)',
   },
   {

@@ -132,7 +132,12 @@ export class ReplicaProcess implements SimulatedReplica {
     const budget = this.#budget;
     const versions = { release: RELEASE, newestLevel, holdsLevel: false, machines: [], budget };
     const { voters, isEphemeral } = fleet.scenario;
-    const shared = { voters, isEphemeral, createUntil: Infinity };
+    const shared = {
+      voters,
+      isEphemeral,
+      soleVoterUpTo: stored.soleVoterUpTo,
+      createUntil: Infinity,
+    };
     const replica = new Replica(
       { id: this.id, address, zone, versions, storedClusterId, formerClusterId, ...shared },
       {

@@ -51,7 +51,17 @@ export function descendsFrom(clusterId: string, ancestorId: string): boolean {
   return lineageOf(clusterId).ancestors.some((ancestor) => ancestorId.startsWith(ancestor));
 }
 
-/** Whether an operator has given up the cluster's parent, so that the parent's data may go. */
-export function wasRecovered(clusterId: string): boolean {
-  return clusterId.split('-')[1] === RECOVERED_SEED;
+/** Whether a cluster descends from another one, or is a later restore of the same origin. */
+export function replaces(clusterId: string, otherId: string): boolean {
+  const [own, other] = [lineageOf(clusterId), lineageOf(otherId)];
+  const isRelated = own.ancestors.some((ancestor) => other.ancestors.includes(ancestor));
+  return (
+    descendsFrom(clusterId, otherId) || (isRelated && own.bootstrappedAt > other.bootstrappedAt)
+  );
+}
+
+/** Whether an operator has given up `otherId` for this cluster, so that its data may go. */
+export function wasRecoveredFrom(clusterId: string, otherId: string): boolean {
+  const [parent] = lineageOf(clusterId).ancestors;
+  return clusterId.split('-')[1] === RECOVERED_SEED && parent === FINGERPRINT.exec(otherId)?.[0];
 }

@@ -12,7 +12,8 @@ export {
   ancestorsOfRestored,
   descendsFrom,
   RECOVERED_SEED,
-  wasRecovered,
+  replaces,
+  wasRecoveredFrom,
   formatLineage,
   lineageOf,
 } from './cluster-lineage.ts';

@@ -1,5 +1,5 @@
 /** The cluster to which a replica belongs, and what follows when it meets another one. */
-import { HoldfastError, wasRecovered } from '../base/index.ts';
+import { HoldfastError, wasRecoveredFrom } from '../base/index.ts';
 import type { Environment, OutdatedBy } from '../node/index.ts';
 import type { NodePosition, OfferResponse } from '../transport/index.ts';
 import type { ReplicaSettings } from './contract.ts';
@@ -114,7 +114,7 @@ export class Affiliation {
     const relation = this.#relation(response);
     if (relation === 'peer' && clusterId === own) {
       slot.raft?.autopilot?.peerAt(id, address);
-      return !this.#leadsBeside(response);
+      return !this.#leadsBeside(response) && !this.#wouldLeadBeside(response);
     }
     if (relation === 'other-cluster' || relation === 'possible-successor') {
       notices.foundOtherCluster(own, clusterId, address);
@@ -160,13 +160,33 @@ export class Affiliation {
   }
 
   /**
+   * Whether this store is an old copy of a sole voter's, whose cluster has another leader by now.
+   * Its node would elect itself, so it must not start.
+   */
+  #wouldLeadBeside({ address, placement }: OfferResponse): boolean {
+    const { settings, slot, superseded } = this.#parts;
+    const { soleVoterUpTo } = settings;
+    if (!this.isSurveying || soleVoterUpTo === undefined || placement === undefined) return false;
+    if (placement.removedAt < soleVoterUpTo) {
+      superseded(
+        'data-in-use',
+        `${address} leads a cluster that went on from a copy of this store`,
+      );
+    } else if (slot.discard()) {
+      this.#surveysUntilMs = undefined;
+    }
+    return true;
+  }
+
+  /**
    * Joins a successor. Data are given up only if an operator has abandoned them: the option
    * `restore` may have been left on by mistake, and they may be newer than its backup.
    */
   #yieldTo({ address, clusterId }: OfferResponse): void {
     const { environment, slot, superseded } = this.#parts;
     const text = `the cluster ${clusterId} at ${address} has replaced ${this.clusterId}`;
-    if (this.hasData && !wasRecovered(clusterId)) return superseded('wrong-cluster', text);
+    if (this.hasData && !wasRecoveredFrom(clusterId, this.clusterId))
+      return superseded('wrong-cluster', text);
     if (!slot.discard()) return;
     this.#surveysUntilMs = undefined;
     this.boundId = clusterId;

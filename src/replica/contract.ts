@@ -13,6 +13,8 @@ export interface ReplicaSettings {
   readonly createUntil: number;
   /** The cluster whose data the replica's store holds at the start; '' for none. */
   readonly storedClusterId: string;
+  /** See `StoredMember`. */
+  readonly soleVoterUpTo?: number | undefined;
   /** The cluster in which the replica was a spare before its start; absent or '' for none. */
   readonly formerClusterId?: string;
   /** Whether the store is never used again once the replica has lost its address. */

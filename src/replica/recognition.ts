@@ -5,7 +5,7 @@
  * now, and that service may even have begun with a copy or a backup of this one. So a replica
  * yields only to one that its own discovery lists.
  */
-import { descendsFrom } from '../base/index.ts';
+import { replaces } from '../base/index.ts';
 import type { NodePosition, OfferResponse } from '../transport/index.ts';
 
 export type Relation =
@@ -46,8 +46,8 @@ export function relationOf(own: OwnIdentity, other: OfferResponse, isListed: boo
   }
   if (clusterId === '' || clusterId === own.clusterId) return 'peer';
   if (!isListed) return 'unrelated';
-  if (descendsFrom(own.clusterId, clusterId)) return 'ancestor';
-  if (!descendsFrom(clusterId, own.clusterId)) return 'other-cluster';
+  if (replaces(own.clusterId, clusterId)) return 'ancestor';
+  if (!replaces(clusterId, own.clusterId)) return 'other-cluster';
   return other.listsSender === true ? 'successor' : 'possible-successor';
 }
 

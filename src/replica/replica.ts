@@ -14,7 +14,7 @@ import type { ReplicaHost, ReplicaSettings, StoreEdit } from './contract.ts';
 import { NodeSlot } from './node-slot.ts';
 import { Notices } from './notices.ts';
 import { Search } from './leader-search.ts';
-import { isSoleSurvivor, partnersOf } from './sole-survivor.ts';
+import { Absence, isSoleSurvivor, partnersOf } from './sole-survivor.ts';
 
 /**
  * The interval between this replica's offers to the leader. `QUICK_OFFER_MS` applies instead while
@@ -52,6 +52,7 @@ export class Replica {
   readonly #search: Search;
   readonly #notices: Notices;
   readonly #cluster: Affiliation;
+  readonly #absence = new Absence();
   readonly #startedAtMs: number;
   #settleReady: (error: HoldfastError | undefined) => void = () => undefined;
   #settleEnded: (error: HoldfastError | undefined) => void = () => undefined;
@@ -264,6 +265,7 @@ export class Replica {
     }
     const surveys = this.#cluster.isSurveying ? this.#cluster.survey() : '';
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
+    this.#absence.tick(this.#host.environment.now(), hasLeader);
     if (hasLeader) this.#unblockedSinceMs = Infinity;
     else if (this.#cluster.hasCluster) this.#continueIfSoleSurvivor();
     if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
@@ -397,7 +399,8 @@ export class Replica {
   #continueIfSoleSurvivor(): void {
     const { id, isEphemeral = false } = this.#settings;
     const { membership, storeId = '', term = 0 } = this.#slot.status() ?? {};
-    const mayContinue = isEphemeral && membership && this.#slot.raft?.hasStoreFailed !== true;
+    const isSound = !this.#absence.isInDoubt && this.#slot.raft?.hasStoreFailed !== true;
+    const mayContinue = isEphemeral && isSound && membership;
     const partners = mayContinue ? partnersOf(membership, id as NodeId, storeId) : [];
     const isGone = (address: string): boolean => this.#search.listing.isGone(address);
     const own = { clusterId: this.clusterId, term, isGone };

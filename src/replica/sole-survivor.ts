@@ -47,3 +47,26 @@ export function isSoleSurvivor(view: SurvivorView): boolean {
   });
   return !isContinued && evidenceGap({ ...view, neighbors }) === undefined;
 }
+
+/** Somewhat less than the time after which the other voter may take this one for gone. */
+const ABSENT_MS = 20_000;
+/** A process that has been frozen believes in its old leader for less than this time. */
+const CONFIRMED_MS = 10_000;
+
+/** Notices that this process was frozen for so long that the other voter may have gone on alone. */
+export class Absence {
+  #seenAtMs: number | undefined;
+  /** When the doubt ends if a leader is known until then; undefined without a doubt. */
+  #endsAtMs: number | undefined;
+
+  get isInDoubt(): boolean {
+    return this.#endsAtMs !== undefined;
+  }
+
+  tick(nowMs: number, hasLeader: boolean): void {
+    const wasAbsent = nowMs - (this.#seenAtMs ?? nowMs) > ABSENT_MS;
+    this.#seenAtMs = nowMs;
+    if (wasAbsent || (this.isInDoubt && !hasLeader)) this.#endsAtMs = nowMs + CONFIRMED_MS;
+    else if (nowMs >= (this.#endsAtMs ?? Infinity)) this.#endsAtMs = undefined;
+  }
+}

@@ -33,6 +33,8 @@ export interface StoredMember {
   readonly id: string | undefined;
   /** The cluster in which a store without data was that of a spare; '' for none. */
   readonly formerClusterId: string;
+  /** The last log index, if this store's node is the only voter, and would lead at once. */
+  readonly soleVoterUpTo?: number | undefined;
 }
 
 /**
@@ -56,7 +58,9 @@ export async function readStoredMember(
     const storeIds = [recovered.storeId, abandonedStoreId(recovered.storeId)];
     const members = memberships.flatMap((one) => Object.entries(one.members));
     const own = members.findLast(([, { storeId }]) => storeIds.includes(storeId));
-    return { clusterId: newest.clusterId, id: own?.[0], formerClusterId: '' };
+    const isSole = [...newest.voters, ...newest.outgoing].every((voter) => voter === own?.[0]);
+    const soleVoterUpTo = isSole ? recovered.lastIndex : undefined;
+    return { clusterId: newest.clusterId, id: own?.[0], formerClusterId: '', soleVoterUpTo };
   }
   const addresses = Object.values(newest?.members ?? {}).map(({ address }) => address);
   if (operation === 'restore' || addresses.some((address) => address !== OWN_SEED_ADDRESS)) {

@@ -7,6 +7,7 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import {
+  copyLogStore,
   FileLogStore,
   Holdfast,
   MemoryLogStore,
@@ -100,6 +101,26 @@ cases.set('[REPLICA-72] a restore that does not list the cluster leaves it runni
   await node.registry.put('k', 'v');
   rmSync(directory, { recursive: true });
 });
+
+cases.set(
+  '[REPLICA-74] an old copy of a lone replica does not lead beside its cluster',
+  async () => {
+    const discover = await freeRange();
+    const [store, copy] = [new MemoryLogStore(), new MemoryLogStore()];
+    await (await start(discover, { store })).stop();
+    await copyLogStore(store, copy);
+    const original = await start(discover, { store });
+    await original.registry.put('k', 'new');
+    await using successor = await start(discover);
+    await original.stop();
+    const lines: string[] = [];
+    const late = await start(discover, { store: copy, log: (_, line) => lines.push(line) });
+    assert.equal((await late.registry.get('k'))?.text(), 'new');
+    assert.ok(!lines.some((line) => line.startsWith(`${late.id} leads`)), lines.join('\n'));
+    await late.stop();
+    assert.equal((await successor.registry.get('k'))?.text(), 'new');
+  },
+);
 
 cases.set('[REPLICA-71] a stale record joins nothing, and raises no alarm', async () => {
   await using other = new Service();

@@ -121,8 +121,10 @@ for (const [what, drain, message] of [
 test('[SHUTDOWN-4] a second signal ends the process, unless it is a duplicate', async () => {
   await using program = new Program(`
     const drain = () => {
-      process.emit('SIGTERM');
-      say('draining');
+      // The duplicate is read only after this drain has blocked for a while.
+      process.kill(process.pid, 'SIGTERM');
+      Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, 400);
+      setTimeout(say, 100, 'draining');
       return new Promise(() => {});
     };
     await Holdfast.start({ ...alone(), shutdown: { drain, drainTimeout: '1h' } });

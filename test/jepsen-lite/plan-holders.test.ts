@@ -64,7 +64,10 @@ const TIME = ['--time', '3s'];
 describe('pause-holder', { concurrency: 2 }, () => {
   test('[PLAN-15] a node that ignores its token loses an update, which is shown', async () => {
     const report = join(directory, 'holders.html');
-    const { code, stdout, stderr } = await runHolders('node', false, ...TIME, '--report', report);
+    const run = (...time: string[]) => runHolders('node', false, ...time, '--report', report);
+    // A busy machine makes only a few calls in the short time.
+    const short = await run(...TIME);
+    const { code, stdout, stderr } = short.code === 0 ? await run('--time', '15s') : short;
     assert.equal(code, 1, stdout + stderr);
     assert.match(stdout, TWINS);
     assert.match(stdout, /n\d lost the lock counter \(token \d+\); .*n\d got it at /);

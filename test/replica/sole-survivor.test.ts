@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Membership, NodeId } from '../../src/raft/index.ts';
-import { partnersOf } from '../../src/replica/sole-survivor.ts';
+import { Absence, partnersOf } from '../../src/replica/sole-survivor.ts';
 
 /** Each letter is a node, and `s` is the survivor. */
 function partners(voters: string, outgoing = '', storeId = 'own'): string {
@@ -26,4 +26,18 @@ test('[REPLICA-77] a survivor may go on only if no quorum can do without it', ()
     assert.equal(partners(voters, outgoing), '');
   }
   assert.equal(partners('sa', '', 'another store'), '');
+});
+
+test('[REPLICA-77] a frozen replica is in doubt until it has known a leader for a while', () => {
+  const absence = new Absence();
+  const doubtsAt = (seconds: number, hasLeader: boolean): boolean => {
+    absence.tick(seconds * 1_000, hasLeader);
+    return absence.isInDoubt;
+  };
+  assert.deepEqual([doubtsAt(100, true), doubtsAt(115, false)], [false, false]);
+  assert.deepEqual(
+    [doubtsAt(140, true), doubtsAt(142, false), doubtsAt(160, false)],
+    [true, true, true],
+  );
+  assert.deepEqual([doubtsAt(165, true), doubtsAt(170, true)], [true, false]);
 });

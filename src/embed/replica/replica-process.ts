@@ -153,13 +153,13 @@ export class ReplicaProcess {
   }
 
   #settings(): ReplicaSettings {
-    const { clusterId: storedClusterId, formerClusterId } = this.#options.stored;
+    const { clusterId: storedClusterId, formerClusterId, soleVoterUpTo } = this.#options.stored;
     const { id, address, holdLevel: holdsLevel, settings } = this.resolved;
     const { zone, voters, createUntil, fixedList, isEphemeral } = this.#options.discovery;
     const machines = [...this.emptyRegistry.machines.known];
     const versions = { release: RELEASE, newestLevel: NEWEST_LEVEL, holdsLevel, machines };
     const abilities = { ...versions, budget: stateBudget(settings.maxStateBytes) };
-    const store = { storedClusterId, formerClusterId, isEphemeral };
+    const store = { storedClusterId, formerClusterId, soleVoterUpTo, isEphemeral };
     return { id, address, zone, voters, createUntil, fixedList, ...store, versions: abilities };
   }
 

@@ -6,7 +6,7 @@ import cluster from 'node:cluster';
 import { constants } from 'node:os';
 import { inspect } from 'node:util';
 import { HoldfastError, type ErrorCode } from '../../base/index.ts';
-import { machineClock, MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
+import { MAX_TIMER_MS, printToStderr } from '../../system/index.ts';
 import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts';
 import type { EmbeddedNode } from '../embedded-node.ts';
 import type { Participant } from './participant.ts';
@@ -22,7 +22,7 @@ const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
 const participants = new Set<Participant>();
 const listeners = new Map<Request, () => void>();
 let isShuttingDown = false;
-let firstSignalAtMs: number | undefined;
+let signals: 'none' | 'first' | 'next is second' = 'none';
 
 /**
  * Takes the signals, and then starts the node. Once a shutdown has begun, the result never settles:
@@ -83,14 +83,17 @@ function pollForDisconnect(listener: () => void): void {
 }
 
 function requested(request: Request): void {
-  if (request !== 'disconnect') {
-    firstSignalAtMs ??= machineClock.now();
-    const isSecond = machineClock.now() - firstSignalAtMs > SAME_REQUEST_MS;
-    if (isSecond) process.exit(128 + constants.signals[request]);
-  }
+  if (request !== 'disconnect') countSignal(request);
   if (isShuttingDown) return;
   isShuttingDown = true;
   void shutDown(request, [...participants]);
+}
+
+function countSignal(signal: NodeJS.Signals): void {
+  if (signals === 'next is second') process.exit(128 + constants.signals[signal]);
+  signals = 'first';
+  // A drain may block the event loop, so signals that have arrived meanwhile are read first.
+  setTimeout(() => setImmediate(() => (signals = 'next is second')), SAME_REQUEST_MS);
 }
 
 async function shutDown(request: Request, all: readonly Participant[]): Promise<void> {
