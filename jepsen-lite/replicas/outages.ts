@@ -92,11 +92,15 @@ async function startListed(stage: Stage, pods: readonly Pod[]): Promise<void> {
  */
 export function recover(fleet: Fleet): boolean {
   const survivors = fleet.all().flatMap((replica) => {
-    const { clusterId, node } = replica.respond({ abandon: '' } as Offer);
-    return clusterId === '' ? [] : [{ replica, clusterId, lastTerm: 0, lastIndex: 0, ...node }];
+    const { clusterId, node, startId } = replica.respond({ abandon: '' } as Offer);
+    return clusterId === ''
+      ? []
+      : [{ replica, clusterId, startId, lastTerm: 0, lastIndex: 0, ...node }];
   });
   const [best] = survivors.toSorted((a, b) => b.lastTerm - a.lastTerm || b.lastIndex - a.lastIndex);
   if (best === undefined || survivors.some((one) => one.clusterId !== best.clusterId)) return false;
+  // The command asks the operator to repeat it.
+  if (survivors.some(({ startId }) => startId === undefined)) return true;
   fleet.note(`the majority is lost: ${best.replica.id} is asked to recover`);
   best.replica.incarnation.run(() => best.replica.respond({ abandon: best.clusterId } as Offer));
   return true;

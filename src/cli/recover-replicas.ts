@@ -7,6 +7,7 @@ import type { OfferResponse, OfferResult, OperatorLink } from '../embed/replica/
 import { usageError } from './exit.ts';
 import { printJson, printLine, type Format } from './output.ts';
 
+const BY_BACKUP = 'see "Recover from a backup" in docs/replicas.md';
 const POLL_MS = 200;
 /** How long a silent replica is asked again. It may only be busy, and have the newest writes. */
 const SILENT_MS = 10_000;
@@ -96,7 +97,7 @@ function obstacle(replica: OfferResponse, clusterId: string): string | undefined
   const { node, placement, startId, known } = replica;
   if (node?.isLeader === true || placement) return `leads, ${NOT_NEEDED}`;
   if (startId === undefined) {
-    return 'is stopping, or runs release 0.4.0: see "Recover from a backup" in docs/replicas.md';
+    return `is stopping: repeat this once it has ended. If it runs release 0.4.0, ${BY_BACKUP}`;
   }
   if (known[0]) return `follows the leader at ${known[0].address}, ${NOT_NEEDED}`;
   if (node?.voters === 0 || replica.clusterId === '') return 'is starting: repeat the command';

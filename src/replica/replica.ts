@@ -139,13 +139,15 @@ export class Replica {
   respond(offer: Offer): OfferResponse {
     const { id, address } = this.#settings;
     const { knownId: clusterId, hasCluster, startId } = this.#cluster;
-    const own = { id, address, hasCluster, clusterId, ...(this.#isOver ? {} : { startId }) };
+    // A leaving replica must not recover: it would end after the others have given up their data.
+    const isEnding = this.#isOver || (offer.abandon !== undefined && this.#leaving !== undefined);
+    const own = { id, address, hasCluster, clusterId, ...(isEnding ? {} : { startId }) };
     const response = { ...own, node: this.#cluster.position(), known: [] };
     if (offer.abandon !== undefined) {
       const isAsked = offer.abandon !== '' && offer.abandon === clusterId;
       const leader = this.leaderAddress;
       if (leader !== undefined) return { ...response, known: [{ address: leader, silentMs: 0 }] };
-      if (isAsked && !this.#isOver) this.#cluster.recover();
+      if (isAsked && !isEnding) this.#cluster.recover();
       return response;
     }
     if (!hasCluster) {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Environment, RaftNode } from '../../src/node/index.ts';
 import { Replica } from '../../src/replica/index.ts';
-import type { OfferResult } from '../../src/transport/index.ts';
+import type { Offer, OfferResult } from '../../src/transport/index.ts';
 
 test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async () => {
   let nowMs = 0;
@@ -48,4 +48,30 @@ test('[REPLICA-4] only a lasting rejection of offers ends a hand-over', async ()
   replica.leave(20_000);
   assert.equal(await hasStoppedAt(100), false);
   assert.equal(await hasStoppedAt(3_100), true);
+});
+
+async function edits(isLeaving: boolean): Promise<string[]> {
+  const types: string[] = [];
+  const environment = { newId: () => '', now: () => 0, log() {}, setTimer: () => () => {} };
+  const versions = { release: '', newestLevel: 4, holdsLevel: false, machines: [] };
+  const own = { id: 'a', address: 'a:1', zone: '', voters: 3, createUntil: 0 };
+  const replica = new Replica(
+    { ...own, storedClusterId: 'c', versions },
+    {
+      environment: environment as unknown as Environment,
+      discover: () => new Promise(() => {}),
+      send: () => {},
+      startNode: () => ({ raft: undefined, stop: () => Promise.resolve() }),
+      emptyStore: () => Promise.resolve(),
+      editStore: ({ type }) => Promise.resolve(void types.push(type)),
+    },
+  );
+  if (isLeaving) replica.leave(20_000);
+  replica.respond({ abandon: 'c' } as Offer);
+  await Promise.resolve();
+  return types;
+}
+
+test('[REPLICA-78] a leaving replica does not recover its cluster', async () => {
+  assert.deepEqual([await edits(false), await edits(true)], [['recover'], []]);
 });
