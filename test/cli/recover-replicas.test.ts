@@ -6,6 +6,8 @@ import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
+import { Worker } from 'node:worker_threads';
+import { Holdfast } from '../../src/index.ts';
 import { freeAddresses } from '../embed/support/cluster.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
@@ -186,9 +188,34 @@ async function recoversFromSpare(): Promise<void> {
   assert.deepEqual(await replicas.withRole('voter', 1), [spare]);
 }
 
+async function keepsTheRegistryOfAThread(): Promise<void> {
+  await using replicas = new Replicas(await freeAddresses(3));
+  const [listen, ...lost] = replicas.addresses;
+  const options = JSON.stringify({ discover: replicas.addresses, listen, create: true });
+  const code = `import('${new URL('../../src/index.js', import.meta.url).href}').then((all) =>
+    all.Holdfast.serveThread({ ...${options}, store: new all.MemoryLogStore() }))`;
+  for (const address of lost) replicas.start(address);
+  const node = await Holdfast.start({ thread: new Worker(code, { eval: true }), log: () => {} });
+  try {
+    await replicas.withRole('voter', 3);
+    await node.registry.put('k', 'kept', { timeout: '60s' });
+    await replicas.until(/kept/, 'get', 'k', '--endpoints', listen!);
+    await replicas.kill(lost);
+    await replicas.recover();
+    assert.equal((await node.registry.get('k', { timeout: '60s' }))?.text(), 'kept');
+  } finally {
+    await node.stop({ handOver: 0 });
+  }
+}
+
 void describe('recover for running replicas', { concurrency: 2, timeout: 280_000 }, () => {
   void test('[REPLICA-78] it needs the id, and new and lost replicas join', recoversAndAdmitsAll);
   void test("[REPLICA-78] with TLS it needs the replicas' certificate", LONG, keepsAccessClosed);
   void test('[REPLICA-78] it prefers a slow standby to a spare', LONG, recoversWithoutVoters);
   void test('[REPLICA-78] a spare alone begins an empty cluster', LONG, recoversFromSpare);
+  void test(
+    '[REPLICA-78] the program of a replica on a thread follows',
+    LONG,
+    keepsTheRegistryOfAThread,
+  );
 });

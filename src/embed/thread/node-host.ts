@@ -3,6 +3,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { defaultSettings, type LogLevel } from '../../node/index.ts';
 import type { RunningServer } from '../../server/index.ts';
+import { DEFAULT_CLUSTER_NAME } from '../../server/lifecycle/server-options.ts';
 import { callGuarded } from '../../system/index.ts';
 import { dnsServersInUse } from '../../wire/index.ts';
 import { ClientNode } from '../client-node.ts';
@@ -66,7 +67,12 @@ export class NodeHost implements NodeCalls {
   }
 
   async start(): Promise<StartedNode> {
-    const { log: own, signal: given, tls, clusterName = '' } = { ...this.#options };
+    const {
+      log: own,
+      signal: given,
+      tls,
+      clusterName = DEFAULT_CLUSTER_NAME,
+    } = { ...this.#options };
     const log = (level: LogLevel, line: string): void => {
       this.#program.notify('log', level, line);
       callGuarded('`log`', () => own?.(level, line));

@@ -153,7 +153,7 @@ export interface ResolvedOptions {
   readonly machines: readonly MachineSource[];
 }
 
-const DEFAULT_CLUSTER_NAME = 'holdfast';
+export const DEFAULT_CLUSTER_NAME = 'holdfast';
 const MAX_CLUSTER_NAME = 64;
 /**
  * The most tokens in `skipEntries`. It is small because every connection handshake between nodes
