@@ -30,6 +30,11 @@ const LATE_SHARE = 0.75;
 /** A replica that holds no data waits this long for the leader to learn that it leaves. */
 const LEAVE_NOTICE_MS = 1_000;
 /**
+ * A replica waits for a successor if it had other members this shortly before it began to leave:
+ * the same signal may have ended them, while this one finished its effects.
+ */
+const LEFT_TOGETHER_MS = 5_000;
+/**
  * A replica that is not ready, and got no data, gives up on its cluster after this long without a
  * response from the leader.
  */
@@ -59,6 +64,7 @@ export class Replica {
   #placement: Placement | undefined;
   #placedAtMs: number;
   #readyAtMs: number | undefined;
+  #hadOthersAtMs = -Infinity;
   #leaving: { readonly sinceMs: number; readonly forMs: number } | undefined;
   /** Between `announceLeaving` and `leave`: the program still needs this replica. */
   #isDraining = false;
@@ -254,6 +260,8 @@ export class Replica {
   #tick(): void {
     this.#cancelTimer();
     if (this.#isOver) return;
+    const nowMs = this.#host.environment.now();
+    if (this.#memberAddresses().length > 1) this.#hadOthersAtMs = nowMs;
     const own = this.#slot.raft?.autopilot;
     const placement = own?.place(this.#offer());
     if (placement === undefined) {
@@ -267,7 +275,7 @@ export class Replica {
     }
     const surveys = this.#cluster.isSurveying ? this.#cluster.survey() : '';
     const hasLeader = placement !== undefined || this.#search.leader !== undefined;
-    this.#absence.tick(this.#host.environment.now(), hasLeader);
+    this.#absence.tick(nowMs, hasLeader);
     if (hasLeader) this.#unblockedSinceMs = Infinity;
     else if (this.#cluster.hasCluster) this.#continueIfSoleSurvivor();
     if (this.#leaving !== undefined) this.#endIfDue(this.#leaving);
@@ -418,7 +426,8 @@ export class Replica {
     const passedMs = this.#host.environment.now() - sinceMs;
     const { hasData } = this.#cluster;
     const limitMs = hasData ? forMs : Math.min(forMs, this.#search.leader ? LEAVE_NOTICE_MS : 0);
-    if (passedMs < limitMs && !this.#hasFixedLeader && !this.#isAlone(sinceMs)) {
+    const isAlone = this.#hadOthersAtMs < sinceMs - LEFT_TOGETHER_MS && this.#isAlone(sinceMs);
+    if (passedMs < limitMs && !this.#hasFixedLeader && !isAlone) {
       if (hasData) this.#notices.handsOver(passedMs, forMs);
       return;
     }

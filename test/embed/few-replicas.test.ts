@@ -5,6 +5,7 @@ import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import {
   copyLogStore,
@@ -17,9 +18,11 @@ import {
 import { until } from './support/cluster.ts';
 import { Service } from './support/replicas.ts';
 
-function start(discover: string, more: Partial<ReplicaOptions> = {}) {
+/** Its disposal waits for no successor. */
+async function start(discover: string, more: Partial<ReplicaOptions> = {}) {
   const store = new MemoryLogStore();
-  return Holdfast.start({ discover, create: true, store, log: () => {}, ...more });
+  const node = await Holdfast.start({ discover, create: true, store, log: () => {}, ...more });
+  return Object.assign(node, { [Symbol.asyncDispose]: () => node.stop({ handOver: 0 }) });
 }
 
 const cases = new Map<string, () => Promise<void>>();
@@ -30,12 +33,18 @@ cases.set('[REPLICA-76] a lone replica does not wait for a successor', async () 
   await node.stop();
 });
 
-cases.set('[REPLICA-76] a successor takes the data of a lone replica', async () => {
+cases.set('[REPLICA-76] of replicas that stop together, the last awaits a successor', async () => {
   const discover = await freeRange();
-  const old = await start(discover);
-  await old.registry.put('k', 'v');
+  const first = await start(discover);
+  await first.registry.put('k', 'v');
+  const last = await start(discover, { handOver: '1h' });
+  const firstStop = first.stop();
+  await until('one voter', () => last.members().length === 1);
+  const stopping = last.stop();
+  await firstStop;
+  await sleep(1_000);
   await using next = await start(discover);
-  await old.stop();
+  await stopping;
   assert.equal((await next.registry.get('k'))?.text(), 'v');
 });
 
@@ -142,6 +151,26 @@ cases.set('[REPLICA-75] a replica with too little memory fails, and writes go on
   const small = start(discover, { settings: { maxStateBytes: 2_000_000 } });
   await assert.rejects(small, { code: 'state-full' });
   await node.registry.put('after', 'v');
+});
+
+cases.set('[REPLICA-75] the smallest member stays when the state exceeds its limit', async () => {
+  const discover = await freeRange();
+  await using leader = await start(discover, { settings: { maxStateBytes: 3_000_000 } });
+  await using small = await start(discover, { settings: { maxStateBytes: 2_000_000 } });
+  const { registry } = leader;
+  let key = 0;
+  const put = (bytes: number) => registry.put(`k${key++}`, 'x'.repeat(bytes));
+  for (const bytes of [100_000, 5_000, 200]) {
+    await assert.rejects(
+      async () => {
+        for (;;) await put(bytes);
+      },
+      { code: 'state-full' },
+    );
+  }
+  for (let i = 0; i < 20; i++) await registry.openSession({ ttl: '10m' });
+  await sleep(3_000);
+  assert.equal(small.status().replica!.role, 'voter');
 });
 
 void describe('few replicas', { concurrency: true, timeout: 120_000 }, () => {

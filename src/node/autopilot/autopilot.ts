@@ -225,16 +225,17 @@ export class Autopilot implements AutopilotCalls {
   }
 
   /**
-   * Explains that the replica has less memory than the state takes, or returns ''. As much as this
-   * leader has is always enough, so that a cluster with full memory can be deployed.
+   * Explains that the replica has less memory than the state takes, or returns ''. As much as the
+   * smallest member has is always enough: the state may exceed that limit a little.
    */
-  #lacksMemory({ budget }: Offer): string {
-    const { stateMachine, stateBudget: own } = this.#options;
-    const { memory } = stateMachine;
+  #lacksMemory({ id, budget }: Offer): string {
+    const { memory } = this.#options.stateMachine;
     if (budget === undefined || memory === undefined) return '';
+    if (memberOf(this.#raft.membership, id as NodeId) !== undefined) return '';
+    const members = [...this.#peers.stateBudgets()];
     const used = { heapBytes: memory.heapBytes, totalBytes: memory.heapBytes + memory.valueBytes };
     const short = (['totalBytes', 'heapBytes'] as const).find((kind) => {
-      return budget[kind] < Math.min(used[kind], own?.[kind] ?? Infinity);
+      return budget[kind] < Math.min(used[kind], ...members.map((one) => one.budget[kind]));
     });
     if (short === undefined) return '';
     const [needs, has] = [used, budget].map((bytes) => (bytes[short] / MIB).toFixed(1));
