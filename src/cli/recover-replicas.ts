@@ -84,6 +84,13 @@ function findingsOf(results: readonly (readonly [string, OfferResult])[]): Findi
     const message = `no replica that responds belongs to a cluster${text}`;
     throw new HoldfastError('configuration-mismatch', message);
   }
+  for (const [at, one] of results) {
+    // It may be a member with fixed peers, and lead.
+    if (!('reason' in one) || !one.isRejected || one.isVacant === true) continue;
+    const remedy = 'Stop it, or leave it out with --endpoints. Nothing was changed';
+    const text = `${at} runs, and may serve the cluster (${one.reason}). ${remedy}`;
+    throw new HoldfastError('configuration-mismatch', text);
+  }
   for (const one of survivors) {
     const problem = obstacle(one, clusterId);
     if (problem === undefined) continue;

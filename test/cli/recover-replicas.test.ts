@@ -7,7 +7,7 @@ import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { fileURLToPath } from 'node:url';
 import { Worker } from 'node:worker_threads';
-import { Holdfast } from '../../src/index.ts';
+import { Holdfast, MemoryLogStore } from '../../src/index.ts';
 import { freeAddresses } from '../embed/support/cluster.ts';
 import { runCli, startCli, type CliResult, type RunningCli } from './run-cli.ts';
 
@@ -108,6 +108,11 @@ async function recoversAndAdmitsAll(): Promise<void> {
   assert.match(input, /its log ends in term \d+ with entry \d+[^]*nothing was changed/);
   await replicas.until(/--abandon is 'other', but/, 'recover', '--abandon', 'other');
   assert.equal(await replicas.clusterId(), old);
+
+  const store = new MemoryLogStore();
+  await using fixed = await Holdfast.start({ id: 'f', listen: returning, store, log: () => {} });
+  await replicas.until(/runs, and may serve the cluster/, 'recover');
+  await fixed.stop();
 
   const successor = await replicas.recover();
   assert.notEqual(successor, old);

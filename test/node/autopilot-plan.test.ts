@@ -126,12 +126,15 @@ test('[REPLICA-75] when all members leave, one copy is completed before the othe
   assert.match(planned(...voters, 'p1', 'p2', 'p3'), /^v1,v2,v3 \| p1 \|/);
   const filling = replica('s1', { isFilled: false });
   assert.match(planned(...voters, filling, 'p2', 'p3'), /^v1,v2,v3 \| s1 \|/);
+  const second = replica('s2', { isFilled: false });
+  assert.match(planned(...voters, filling, second, 'p3'), /^v1,v2,v3 \| s1 \|/);
   assert.match(planned(...voters, 's1', 'p2', 'p3'), /^v1,v2,v3 \| p2,p3,s1 \|/);
 });
 
 test('[REPLICA-75] a running node with fixed peers is neither demoted nor removed', () => {
   const fixed = ['v2', 'v3', 'v4', 'v5'].map((id) => replica(id, { isFixed: true }));
   assert.equal(planned('v1', ...fixed), 'v1,v2,v3,v4,v5 |  | ');
+  assert.equal(planned(leaving('v1'), ...fixed), 'v1,v2,v3,v4,v5 |  | ');
 });
 
 test('[REPLICA-13] a dead third voter goes only if the other two can heal', () => {

@@ -78,12 +78,13 @@ function isLastCopyLeaving(replicas: readonly Candidate[]): boolean {
 }
 
 /**
- * Returns the standbys whose copies have begun, or else one spare. Copies share the leader's link,
+ * Returns one standby whose copy goes on, or else adds one spare. Copies share the leader's link,
  * so several may all be incomplete when the hand-over's time is over.
  */
 function firstCopy(standbys: readonly Candidate[]): readonly Candidate[] {
   const begun = standbys.filter(({ role }) => role !== 'spare');
-  if (begun.some(({ state }) => state === 'up')) return begun;
+  const first = begun.findIndex(({ state }) => state === 'up');
+  if (first >= 0) return begun.slice(0, first + 1);
   return [...begun, ...standbys.filter(({ role }) => role === 'spare').slice(0, 1)];
 }
 
@@ -159,6 +160,8 @@ function nextVoters(
   const next = successors.filter(({ role, state, isFilled }) => {
     return isFilled || (role === 'voter' && !(isLate && state === 'up'));
   });
+  // A node with fixed peers may lead next, and could not add a voter again that only restarts.
+  if (present.some(mustStay) && next.length < present.length) return present;
   if (next.length === successors.length || isLate) {
     // Two voters outlast the loss of one of them, but not with a dead third one.
     if (isEphemeral && next.length === 2 && next.every(serves)) return next;
