@@ -92,6 +92,9 @@ export class Affiliation {
     if (newer !== undefined) {
       return `${newer.address} belongs to a restore of its cluster, which may have replaced it`;
     }
+    // If that one's discovery misses this replica, it resumes, and then this one yields.
+    const copy = neighbors.responses().find((one) => this.#relation(one) === 'inferior-copy');
+    if (copy !== undefined) return `${copy.address} runs on a copy of its store, and has to stop`;
     const isComplete = listing.hasTried && neighbors.all().every(({ result }) => result);
     const isOver = isComplete || environment.now() >= (this.#surveysUntilMs ?? 0);
     if (!isOver) return 'it asks the discovered replicas before it resumes';

@@ -101,6 +101,10 @@ test('[REPLICA-74] of three copies of a store, two stop', async () => {
   assert.ok(situations['outdated']! >= 2);
 });
 
+test('[REPLICA-74] of two copies one waits, if only its discovery lists both', async () => {
+  assert.equal((await passes(1442)).situations['copy'], 1);
+});
+
 test('[REPLICA-77] the survivor of two goes on only if the other store cannot return', async () => {
   const pair = { size: 2, recovers: false, patienceMs: 45_000 };
   const lose = async (isEphemeral: boolean) => {
