@@ -21,6 +21,8 @@ interface GivenUpStore {
   readonly index: number;
   /** Whether the replica started on a store with data, and so may have had another id before. */
   readonly hasResumed: boolean;
+  /** Whether the store had no entry. */
+  readonly isEmpty: boolean;
 }
 
 /** What is known of one cluster, from its bootstrap on. */
@@ -96,7 +98,14 @@ export class ReplicaSafety {
     this.#fleet.met(how === 'emptied' ? 'storeEmptied' : 'handedOver');
     this.observeAll();
     const { givenUp, commitIndex: index } = this.cluster;
-    givenUp.push({ id, how, storeId: view.storeId, index, hasResumed });
+    givenUp.push({
+      id,
+      how,
+      storeId: view.storeId,
+      index,
+      hasResumed,
+      isEmpty: view.lastIndex === 0,
+    });
   }
 
   observeAll(): void {
@@ -149,17 +158,17 @@ export class ReplicaSafety {
    * it. Returns false if that cannot be decided yet.
    *
    * Two cases are excused for a standby. It may be added again while the response that reports its
-   * removal is in transit, and then counts as having lost its disk. It may also exit at once if it
-   * has no data yet.
+   * removal is in transit, and then counts as having lost its disk. It may also exit at once, or
+   * give up on a silent leader, if it has no data yet.
    */
-  #checkGivenUp({ id, how, storeId, index, hasResumed }: GivenUpStore): boolean {
+  #checkGivenUp({ id, how, storeId, index, hasResumed, isEmpty }: GivenUpStore): boolean {
     const { memberships, knownIndex } = this.cluster;
     if (index > knownIndex) return false;
     const until = memberships.flatMap((one) => (one.index <= index ? [one.membership] : []));
     const names = (one: Membership): boolean => isMember(one, id as NodeId);
     if (storeId === '' || until.at(-1)?.members[id as NodeId]?.storeId !== storeId) return true;
     const added = until.findLastIndex((one) => !names(one)) + 1;
-    const isExcused = how === 'ended' || hasResumed || until.slice(0, added).some(names);
+    const isExcused = how === 'ended' || isEmpty || hasResumed || until.slice(0, added).some(names);
     if (isExcused && !until.slice(added).some((one) => isVoter(one, id as NodeId))) return true;
     const deed = how === 'ended' ? 'ended' : 'emptied it';
     const text = `the committed membership names the store of ${id}, which has ${deed}`;
