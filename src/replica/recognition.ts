@@ -52,8 +52,9 @@ export function relationOf(own: OwnIdentity, other: OfferResponse, isListed: boo
 }
 
 /**
- * Of two copies, one that runs no node yields to one that does, a sole voter to a member of a
- * larger cluster, and otherwise the later start. If both have other voters, those decide.
+ * Whether this replica has to stop for another one on a copy of its store. A replica without a node
+ * yields to one with a node, and a sole voter to a member of a larger cluster. Between equals the
+ * later start yields, unless both have other voters, which then decide.
  */
 function yieldsTo(own: OwnIdentity, startId: string, node: NodePosition | undefined): boolean {
   const [ownRank, otherRank] = [rankOf(own.node), rankOf(node)];

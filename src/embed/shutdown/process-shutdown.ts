@@ -22,7 +22,8 @@ const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
 const participants = new Set<Participant>();
 const listeners = new Map<Request, () => void>();
 let isShuttingDown = false;
-let signals: 'none' | 'first' | 'next is second' = 'none';
+/** Whether the first signal is so long ago that another one is no duplicate of it. */
+let isNextSignalSecond = false;
 
 /**
  * Takes the signals, and then starts the node. Once a shutdown has begun, the result never settles:
@@ -90,10 +91,9 @@ function requested(request: Request): void {
 }
 
 function countSignal(signal: NodeJS.Signals): void {
-  if (signals === 'next is second') process.exit(128 + constants.signals[signal]);
-  signals = 'first';
+  if (isNextSignalSecond) process.exit(128 + constants.signals[signal]);
   // A drain may block the event loop, so signals that have arrived meanwhile are read first.
-  setTimeout(() => setImmediate(() => (signals = 'next is second')), SAME_REQUEST_MS);
+  setTimeout(() => setImmediate(() => (isNextSignalSecond = true)), SAME_REQUEST_MS);
 }
 
 async function shutDown(request: Request, all: readonly Participant[]): Promise<void> {

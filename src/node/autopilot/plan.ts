@@ -66,15 +66,17 @@ export function plan(
   };
 }
 
-function mustStay({ isFixed, state }: Candidate): boolean {
-  return isFixed === true && (state === 'up' || state === 'quiet');
+function stays({ state }: Candidate): boolean {
+  return state === 'up' || state === 'quiet';
+}
+
+function mustStay(replica: Candidate): boolean {
+  return replica.isFixed === true && stays(replica);
 }
 
 /** Whether only replicas that are leaving hold the data. */
 function isLastCopyLeaving(replicas: readonly Candidate[]): boolean {
-  return !replicas.some(({ state, role, isFilled }) => {
-    return (state === 'up' || state === 'quiet') && (isFilled || role === 'voter');
-  });
+  return !replicas.some((one) => stays(one) && (one.isFilled || one.role === 'voter'));
 }
 
 /**
