@@ -18,12 +18,14 @@ function ordersAt(now: () => number) {
 
 test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it', async () => {
   const orders = ordersAt(() => 1_001);
-  let clockOfC = 1_002;
   await using cluster = await startCluster((id) => ({
-    machines: { orders: id === 'c' ? ordersAt(() => clockOfC) : orders },
+    machines: { orders: id === 'c' ? ordersAt(() => 1_002) : orders },
     settings: { ...SETTINGS, electionTimeoutMs: 1_000 },
   }));
   await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '20s' });
+  // The digests in the log are the leader's, so with c as the leader a and b would be diverged.
+  const leader = await cluster.leader();
+  if (leader.id === 'c') await leader.transfer('a');
   await client.registry.put('key', 'value');
   const machine = client.machine(orders);
   for (let id = 0; id < 20; id++) await machine.propose({ id, amount: 5 });
@@ -57,7 +59,6 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
   );
 
   assert.match(found.stderr, /Correct that, then run `holdfast verify --repair`/);
-  clockOfC = 1_001;
   const repaired = await runCli(['verify', '--endpoints', endpoints, '--repair']);
   assert.equal(repaired.code, 0, repaired.stderr);
   await until('readiness', () => cluster.nodes.every((node) => node.status().ready === true));
