@@ -107,6 +107,8 @@ const FEATURES = {
   freshSnapshots: 5,
   /** Digests cover net changes, and name the leader's Node.js. Hash trees skip error texts. */
   netDigests: 5,
+  /** `apply` checks the fields of a cron rule. The old rule stays if a new one has no date. */
+  checkedSchedules: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -68,7 +68,7 @@ export class OpenTimers<C, Event> {
 
   readonly schedule = (name: string, when: string | ScheduleOptions, command: C): void => {
     const registry = this.#command.registryFor('schedule');
-    const rule = scheduleRule(when);
+    const rule = scheduleRule(when, registry.level);
     const body = this.#bodyOf(command, hashOfText(`${name} ${rule.cron} ${rule.timeZone}`));
     registry.schedule(scheduleName(name), rule, body);
   };

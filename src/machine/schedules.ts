@@ -1,7 +1,9 @@
 /** Schedule rules: `apply` checks their syntax, and the leader computes their dates. */
 import { Cron } from 'croner';
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
+import { messageOf, nearestName, NEWEST_LEVEL, supports } from '../base/index.ts';
 import type { MissedRuns, ScheduleRule } from '../registry/index.ts';
+import { CRON, CRON_SHAPE, cronDefect, fromQuartz } from './cron-syntax.ts';
 
 /** When a schedule runs. */
 export interface ScheduleOptions {
@@ -22,23 +24,47 @@ export interface ScheduleOptions {
 const NAMES = optionNames<ScheduleOptions>({ cron: true, timeZone: true, missed: true });
 const MISSED: readonly MissedRuns[] = ['once', 'all', 'skip'];
 const MAX_RULE_CHARS = 256;
-const CRON = /^(?:@[a-z]+|[\w*,/#?+-]+(?: [\w*,/#?+-]+){4,5})$/;
 const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
+const NUMBERED_QUARTZ_WEEKDAY = /\? \S+ (?:\S*,)?[1-7]\S*$/;
 const MAX_CACHED_RULES = 1000;
+
+/**
+ * Checks the rule of a schedule before it is proposed, and returns it with its defaults. It finds
+ * more than `schedule` can within `apply`: an unknown time zone, and a rule without a future date.
+ * So call it at the start of a program or in a command's schema, and never in `apply`.
+ * @throws HoldfastError `invalid-argument` with the defect, and the rule to write if there is one
+ */
+export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
+  try {
+    const rule = scheduleRule(when, NEWEST_LEVEL);
+    const { cron, timeZone } = rule;
+    if (NUMBERED_QUARTZ_WEEKDAY.test(cron)) {
+      const plain = cron.replaceAll('?', '*');
+      const remedy = `Write '${fromQuartz(cron)}', or '${plain}' if Monday is 1`;
+      throw invalid(`'${cron}' looks like a rule of Quartz, where Sunday is 1. ${remedy}`);
+    }
+    // Rules have no year, so one that has any date also has a future one.
+    nextRun(cron, timeZone, 0);
+    return rule;
+  } catch (error) {
+    const prefix = error instanceof HoldfastError ? '' : 'schedule: ';
+    throw new HoldfastError('invalid-argument', prefix + messageOf(error));
+  }
+}
 
 /**
  * Validates a schedule's options, and fills in the defaults. It checks only the syntax, so that
  * `apply` stays deterministic: nodes may differ in time zone data and cron library.
  * @throws HoldfastError `invalid-value`
  */
-export function scheduleRule(options: string | ScheduleOptions): ScheduleRule {
+export function scheduleRule(options: string | ScheduleOptions, level: number): ScheduleRule {
   const given = typeof options === 'string' ? { cron: options } : options;
   checkKnownOptions('schedule', given, NAMES);
   const { timeZone = 'UTC', missed = 'once' } = given;
   const cron = typeof given.cron === 'string' ? given.cron.trim().replaceAll(/\s+/g, ' ') : '';
-  if (cron.length > MAX_RULE_CHARS || !CRON.test(cron)) {
-    throw invalid("cron has five or six fields, such as '0 2 * * *'");
-  }
+  if (cron.length > MAX_RULE_CHARS) throw invalid(CRON_SHAPE);
+  const defect = supports(level, 'checkedSchedules') ? cronDefect(cron) : undefined;
+  if (defect !== undefined || !CRON.test(cron)) throw invalid(defect ?? CRON_SHAPE);
   if (
     typeof timeZone !== 'string' ||
     timeZone.length > MAX_RULE_CHARS ||
@@ -64,8 +90,9 @@ export function nextRun(cron: string, timeZone: string, after: number): number {
   if (last !== undefined && last.after <= after && after < last.due) return last.due;
   checkTimeZone(timeZone);
   // By default Croner would skip or repeat a run of `0 2,14 * * *` at a daylight saving change.
-  const pattern = new Cron(cron, { timezone: timeZone, fixedTimeRule: 'no-wildcard' });
-  const due = pattern.nextRun(new Date(after))?.getTime();
+  // `sloppyRanges` allows `0/5`.
+  const options = { timezone: timeZone, fixedTimeRule: 'no-wildcard', sloppyRanges: true } as const;
+  const due = new Cron(cron, options).nextRun(new Date(after))?.getTime();
   if (due === undefined) throw new Error(`'${cron}' names no date in the future`);
   if (lastRuns.size >= MAX_CACHED_RULES) lastRuns.clear();
   lastRuns.set(rule, { after, due });
@@ -79,6 +106,11 @@ function checkTimeZone(timeZone: string): void {
   try {
     knownZones.add(new Intl.DateTimeFormat('en', { timeZone }).resolvedOptions().timeZone);
   } catch {
-    throw new Error(`the leader does not know the time zone '${timeZone}'`);
+    const zones = Intl.supportedValuesOf('timeZone');
+    const city = `/${timeZone.split('/').at(-1)}`.toLowerCase();
+    const meant =
+      zones.find((one) => one.toLowerCase().endsWith(city)) ?? nearestName(timeZone, zones);
+    const remedy = meant ? `Did you mean '${meant}'?` : "Write a name such as 'Europe/Berlin'";
+    throw new Error(`the time zone '${timeZone}' is unknown. ${remedy}`);
   }
 }

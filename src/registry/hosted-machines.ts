@@ -198,7 +198,7 @@ export interface HostedObserver {
   ran(machine: ByteString, isRejected: boolean): void;
   /** A machine threw while it executed a command, so the command was rejected. */
   threw(machine: ByteString, error: unknown): void;
-  /** Below level 4: the command of a timer was rejected, and the timer is gone. */
+  /** A timer (below level 4) or a new rule has failed, and is gone without a dead letter. */
   timerLost(machine: ByteString, why: ByteString): void;
   /** The command of a timer was rejected, and the timer was set again. */
   timerPostponed(machine: ByteString, why: ByteString): void;

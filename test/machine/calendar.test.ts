@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
+import { CommandKind } from '../../src/machine/messages.ts';
 import { GUEST, NODE } from '../../src/registry/index.ts';
 import { rejected, resultOf, type Rig } from '../registry/rig.ts';
 import {
@@ -9,6 +10,7 @@ import {
   callsOf,
   deadLettersOf,
   runUntil,
+  send,
   setClock,
   settle,
 } from './support/calendar.ts';
@@ -253,7 +255,7 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
   const wrong = [
     [{ ...BERLIN, timeZone: 'Europe/Berln' }, /time zone 'Europe\/Berln'/],
     ['0 0 30 2 *', /no date/],
-    ['61 * * * *', /61/],
+    ['0 0 L-2 * *', /L-2/],
   ] as const;
   for (const [when, why] of wrong) {
     const rig = scheduled('2027-01-10T12:00:00Z', when);
@@ -265,6 +267,48 @@ test('[SM-203] a rule without a date is a dead letter, and a malformed one is re
     const result = rig.do(commandOf({ schedule: ['job', when, NOTE] }));
     assert.match(rejected(result, 'invalid-command'), /five or six fields/);
   }
+});
+
+const MISSPELT = { ...BERLIN, timeZone: 'Europe/Berln' };
+
+test('[SM-900] the old rule stays until the new one has a date', () => {
+  const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
+  run(rig, { schedule: ['job', '0 0 30 2 *', NOTE] });
+  run(rig, { schedule: ['job', MISSPELT, NOTE] });
+  // The old rule is due before the leader has looked at the new one.
+  setClock(rig, '2027-01-11T01:00:01Z');
+  runUntil(rig, '2027-01-12T12:00:00Z');
+  assert.match(deadLettersOf(rig)[0]!.error!, /Did you mean 'Europe\/Berlin'/);
+  run(rig, { schedule: ['job', '0 18 * * *', NOTE] });
+  runUntil(rig, '2027-01-13T12:00:00Z');
+  assert.deepEqual(duesOf(rig), ['01-11T01:00', '01-12T01:00', '01-12T18:00']);
+});
+
+test('[SM-900] a retry of a failed rule replaces the rule that stayed, but no later one', () => {
+  for (const [rule, due] of [
+    [BERLIN, '01-10T18:00'],
+    ['0 20 * * *', '01-10T20:00'],
+  ] as const) {
+    const rig = scheduled('2027-01-10T12:00:00Z', BERLIN);
+    run(rig, { schedule: ['job', '0 18 * * *', NOTE] });
+    const { revision } = rig.machine.view;
+    const plan = { key: '\0cm\0@job', revision, due: 0, error: 'old time zone data' };
+    rig.do({ type: 'planSchedules', plans: [plan] });
+    run(rig, { schedule: ['job', rule, NOTE] });
+    send(rig, CommandKind.retry, ['@job']);
+    runUntil(rig, '2027-01-11T12:00:00Z');
+    assert.deepEqual(duesOf(rig), [due]);
+  }
+});
+
+test('[SM-901] `0/5` runs, and `apply` rejects a wrong field or another dialect', () => {
+  const rig = scheduled('2027-01-10T12:00:00Z', '0/5 * * * *');
+  for (const when of ['0 24 * * *', '0 9 * * MON-FIR', '@dayly', '0 2 * * ? *']) {
+    const result = rig.do(commandOf({ schedule: ['job', when, NOTE] }));
+    assert.match(rejected(result, 'invalid-command'), /Write '|0 to 23/);
+  }
+  runUntil(rig, '2027-01-10T12:11:00Z');
+  assert.deepEqual(duesOf(rig), ['01-10T12:05', '01-10T12:10']);
 });
 
 test('[SM-200] the caller is a node only for the commands of a node', () => {

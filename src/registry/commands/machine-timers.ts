@@ -12,6 +12,7 @@ import {
   encodeTimer,
   scheduleId,
   type ScheduleRule,
+  type TimerHeader,
   type TimerRecord,
 } from '../schema/timer-record.ts';
 import { MachineRecordChanges, type NewRecord } from './machine-records.ts';
@@ -67,8 +68,10 @@ export class MachineTimerChanges {
     const key = datedTimerKey(machine, scheduleId(name));
     const before = this.#records.find(key);
     const old = before && decodeTimer(before.value);
-    if (old === undefined || JSON.stringify(old.header.rule) !== JSON.stringify(rule)) {
-      const header = { schedule: name, rule, after: this.#context.state.date };
+    if (old === undefined || !isSameRule(old.header.rule, rule)) {
+      const { date, level } = this.#context.state;
+      const previous = old && supports(level, 'checkedSchedules') ? previousOf(old) : undefined;
+      const header = { schedule: name, rule, after: date, previous };
       this.#set(machine, key, { value: encodeTimer({ header, body }), expiresAt: undefined });
     } else if (bytesToByteString(old.body) !== bytesToByteString(body)) {
       const value = encodeTimer({ header: old.header, body });
@@ -76,11 +79,16 @@ export class MachineTimerChanges {
     }
   }
 
-  /** Turns a dead letter back into a timer, unless a schedule with its id has been set since. */
+  /** Turns a dead letter back into a timer, unless its schedule has got another rule since. */
   restore(machine: ByteString, id: ByteString, { header, body }: TimerRecord): void {
     const key = datedTimerKey(machine, id);
-    if (this.#records.find(key) !== undefined) return;
-    const { attempts: _attempts, error: _error, failedAt: _failedAt, ...fresh } = header;
+    const { attempts: _attempts, error: _error, failedAt: _failedAt, previous, ...rest } = header;
+    const found = this.#records.find(key);
+    const old = found && decodeTimer(found.value);
+    if (old && !(previous && isSameRule(old.header.rule, previous.rule))) return;
+    const fresh = old
+      ? { ...rest, after: this.#context.state.date, previous: previousOf(old) }
+      : rest;
     const expiresAt = header.rule === undefined ? this.#earliestFutureDate : undefined;
     this.#set(machine, key, { value: encodeTimer({ header: fresh, body }), expiresAt }, MAX_BATCH);
   }
@@ -129,4 +137,13 @@ export class MachineTimerChanges {
   keep(): void {
     this.#records.keep();
   }
+}
+
+function isSameRule(a: ScheduleRule | undefined, b: ScheduleRule | undefined): boolean {
+  return JSON.stringify(a) === JSON.stringify(b);
+}
+
+/** The rule to return to if the one that replaces this schedule's has no date. */
+function previousOf({ header: { previous, rule, after } }: TimerRecord): TimerHeader['previous'] {
+  return previous ?? { rule: rule!, after: after! };
 }

@@ -136,7 +136,7 @@ export function putDated(
 
 /**
  * Stores the next runs of schedules as the leader computed them, so its time zone data apply to all
- * replicas. A schedule without a next run becomes a dead letter.
+ * replicas. A rule without a next run becomes a dead letter, and the rule before it continues.
  */
 export function planSchedules(
   { state }: ExecutionContext,
@@ -148,8 +148,13 @@ export function planSchedules(
     // The schedule may have been replaced since the leader read it.
     if (entry?.live?.modRevision !== revision) continue;
     const timer = readTimer(state, entry);
-    if (error === '') putDated(state, { ...timer, header: { ...timer.header, due } }, due);
-    else if (addDeadLetter(state, timer, error)) store.remove(entry, 'request', '');
+    const { previous, ...header } = timer.header;
+    if (error === '') putDated(state, { ...timer, header: { ...header, due } }, due);
+    else if (previous !== undefined) {
+      if (!addDeadLetter(state, timer, error))
+        state.machines.observer?.timerLost(timer.machine, error);
+      putDated(state, { ...timer, header: { ...header, ...previous } }, undefined);
+    } else if (addDeadLetter(state, timer, error)) store.remove(entry, 'request', '');
     // No space for a dead letter: retry later. Without `due` in its header, the schedule does not
     // run at that time, and is only planned again.
     else putDated(state, timer, state.leaderClock + MISSED_MS);

@@ -22,6 +22,8 @@ export interface TimerHeader {
   readonly rule?: ScheduleRule;
   /** The next run of a schedule is the first one after this date. */
   readonly after?: number;
+  /** The earlier rule. It is kept until `rule` has a date, and returns if it has none. */
+  readonly previous?: { readonly rule: ScheduleRule; readonly after: number } | undefined;
   /** The date at which the timer was originally due. Postponing does not change it. */
   readonly due?: number;
   readonly isEffect?: true;

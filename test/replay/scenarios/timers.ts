@@ -88,6 +88,18 @@ function schedules(log: Recorder): void {
   log.send(activate());
   const rules = [
     'often',
+    '0 23 * * *',
+    '0 24 * * *',
+    '*/60 * * * *',
+    '*/61 * * * *',
+    '0 9 * * FIR',
+    '0 2-1 * * *',
+    '0 2 ? * 2 *',
+    '0 0 2 ? * 6L 2030',
+    'H 2 * * *',
+    '@every 5m',
+    'Mon 09:00',
+    '@dayly',
     cron(257),
     cron(256),
     ...['no zone', text(257), text(256)].map((timeZone) => ({ cron: '@daily', timeZone })),
