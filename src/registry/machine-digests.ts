@@ -102,9 +102,11 @@ export class MachineDigests {
       `the node that led then, so this node does not serve it. Likely causes: ${cause}; or ` +
       '`apply` was changed without a new `version`. If another node serves the machine, give all ' +
       `nodes the same deterministic code and the same Node.js, then restart this node${how}: it ` +
-      "gets the leader's state. If none does, restart with the earlier code and Node.js. To " +
-      `accept the present state instead, run \`holdfast machine accept ${machine}\`, or start ` +
-      'the program once with `await node.machine(definition).accept()` before its other calls'
+      "gets the leader's state, whose results clients have got. If none does, restart with the " +
+      "earlier code and Node.js. To keep this node's state instead, give the other nodes its " +
+      'code, and run `holdfast verify --repair --from ID` with its id. If all nodes have that ' +
+      `state, run \`holdfast machine accept ${machine}\`, or start the program once with ` +
+      '`await node.machine(definition).accept()` before its other calls'
     );
   }
 }

@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { connect, defineStateMachine, StateMap } from '../../src/index.ts';
 import { runCli } from './run-cli.ts';
 import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
+import { Cluster, edited, ordersWith, right } from '../embed/support/orders.ts';
+import { Service } from '../embed/support/replicas.ts';
 
 /** A large order gets its date from the clock of the node's machine. */
 function ordersAt(now: () => number) {
@@ -23,7 +25,7 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
     settings: { ...SETTINGS, electionTimeoutMs: 1_000 },
   }));
   await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '20s' });
-  // The digests in the log are the leader's, so with c as the leader a and b would be diverged.
+  // In this test the wrong node follows.
   const leader = await cluster.leader();
   if (leader.id === 'c') await leader.transfer('a');
   await client.registry.put('key', 'value');
@@ -62,4 +64,107 @@ test('[TREE-59] [CLI-67] [SM-855] verify names a differing entry, and repairs it
   const repaired = await runCli(['verify', '--endpoints', endpoints, '--repair']);
   assert.equal(repaired.code, 0, repaired.stderr);
   await until('readiness', () => cluster.nodes.every((node) => node.status().ready === true));
+});
+
+const verify = ({ endpoints }: Pick<Cluster, 'endpoints'>, ...flags: string[]) =>
+  runCli(['verify', '--endpoints', endpoints.join(), ...flags]);
+
+async function repair(cluster: Pick<Cluster, 'endpoints'>, ...flags: string[]): Promise<void> {
+  const { code, stdout, stderr } = await verify(cluster, '--repair', ...flags);
+  assert.equal(code, 0, stdout + stderr);
+}
+
+const FROM = /`holdfast verify --repair --from ID` with /;
+
+/** The leader `a` has given a client the price 12, where `b` and `c` have computed 11. */
+async function withWrongLeader(settings = {}): Promise<Cluster> {
+  const cluster = new Cluster();
+  await cluster.begin('abc', (id) => (id === 'a' ? edited : right), settings);
+  await cluster.order(10);
+  for (const id of 'bc') assert.match(await cluster.messageOf(id), FROM);
+  return cluster;
+}
+
+test('[SM-855] [CLI-68] the operator overrules a wrong leader', async () => {
+  // The edit affects only the first order, so `a` can still lead when the repair begins.
+  const once = ordersWith((amount) => (amount < 100 ? 2 : 1));
+  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? once : right));
+  await cluster.order(10);
+  for (const id of 'bc') await cluster.messageOf(id);
+  const found = await verify(cluster);
+  assert.match(found.stdout, /^b does not serve machine orders$/m);
+  assert.match(found.stderr, FROM);
+  const unnamed = await verify(cluster, '--repair');
+  assert.match(unnamed.stderr, /other results from machine orders than b, c .*nothing was changed/);
+  assert.match(unnamed.stderr, FROM);
+  assert.deepEqual([unnamed.code, await cluster.node('a').machine(right).query()], [1, [12]]);
+  assert.match((await verify(cluster, '--repair', '--from', 'x')).stderr, /x is not a member/);
+  await repair(cluster, '--from', 'b');
+  await cluster.isHealthy([11]);
+});
+
+for (const [how, settings] of [
+  ['a clean stop', {}],
+  ['a crash', { stopTimeoutMs: 1 }],
+] as const) {
+  test(`[SM-855] [CLI-68] the wrong leader was rolled back first, by ${how}`, async () => {
+    await using cluster = await withWrongLeader(settings);
+    await cluster.restart('a', right);
+    assert.match((await verify(cluster, '--repair')).stderr, FROM);
+    await repair(cluster, '--from', 'c');
+    await cluster.isHealthy([11]);
+  });
+}
+
+test('[SM-855] [CLI-68] two of three are wrong, and one of them leads', async () => {
+  await using cluster = await new Cluster().begin('abc', (id) => (id === 'c' ? right : edited));
+  await cluster.order(10);
+  assert.match(await cluster.messageOf('c'), FROM);
+  for (const id of 'ab') await cluster.restart(id, right);
+  await repair(cluster, '--from', 'c');
+  await cluster.isHealthy([11]);
+});
+
+test('[SM-855] [CLI-68] all three differ, and the state of the leader is kept', async () => {
+  const once = ordersWith((amount) => (amount < 100 ? Math.random() : 1));
+  await using cluster = await new Cluster().begin('abc', () => once);
+  await cluster.order(10);
+  const prices = await cluster.node('a').machine(right).query();
+  for (const id of 'bc') await cluster.messageOf(id);
+  assert.match((await verify(cluster, '--repair')).stderr, FROM);
+  await repair(cluster, '--from', 'a');
+  await cluster.isHealthy(prices);
+});
+
+test('[CLI-68] no machine is accepted while a node cannot be compared', async () => {
+  await using cluster = await withWrongLeader();
+  await cluster.node('a').stop();
+  const { code, stderr } = await verify(cluster, '--repair', '--from', 'b');
+  assert.match(stderr, /nothing was changed, since some nodes were not compared: a /);
+  assert.deepEqual([code, cluster.node('b').status().ready], [3, false]);
+});
+
+test('[SM-853] [CLI-68] replicas stay ready under a wrong leader, and are repaired', async () => {
+  const wrong = { id: '' };
+  await using service = new Service({ http: true });
+  const nodes = await Promise.all(
+    [0, 1, 2].map(async () => {
+      const own = { id: 'unknown' };
+      const orders = ordersWith(() => (own.id === wrong.id ? 2 : 1));
+      const node = await service.start({ machines: { orders } });
+      own.id = node.id;
+      return node;
+    }),
+  );
+  const leader = nodes.find((node) => node.status().role === 'leader')!;
+  const follower = nodes.find((node) => node !== leader)!;
+  const probe = async (path: string) => (await fetch(`http://${follower.address}${path}`)).status;
+  wrong.id = leader.id;
+  await leader.machine(right).propose(10);
+  await until('the divergence', () => /diverged/.test(follower.status().machineFault ?? ''));
+  assert.deepEqual([await probe('/readyz'), await probe('/health')], [200, 503]);
+  wrong.id = '';
+  await repair({ endpoints: nodes.map(({ address }) => address) }, '--from', follower.id);
+  await until('health', () => nodes.every((node) => node.status().machineFault === undefined));
+  for (const node of nodes) assert.deepEqual(await node.machine(right).query(), [11]);
 });

@@ -5,115 +5,13 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { setTimeout as sleep } from 'node:timers/promises';
-import {
-  connect,
-  defineStateMachine,
-  FileLogStore,
-  Holdfast,
-  StateMap,
-  type HoldfastNode,
-} from '../../src/index.ts';
+import { FileLogStore, type HoldfastNode } from '../../src/index.ts';
 import { formatMetrics } from '../../src/metrics/index.ts';
-import { freeAddresses, SETTINGS, until } from './support/cluster.ts';
+import { freeAddresses, until } from './support/cluster.ts';
+import { Cluster, edited, ordersWith, random, right, type Orders } from './support/orders.ts';
 import { Service } from './support/replicas.ts';
 
-const ordersWith = (fee: (amount: number) => number) =>
-  defineStateMachine({
-    name: 'orders',
-    state: () => ({
-      prices: new StateMap<number, number>(),
-      notes: new StateMap<number, string>(),
-    }),
-    apply({ prices, notes }, amount: number) {
-      prices.set(prices.size, amount + fee(amount));
-      notes.set(notes.size, 'x'.repeat(1000));
-    },
-    query: ({ prices }) => [...prices.values()],
-  });
-const [right, edited, random] = [ordersWith(() => 1), ordersWith(() => 2), ordersWith(Math.random)];
-type Orders = typeof right;
-
-const LOCAL = { consistency: 'local' } as const;
 const RESTART = /give all nodes the same deterministic code and the same Node\.js, then restart/;
-
-/** Nodes with stores on disk, each of which can be restarted with other code. */
-class Cluster implements AsyncDisposable {
-  readonly nodes = new Map<string, HoldfastNode>();
-  readonly #path = mkdtempSync(join(tmpdir(), 'holdfast-healing-'));
-  #peers: Record<string, string> = {};
-  #more = {};
-
-  /** `a` leads. With `stopTimeoutMs: 1` a node stops without a snapshot, as if it had crashed. */
-  async begin(ids: string, code: (id: string) => Orders, settings = {}): Promise<this> {
-    const addresses = await freeAddresses(ids.length);
-    this.#peers = Object.fromEntries(addresses.map((address, i) => [ids[i]!, address]));
-    this.#more = settings;
-    await Promise.all(Object.keys(this.#peers).map((id) => this.start(id, code(id))));
-    await until('the machine', () =>
-      this.node('a')
-        .machine(right)
-        .query()
-        .then(Boolean, () => false),
-    );
-    await this.node('a').transfer('a');
-    return this;
-  }
-
-  node(id: string): HoldfastNode {
-    return this.nodes.get(id)!;
-  }
-
-  async start(id: string, orders: Orders): Promise<void> {
-    const settings = {
-      ...SETTINGS,
-      electionTimeoutMs: 1000,
-      snapshotChunkBytes: 1024,
-      ...this.#more,
-    };
-    const store = new FileLogStore({ path: join(this.#path, id) });
-    const options = { id, peers: this.#peers, store, settings, http: true, log: () => undefined };
-    this.nodes.set(id, await Holdfast.start({ ...options, machines: { orders } }));
-  }
-
-  async restart(id: string, orders: Orders, { isEmptied = false } = {}): Promise<void> {
-    await this.node(id).stop();
-    if (isEmptied) rmSync(join(this.#path, id), { recursive: true });
-    await this.start(id, orders);
-  }
-
-  async order(...amounts: number[]): Promise<void> {
-    for (const amount of amounts) await this.node('a').machine(right).propose(amount);
-  }
-
-  /** Waits until the node has diverged, and returns the message with which it rejects calls. */
-  async messageOf(id: string): Promise<string> {
-    const node = this.node(id);
-    await until(`${id} to diverge`, () => /diverged/.test(node.status().machineFault ?? ''));
-    const response = await fetch(`http://${node.address}/readyz`);
-    assert.match(await response.text(), /\[-\]machines failed: it has a machine that diverged/);
-    assert.deepEqual([response.status, node.status().ready], [503, false]);
-    return node.machine(right).query(undefined, LOCAL).then(String, String);
-  }
-
-  /** All nodes are ready, serve these prices, take a further command, and have equal states. */
-  async isHealthy(prices: readonly number[]): Promise<void> {
-    for (const [id, node] of this.nodes) {
-      await until(`${id} to be ready`, () => node.status().ready === true);
-      assert.deepEqual(await node.machine(right).query(), prices);
-    }
-    await this.order(100);
-    await sleep(400);
-    await using client = await connect({ endpoints: Object.values(this.#peers) });
-    const { members } = await client.verify();
-    assert.deepEqual(new Set(members.map(({ state }) => state)), new Set(['equal']));
-    for (const node of this.nodes.values()) assert.equal(node.status().machineFault, undefined);
-  }
-
-  async [Symbol.asyncDispose](): Promise<void> {
-    await Promise.all([...this.nodes.values()].map((node) => node.stop()));
-    rmSync(this.#path, { recursive: true, force: true });
-  }
-}
 
 const commandsOf = (node: HoldfastNode): number =>
   Number(

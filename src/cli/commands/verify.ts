@@ -24,6 +24,7 @@ interface VerifyFlags {
   readonly quick?: boolean;
   readonly quarantine?: boolean;
   readonly repair?: boolean;
+  readonly from?: string;
   readonly wait: string;
   readonly show: string;
   readonly values?: boolean;
@@ -36,6 +37,7 @@ export function addVerifyCommand(program: Command): void {
     .option('--quick', 'compare only the hashes that each write updates, without reading all data')
     .option('--quarantine', 'take nodes that differ from the majority out of service')
     .option('--repair', 'also resync those nodes from the leader, one at a time, and verify again')
+    .option('--from <id>', 'the node whose state counts as correct, instead of the majority')
     .option('--wait <duration>', 'how long nodes may take to read and hash their data', '1m')
     .option('--show <count>', 'maximum number of differing keys to print for each node', '100')
     .option('--values', 'also print both versions of each differing key and entry')
@@ -43,9 +45,10 @@ export function addVerifyCommand(program: Command): void {
       'after',
       `
 Writes continue meanwhile. User-defined state machines are compared, too. The state that a majority
-of all voters hold counts as correct, even if the leader differs from it. Without such a majority no
-node counts as wrong, and nothing is repaired. A node in quarantine rejects clients, transfers
-leadership and keeps its data for inspection, until it is repaired or restarted.
+of all voters hold counts as correct, even if the leader differs from it. A repair needs --from if
+there is no such majority, or if clients have got other results from a state machine than the
+majority computed. A node in quarantine rejects clients, transfers leadership and keeps its data for
+inspection, until it is repaired or restarted.
 
 Exit codes: 0 all are equal, perhaps after a repair; 1 some differ; 3 nothing differs, but some
 node could not be compared.
@@ -57,6 +60,7 @@ ${examples('holdfast verify', 'holdfast verify --quick -w json', 'holdfast verif
         timeout: durationOption('--wait', flags.wait),
         maxDifferences: numberOption('--show', flags.show),
         values: flags.values === true,
+        ...(flags.from !== undefined && { from: flags.from }),
       };
       await withClient(command, async ({ client, options: { format } }) => {
         await run(client, format, flags, options);
@@ -91,7 +95,7 @@ async function run(
     printJson({ ...verificationJson(last), ...done, ...before });
   }
   if (failure !== undefined) throw failure;
-  end(last);
+  end(last, flags);
 }
 
 /** Quarantines and repairs nodes as asked, and resolves to the resulting comparison. */
@@ -104,11 +108,16 @@ async function quarantineAndRepair(
   { quarantined, repaired }: Done,
 ): Promise<Verification> {
   const wanted = flags.quarantine === true || flags.repair === true;
-  if (!found.diverged || !wanted) return found;
-  if (!found.majority) {
-    const why = 'no majority agrees, so it is unknown which replica is right';
-    throw rejected('no-majority', `${why}: nothing was changed`);
+  const right = found.members.filter(({ state }) => state === 'equal');
+  const toAccept = new Set(flags.repair === true ? right.flatMap((one) => one.unserved ?? []) : []);
+  if (!wanted || (!found.diverged && toAccept.size === 0)) return found;
+  const doubt = flags.from === undefined ? doubtAbout(found) : undefined;
+  if (doubt !== undefined) {
+    const code = right.length === 0 ? 'no-majority' : 'diverged';
+    throw rejected(code, `${doubt}: nothing was changed. Run ${REPAIR_FROM}`);
   }
+  // An accepted machine is served by every node, also by one whose state is unknown.
+  if (toAccept.size > 0) checkCompared(found, 'nothing was changed, since');
   const say = (line: string): void => {
     if (format !== 'json') printLine(line);
   };
@@ -121,6 +130,12 @@ async function quarantineAndRepair(
     say(`${id}: quarantined`);
   }
   if (flags.repair !== true) return found;
+  // Accept first: a leader that does not serve a machine sends its log instead of its state.
+  for (const name of toAccept) {
+    const { inspectorOf } = await import('../../client/machines/inspector.ts');
+    await client.machine(inspectorOf(name, { consistency: 'linearizable' })).raw.accept();
+    say(`machine ${name}: accepted the state of ${found.reference}`);
+  }
   for (const id of wrong) {
     await client.reinstall(id);
     repaired.push(id);
@@ -129,6 +144,15 @@ async function quarantineAndRepair(
   const again = await verifyWithProgress(client, options);
   if (format !== 'json') print(format, again);
   return again;
+}
+
+/** Why only the operator can choose the right state; undefined if it is the majority's. */
+function doubtAbout({ members }: Verification): string | undefined {
+  const right = members.filter(({ state }) => state === 'equal');
+  if (right.length === 0) return 'no majority agrees, so it is unknown which replica is right';
+  if (right.some(({ unserved }) => unserved === undefined)) return undefined;
+  const [ids, name] = [right.map(({ id }) => id).join(', '), right[0]!.unserved![0]];
+  return `clients have got other results from machine ${name} than ${ids} computed`;
 }
 
 async function verifyWithProgress(
@@ -166,21 +190,33 @@ function progressLine({ step, ready, members }: VerifyProgress): string {
 
 const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, chance or something else outside its arguments, ' +
-  'or the nodes have different code or Node.js. Correct that, then run `holdfast verify --repair`';
+  'or the nodes have different code or Node.js. Correct that, then run';
+const REPAIR_FROM =
+  '`holdfast verify --repair --from ID` with the node whose state you want to keep';
 
-function end({ diverged, majority, members, machines }: Verification): void {
+function end(verification: Verification, { from, repair }: VerifyFlags): void {
+  const { diverged, majority, members, machines } = verification;
   if (diverged) {
     const names = members.filter(({ state }) => state === 'diverged').map(({ id }) => id);
-    const against = majority ? 'the majority' : 'each other, and no majority agrees';
-    const cause = machines?.differences.length ? `: ${UNEQUAL_RULES}` : '';
+    const against = from ?? (majority ? 'the majority' : 'each other, and no majority agrees');
+    const isClear = from === undefined && doubtAbout(verification) === undefined;
+    const remedy = isClear ? '`holdfast verify --repair`' : REPAIR_FROM;
+    const cause = machines?.differences.length ? `: ${UNEQUAL_RULES} ${remedy}` : '';
     throw rejected('diverged', `${names.join(', ')} differ from ${against}${cause}`);
   }
-  const missing = members.filter(({ state }) => state !== 'equal');
+  if (repair === true && members.some(({ unserved }) => unserved !== undefined)) {
+    throw rejected('diverged', `a machine has diverged meanwhile: run ${REPAIR_FROM}`);
+  }
+  checkCompared(verification, 'no difference found, but');
+}
+
+function checkCompared({ members }: Verification, lead: string): void {
+  const missing = members.filter(({ state }) => state === 'behind' || state === 'unreachable');
   if (missing.length === 0) return;
   const named = missing.map(({ id, state }) => `${id} (${state})`).join(', ');
   throw new ExitError(
     EXIT.unknown,
-    `no difference found, but some nodes were not compared: ${named}`,
+    `${lead} some nodes were not compared: ${named}`,
     'not-compared',
   );
 }
@@ -238,6 +274,9 @@ function print(format: Format, verification: Verification): void {
   printLine(`compared at log index ${index}, revision ${revision}: ${counted}`);
   if (format === 'table') printTables(members);
   else for (const member of members) printMember(member);
+  for (const { id, unserved = [] } of members) {
+    for (const name of unserved) printLine(`${id} does not serve machine ${printable(name)}`);
+  }
   if (machines !== undefined) printMachines(machines);
   if (!diverged && members.every(({ state }) => state === 'equal')) {
     const alone = 'there is one replica: nothing to compare it with';

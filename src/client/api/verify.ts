@@ -32,6 +32,8 @@ export interface VerifyOptions {
    * read.
    */
   readonly values?: boolean;
+  /** The id of the member whose state counts as correct, instead of the majority's. */
+  readonly from?: string;
   readonly onProgress?: (progress: VerifyProgress) => void;
   readonly signal?: AbortSignal;
 }
@@ -75,9 +77,10 @@ export interface ReplicaDifference {
 export interface VerifiedMember {
   readonly id: string;
   /**
-   * - `equal`: its data matches the majority's, or that of all members that could be compared.
-   * - `diverged`: its data differs. Without a majority no replica counts as correct, and all
-   *   compared members are `diverged`.
+   * - `equal`: its data matches the majority's, that of the member `from`, or that of all members
+   *   that could be compared.
+   * - `diverged`: its data differs. Without a majority or `from` no replica counts as correct, and
+   *   all compared members are `diverged`.
    * - `behind`: it did not reach the log index in time, or cannot report its state at that index.
    * - `unreachable`: it could not be contacted.
    */
@@ -94,6 +97,11 @@ export interface VerifiedMember {
   readonly differing: number;
   /** Whether there are more differences than `differences` contains. */
   readonly more: boolean;
+  /**
+   * The state machines that the member does not serve, since clients have got other results than it
+   * computed; absent if there are none.
+   */
+  readonly unserved?: readonly string[];
   /**
    * Text for users that explains the member's `state`, such as why it is unreachable; may be ''.
    */
@@ -130,7 +138,7 @@ export interface Verification {
   readonly majority: boolean;
   /**
    * Id of the member with which the other members are compared. It belongs to the group of equal
-   * members that has the most voters.
+   * members that has the most voters, or it is the member `from`.
    */
   readonly reference: string;
   /**

@@ -134,6 +134,7 @@ const closeAccess: Names<CloseAccessOptions> = { ...call, guestRoles: true };
 const verify: Names<VerifyOptions> = {
   ...call,
   quick: true,
+  from: true,
   maxDifferences: true,
   values: true,
   onProgress: true,

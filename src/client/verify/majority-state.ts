@@ -1,7 +1,8 @@
 /**
  * Decides which replicas are correct: those that have the same data as more than half of all
- * voters.
+ * voters, or as the member that the operator has named.
  */
+import { HoldfastError } from '../../base/index.ts';
 import type { MemberStatus } from '../../protocol/index.ts';
 import type { Verification, VerifiedMember } from '../api/verify.ts';
 
@@ -14,6 +15,7 @@ export type Compared =
       readonly keys: number;
       /** The hash of the user-defined state machines; absent if there are none. */
       readonly machines?: string;
+      readonly unserved?: readonly string[];
     }
   /**
    * The member applied the command that locks the trees, but its tree is not locked. So its state
@@ -32,8 +34,8 @@ type Read = Extract<Reading, { readonly type: 'read' }>;
  */
 export type Verdict = Omit<Verification, 'index' | 'revision'>;
 
-/** Groups the members by their data, and finds the group that has a majority. */
-export function verdictOf(readings: readonly Reading[]): Verdict {
+/** Groups the members by their data, and finds the group that has a majority, or has `from`. */
+export function verdictOf(readings: readonly Reading[], from?: string): Verdict {
   const groups = new Map<string, Read[]>();
   for (const reading of readings) {
     if (reading.type !== 'read') continue;
@@ -47,14 +49,24 @@ export function verdictOf(readings: readonly Reading[]): Verdict {
   const majority = votesOf(largest) * 2 > voters;
   const unlocked = readings.some(({ type }) => type === 'unlocked');
   const diverged = groups.size > 1 || (unlocked && groups.size > 0);
-  const right = majority || !diverged ? largest : [];
+  const first = from === undefined ? largest[0] : readingOf(readings, from);
+  const isKnown = majority || !diverged || from !== undefined;
+  const right = [...groups.values()].find((group) => isKnown && group.includes(first!)) ?? [];
   return {
-    keys: largest[0]?.keys ?? 0,
-    members: readings.map((reading) => verified(reading, right, largest[0])),
+    keys: first?.keys ?? 0,
+    members: readings.map((reading) => verified(reading, right, first)),
     diverged,
     majority,
-    reference: largest[0]?.member.id ?? '',
+    reference: first?.member.id ?? '',
   };
+}
+
+function readingOf(readings: readonly Reading[], id: string): Read {
+  const reading = readings.find(({ member }) => member.id === id);
+  if (reading?.type === 'read') return reading;
+  if (reading === undefined) throw new HoldfastError('invalid-argument', `${id} is not a member`);
+  const code = reading.type === 'unreachable' ? 'connection-lost' : 'not-built';
+  throw new HoldfastError(code, `${id} could not be compared: ${reading.note}`);
 }
 
 function votesOf(group: readonly Read[]): number {
@@ -69,14 +81,13 @@ function verified(
   const { id } = reading.member;
   const nothing = { differences: [], differing: 0, more: false } as const;
   if (reading.type === 'read') {
-    const { root, revision } = reading;
-    if (right.includes(reading)) {
-      return { id, state: 'equal', root, revision, ...nothing, note: '' };
-    }
+    const { root, revision, unserved } = reading;
+    const read = { root, revision, ...nothing, ...(unserved && { unserved }) };
+    if (right.includes(reading)) return { id, state: 'equal', ...read, note: '' };
     const hasSameKeys =
       reading !== reference && root === reference?.root && revision === reference.revision;
     const note = hasSameKeys ? `its keys are those of ${reference.member.id}` : '';
-    return { id, state: 'diverged', root, revision, ...nothing, note };
+    return { id, state: 'diverged', ...read, note };
   }
   const { type, note } = reading;
   const state = type === 'unlocked' ? 'diverged' : type;

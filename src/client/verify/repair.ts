@@ -39,7 +39,7 @@ export class ReplicaRepair implements ReplicaCare {
   async verify(options: VerifyOptions = {}): Promise<Verification> {
     knownOptions('verify', options);
     const { quick = false, maxDifferences = MAX_DIFFERENCES, onProgress } = options;
-    const { values = false } = options;
+    const { values = false, from } = options;
     const deadline = { ...this.#deadline(options, DEFAULT_TIMEOUT_MS), signal: options.signal };
     const calls = {
       machines: (id: string) => compareMachines(this.#members, id, values, deadline),
@@ -54,6 +54,7 @@ export class ReplicaRepair implements ReplicaCare {
     return await new Verify(calls, {
       quick,
       values,
+      from,
       maxDifferences: wholeNumber(maxDifferences, 'maxDifferences'),
       deadline,
       progress: (progress) => unawaited('`onProgress` of `verify`', onProgress?.(progress)),

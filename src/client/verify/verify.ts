@@ -30,6 +30,7 @@ export interface VerifySettings {
   readonly quick: boolean;
   readonly maxDifferences: number;
   readonly values: boolean;
+  readonly from?: string | undefined;
   /** The caller's deadline and signal. */
   readonly deadline: CallDeadline & { readonly signal: AbortSignal | undefined };
   readonly progress: (progress: VerifyProgress) => void;
@@ -197,14 +198,17 @@ export class Verify {
     try {
       // Read the applied index before the tree. If the index shows that the member has applied the
       // lock command, the tree that is read next must reflect that command.
-      const { appliedIndex: applied } = await this.#host.members.status(id, this.#askDeadline());
+      const status = await this.#host.members.status(id, this.#askDeadline());
+      const { appliedIndex: applied, machines = [] } = status;
       const query = { type: 'treeHash', path: [] } as const;
       const reply = await this.#host.hashTree.ask(id, query, this.#askDeadline());
       attempts.failures = 0;
       if (reply.type === 'ok') {
         const { index, revision, keys, locked } = reply.state;
         if (index === point.index && locked) {
-          return { type: 'read', root: reply.result.hashes[0]?.hash ?? '', revision, keys };
+          const root = reply.result.hashes[0]?.hash ?? '';
+          const unserved = machines.filter((one) => one.divergedAt).map(({ name }) => name);
+          return { type: 'read', root, revision, keys, ...(unserved.length > 0 && { unserved }) };
         }
       }
       attempts.note = `it has applied index ${applied}, its tree is to stand for ${point.index}`;
@@ -224,7 +228,7 @@ export class Verify {
   }
 
   async #compare(point: Point, { readings, machines }: WithMachines): Promise<Verification> {
-    const verdict = verdictOf(readings);
+    const verdict = verdictOf(readings, this.#settings.from);
     if (verdict.diverged) this.#report('comparing');
     const members: VerifiedMember[] = [];
     for (const one of verdict.members)

@@ -1,0 +1,124 @@
+/** A cluster with the machine `orders`, whose nodes may run different code. */
+import assert from 'node:assert/strict';
+import { mkdtempSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { setTimeout as sleep } from 'node:timers/promises';
+import {
+  connect,
+  defineStateMachine,
+  FileLogStore,
+  Holdfast,
+  StateMap,
+  type HoldfastNode,
+  type StateMachineDefinition,
+} from '../../../src/index.ts';
+import { freeAddresses, SETTINGS, until } from './cluster.ts';
+
+export type Orders = StateMachineDefinition<number, void, undefined, number[], never>;
+
+export const ordersWith = (fee: (amount: number) => number): Orders =>
+  defineStateMachine({
+    name: 'orders',
+    state: () => ({
+      prices: new StateMap<number, number>(),
+      notes: new StateMap<number, string>(),
+    }),
+    apply({ prices, notes }, amount: number) {
+      prices.set(prices.size, amount + fee(amount));
+      notes.set(notes.size, 'x'.repeat(1000));
+    },
+    query: ({ prices }) => [...prices.values()],
+  });
+export const right: Orders = ordersWith(() => 1);
+export const edited: Orders = ordersWith(() => 2);
+export const random: Orders = ordersWith(Math.random);
+
+const LOCAL = { consistency: 'local' } as const;
+
+/** Nodes with stores on disk, each of which can be restarted with other code. */
+export class Cluster implements AsyncDisposable {
+  readonly nodes: Map<string, HoldfastNode> = new Map();
+  readonly #path = mkdtempSync(join(tmpdir(), 'holdfast-healing-'));
+  #peers: Record<string, string> = {};
+  #more = {};
+
+  /** `a` leads. With `stopTimeoutMs: 1` a node stops without a snapshot, as if it had crashed. */
+  async begin(ids: string, code: (id: string) => Orders, settings: object = {}): Promise<this> {
+    const addresses = await freeAddresses(ids.length);
+    this.#peers = Object.fromEntries(addresses.map((address, i) => [ids[i]!, address]));
+    this.#more = settings;
+    await Promise.all(Object.keys(this.#peers).map((id) => this.start(id, code(id))));
+    await until('the machine', () =>
+      this.node('a')
+        .machine(right)
+        .query()
+        .then(Boolean, () => false),
+    );
+    await this.node('a').transfer('a');
+    return this;
+  }
+
+  get endpoints(): string[] {
+    return Object.values(this.#peers);
+  }
+
+  node(id: string): HoldfastNode {
+    return this.nodes.get(id)!;
+  }
+
+  async start(id: string, orders: Orders): Promise<void> {
+    const settings = {
+      ...SETTINGS,
+      electionTimeoutMs: 1000,
+      snapshotChunkBytes: 1024,
+      ...this.#more,
+    };
+    const store = new FileLogStore({ path: join(this.#path, id) });
+    const options = { id, peers: this.#peers, store, settings, http: true, log: () => undefined };
+    this.nodes.set(id, await Holdfast.start({ ...options, machines: { orders } }));
+  }
+
+  async restart(
+    id: string,
+    orders: Orders,
+    { isEmptied = false }: { isEmptied?: boolean } = {},
+  ): Promise<void> {
+    await this.node(id).stop();
+    if (isEmptied) rmSync(join(this.#path, id), { recursive: true });
+    await this.start(id, orders);
+  }
+
+  async order(...amounts: number[]): Promise<void> {
+    for (const amount of amounts) await this.node('a').machine(right).propose(amount);
+  }
+
+  /** Waits until the node has diverged, and returns the message with which it rejects calls. */
+  async messageOf(id: string): Promise<string> {
+    const node = this.node(id);
+    await until(`${id} to diverge`, () => /diverged/.test(node.status().machineFault ?? ''));
+    const response = await fetch(`http://${node.address}/readyz`);
+    assert.match(await response.text(), /\[-\]machines failed: it has a machine that diverged/);
+    assert.deepEqual([response.status, node.status().ready], [503, false]);
+    return node.machine(right).query(undefined, LOCAL).then(String, String);
+  }
+
+  /** All nodes are ready, serve these prices, take a further command, and have equal states. */
+  async isHealthy(prices: readonly number[]): Promise<void> {
+    for (const [id, node] of this.nodes) {
+      await until(`${id} to be ready`, () => node.status().ready === true);
+      assert.deepEqual(await node.machine(right).query(), prices);
+    }
+    await this.order(100);
+    await sleep(400);
+    await using client = await connect({ endpoints: this.endpoints });
+    const { members } = await client.verify();
+    assert.deepEqual(new Set(members.map(({ state }) => state)), new Set(['equal']));
+    for (const node of this.nodes.values()) assert.equal(node.status().machineFault, undefined);
+  }
+
+  async [Symbol.asyncDispose](): Promise<void> {
+    await Promise.all([...this.nodes.values()].map((node) => node.stop()));
+    rmSync(this.#path, { recursive: true, force: true });
+  }
+}
