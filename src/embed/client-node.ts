@@ -13,7 +13,7 @@ import { membersOf } from '../server/index.ts';
 import type { CertificateTexts } from '../transport/index.ts';
 import type { WaitOptions } from './embedded-node.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
-import type { LocalDefinition, LocalMachines } from './local-machines.ts';
+import { drainMs, type LocalDefinition, type LocalMachines } from './local-machines.ts';
 import type { HoldfastNode, StopOptions } from './registry-node.ts';
 import { handOverMs } from './replica/options.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
@@ -35,6 +35,8 @@ interface ClientNodeParts {
   readonly machines: LocalMachines;
   /** The default for the option `handOver` of `stop`. */
   readonly handOverMs: number;
+  /** Set only for a node with fixed peers. */
+  readonly stopTimeoutMs?: number;
 }
 
 export abstract class ClientNode implements HoldfastNode {
@@ -47,6 +49,8 @@ export abstract class ClientNode implements HoldfastNode {
   protected client!: NodeClient;
   readonly #parts: ClientNodeParts;
   #finishing: Promise<void> | undefined;
+  /** When the hand-over ends. The orchestrator's grace period runs from the first request. */
+  #untilMs = Infinity;
 
   constructor(parts: ClientNodeParts) {
     this.id = parts.id;
@@ -132,13 +136,20 @@ export abstract class ClientNode implements HoldfastNode {
   async stop(options?: StopOptions): Promise<void> {
     const given = options?.handOver;
     const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
-    const { client: clock } = this.#parts.environment;
-    const untilMs = clock.now() + forMs;
-    await this.finish();
-    // Subtract the time that `finish` took: the orchestrator's grace period has been running since
-    // `stop` was called.
-    this.leave(Math.max(0, Math.ceil(untilMs - clock.now())));
+    await this.finish(undefined, this.#beginStop(forMs));
+    this.leave(this.#leftMs);
     await this.stopped;
+  }
+
+  /** Starts or shortens the time for the hand-over, and returns how much of it effects may use. */
+  #beginStop(forMs: number): number {
+    const { environment, stopTimeoutMs } = this.#parts;
+    this.#untilMs = Math.min(this.#untilMs, environment.client.now() + forMs);
+    return drainMs(forMs, stopTimeoutMs);
+  }
+
+  get #leftMs(): number {
+    return Math.max(0, Math.ceil(this.#untilMs - this.#parts.environment.client.now()));
   }
 
   onShutdown(drain: Drain): void {
@@ -150,13 +161,12 @@ export abstract class ClientNode implements HoldfastNode {
    * on counts towards `handOver`.
    */
   async beginHandOver(): Promise<void> {
-    const { handOverMs: forMs, environment, machines, leaderships } = this.#parts;
+    const { handOverMs: forMs, machines, leaderships } = this.#parts;
     if (forMs === 0) return;
-    const untilMs = environment.client.now() + forMs;
     // The hand-over moves the leadership, which would abort the running effects.
-    await machines.stop();
+    await machines.stop(this.#beginStop(forMs));
     leaderships.end();
-    const leftMs = Math.ceil(untilMs - environment.client.now());
+    const leftMs = this.#leftMs;
     if (leftMs > 0 && !this.isFinishing) this.announceLeaving(leftMs);
   }
 
@@ -194,10 +204,10 @@ export abstract class ClientNode implements HoldfastNode {
    * @param failure the error that stopped the node. The program has not asked to release anything
    * then, so its locks are left to expire, and their lock-delays follow.
    */
-  protected finish(failure?: HoldfastError): Promise<void> {
+  protected finish(failure?: HoldfastError, forMs = 0): Promise<void> {
     if (failure !== undefined) (this.client as NodeClient | undefined)?.nodeFailed(failure.message);
+    const effects = this.#parts.machines.stop(forMs);
     this.#finishing ??= (async (): Promise<void> => {
-      const effects = this.#parts.machines.stop();
       if (effects !== undefined) await effects;
       this.#parts.leaderships.end();
       await (this.client as NodeClient | undefined)?.close();

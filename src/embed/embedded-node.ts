@@ -103,10 +103,10 @@ export interface EmbeddedNode extends AsyncDisposable {
   /**
    * Transfers leadership, completes pending requests, and closes everything. Idempotent.
    *
-   * Running effect handlers may finish first, for 2 s at most. Then the node closes its own
-   * registry, which releases its locks as `HoldfastClient.close` does, and transfers leadership. It
-   * saves a snapshot, within the setting `stopTimeoutMs`, for its machines or a faster start. It
-   * keeps serving its clients meanwhile.
+   * Running effect handlers may finish first: by default for 6 s, or 15 s on a replica. Then the
+   * node closes its own registry, which releases its locks as `HoldfastClient.close` does, and
+   * transfers leadership. It saves a snapshot, within the setting `stopTimeoutMs`, for its machines
+   * or a faster start. It keeps serving its clients meanwhile.
    */
   stop(): Promise<void>;
   /**

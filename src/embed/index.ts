@@ -15,7 +15,13 @@ export type { EtcdImport } from './restore-source.ts';
 export type { CertificateTexts } from '../transport/index.ts';
 export type { HttpOptions } from './http-options.ts';
 export type { LeadingNode, NodeLeadership, LeadershipOptions } from './leaderships.ts';
-export type { EffectLimits, LocalDefinition, LocalMachine, NodeThread } from './local-machines.ts';
+export type {
+  EffectLimits,
+  Finish,
+  LocalDefinition,
+  LocalMachine,
+  NodeThread,
+} from './local-machines.ts';
 export type { HoldfastNode, StopOptions } from './registry-node.ts';
 export type { DiscoveryOptions } from './replica/options.ts';
 export type { Drain } from './shutdown/drains.ts';

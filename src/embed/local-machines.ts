@@ -1,8 +1,9 @@
 /** Gives access to users' state machines in a node, for calls that only its process can serve. */
+import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
-import { clearTimeout, setTimeout, systemTimers, type TimerSource } from '../system/index.ts';
+import { MAX_TIMER_MS, systemTimers, type TimerSource } from '../system/index.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
 
 /**
@@ -16,10 +17,10 @@ export interface LocalMachine {
   /** Yields the terms that the node leads, until the node is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
-   * Registers `finish`, which the node calls and briefly awaits before it stops. Returns a function
-   * that unregisters it.
+   * Registers `finish`, which the node awaits before it stops. Returns a function that unregisters
+   * it.
    */
-  readonly beforeStop: (finish: () => Promise<void>) => () => void;
+  readonly beforeStop: (finish: Finish) => () => void;
   /** Writes a warning about this machine into the node's log. */
   readonly warn: (text: string) => void;
   readonly timers: TimerSource;
@@ -28,6 +29,12 @@ export interface LocalMachine {
    */
   readonly thread?: NodeThread | undefined;
 }
+
+/**
+ * Lets running work end for `forMs` at most, and then records its outcomes. It may be called again
+ * with a shorter time.
+ */
+export type Finish = (forMs: number) => Promise<void>;
 
 /** The options of `effects` that the node's thread enforces. */
 export interface EffectLimits {
@@ -64,10 +71,17 @@ export interface LocalDefinition<Calls> {
   readonly callsOn: (machine: RawMachine, local: LocalMachine) => Calls;
 }
 
-/**
- * How long a stopping node waits for work that it began as leader, such as running effect handlers.
- */
-const FINISHING_MS = 2_000;
+/** The shortest time that a stopping node gives to running work, such as effect handlers. */
+const MIN_DRAIN_MS = 2_000;
+/** The time after that for recording which work was cut off. */
+const RECORDING_MS = 500;
+/** The part of `stopTimeoutMs` that a node with fixed peers keeps for the rest of its stop. */
+const STOP_RESERVE_MS = 4_000;
+
+/** How long work may run on at a stop. A replica keeps a quarter of `handOver` for its role. */
+export function drainMs(handOverMs: number, stopTimeoutMs: number | undefined): number {
+  return stopTimeoutMs === undefined ? 0.75 * handOverMs : stopTimeoutMs - STOP_RESERVE_MS;
+}
 
 interface HostRegistry {
   machineOf(name: string): unknown;
@@ -81,7 +95,7 @@ export class LocalMachines {
   readonly #warn: (text: string) => void;
   readonly #thread: NodeThread | undefined;
   readonly #stopping = new AbortController();
-  readonly #finishing = new Set<() => Promise<void>>();
+  readonly #finishing = new Set<Finish>();
   readonly #machines = new Map<string, LocalMachine>();
 
   constructor(
@@ -108,19 +122,20 @@ export class LocalMachines {
   }
 
   /**
-   * Waits up to `FINISHING_MS` for the work registered with `beforeStop`, while the node can still
-   * record its results. Returns undefined if there is no such work.
+   * Waits for the work registered with `beforeStop`, while the node can still record its results.
+   * Returns undefined if there is no such work. A later call can shorten the wait.
    */
-  stop(): Promise<void> | undefined {
-    return this.#finishing.size > 0 ? this.#finish() : undefined;
+  stop(forMs: number): Promise<void> | undefined {
+    const boundedMs = Math.min(Math.max(forMs, MIN_DRAIN_MS), MAX_TIMER_MS - RECORDING_MS);
+    const hasWork = this.#finishing.size > 0 && !this.#stopping.signal.aborted;
+    return hasWork ? this.#finish(boundedMs) : undefined;
   }
 
-  async #finish(): Promise<void> {
-    let timer: NodeJS.Timeout | undefined;
-    const late = new Promise<void>((resolve) => (timer = setTimeout(resolve, FINISHING_MS)));
-    const finished = Promise.all(Array.from(this.#finishing, (finish) => finish()));
-    await Promise.race([finished, late]);
-    clearTimeout(timer);
+  async #finish(forMs: number): Promise<void> {
+    const cancel = systemTimers.setTimer(forMs + RECORDING_MS, () => this.#stopping.abort());
+    const finished = Promise.all(Array.from(this.#finishing, (finish) => finish(forMs)));
+    await Promise.race([finished, once(this.#stopping.signal, 'abort')]);
+    cancel();
     this.#stopping.abort();
   }
 

@@ -28,10 +28,10 @@ import { diagnosticsOf } from './diagnostics.ts';
 import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
 import { openHttpListener, type ListenerOptions, type HttpListener } from './http-listener.ts';
-import { NodeLogger, type RaftNode } from '../node/index.ts';
+import { defaultSettings, NodeLogger, type RaftNode } from '../node/index.ts';
 import { registryView } from './http-view.ts';
 import { Leaderships } from './leaderships.ts';
-import { LocalMachines, type LocalDefinition } from './local-machines.ts';
+import { drainMs, LocalMachines, type LocalDefinition } from './local-machines.ts';
 import { PageRegistries } from './page-registries.ts';
 import { processMetrics } from './process-metrics.ts';
 import {
@@ -43,6 +43,7 @@ import {
   type ServiceLimits,
 } from '../server/index.ts';
 import { resolveOptions } from '../server/lifecycle/server-options.ts';
+import { MAX_TIMER_MS } from '../system/index.ts';
 
 export interface StopOptions {
   /** For a replica: overrides its option `handOver`. With 0 it stops at once and stays a member. */
@@ -164,7 +165,8 @@ export async function serveRegistry(
   const openChannel: OpenChannel = (events) => server.service.openChannel(events);
   const nodeKeys = (): LoginKeys | undefined => server.service.nodeKeys;
   const parts = embeddedRegistry({ ...common, openChannel, nodeKeys });
-  const around = { leaderships, tls, log, connections };
+  const stopTimeoutMs = options.settings?.stopTimeoutMs ?? defaultSettings.stopTimeoutMs!;
+  const around = { leaderships, tls, log, connections, stopTimeoutMs };
   const node = new RegistryNode(server, parts, around, etcd, ofReplica?.skipSnapshot);
   const view = Object.assign(registryView(server, parts, new PageRegistries(server, common)), {
     metrics: () => withEtcdNames([...node.metrics(), ...(ofReplica?.metrics() ?? [])], etcd),
@@ -207,17 +209,19 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   readonly #machines: LocalMachines;
   readonly #etcd: EtcdApiServer | undefined;
   readonly #skipSnapshot: AbortSignal | undefined;
+  readonly #stopTimeoutMs: number;
 
   constructor(
     server: RunningServer,
     parts: EmbeddedParts,
-    around: NodeContext,
+    around: NodeContext & { readonly stopTimeoutMs: number },
     etcd: EtcdApiServer | undefined,
     skipSnapshot: AbortSignal | undefined,
   ) {
     super(() => server.node, around);
     this.#etcd = etcd;
     this.#skipSnapshot = skipSnapshot;
+    this.#stopTimeoutMs = around.stopTimeoutMs;
     this.registry = parts.registry;
     this.address = server.address;
     this.#server = server;
@@ -264,7 +268,11 @@ class RegistryNode extends NodeControls implements HoldfastNode {
    * cluster can still be reached.
    */
   protected async shutDown(): Promise<void> {
-    const finishing = this.#machines.stop();
+    const finishing = this.#machines.stop(drainMs(0, this.#stopTimeoutMs));
+    // Effects and the last snapshot share `stopTimeoutMs`.
+    const late =
+      finishing &&
+      AbortSignal.timeout(Math.ceil(Math.min(0.8 * this.#stopTimeoutMs, MAX_TIMER_MS)));
     // Await only if needed: any `await` delays closing the registry, which would then accept calls
     // made right after `stop`.
     if (finishing !== undefined) await finishing;
@@ -274,7 +282,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     const { node, registry, service } = this.#server;
     const isAlone = Object.keys(node.members ?? {}).length === 1;
     if (isAlone && registry.machines.inForce.size > 0) service.stopAccepting();
-    await node.saveForRestart(this.#skipSnapshot);
+    await node.saveForRestart(this.#skipSnapshot ?? late);
     await this.stopServing();
   }
 

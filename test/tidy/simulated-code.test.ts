@@ -59,7 +59,7 @@ const HARMLESS: Readonly<Record<string, Readonly<Record<string, string>>>> = {
     'src/wire/password-proof.ts': 'randomBytes',
   },
   'simulated programs with a stop or a Worker handle no effects': {
-    'src/embed/local-machines.ts': 'setTimeout systemTimers',
+    'src/embed/local-machines.ts': 'systemTimers systemTimers',
     'src/embed/thread/handler-watch.ts': 'systemTimers machineClock systemTimers',
   },
   'it dates lines of the log, which no simulated code reads': {

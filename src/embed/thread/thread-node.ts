@@ -59,13 +59,15 @@ export class ThreadNode extends ClientNode {
         handleEffects: (...args) => link.calls.call('handleEffects', ...args),
       },
     );
-    super({ environment, id, address, leaderships, machines, handOverMs: handOverMs ?? 0 });
+    const { stopTimeoutMs } = started;
+    const times = handOverMs === undefined ? { handOverMs: 0, stopTimeoutMs } : { handOverMs };
+    super({ environment, id, address, leaderships, machines, ...times });
     this.#link = link;
     this.#timers = environment.timers;
     this.#tls = tls;
     for (const server of started.dnsServers) useDnsServer(server);
     this.#requestTimeoutMs = started.requestTimeoutMs;
-    this.stopTimes = { handOverMs: handOverMs ?? 0, stopTimeoutMs: started.stopTimeoutMs };
+    this.stopTimes = { handOverMs: handOverMs ?? 0, stopTimeoutMs };
     if (handOverMs === undefined) {
       // A node with fixed peers gets an in-process client, which has all permissions regardless of
       // certificates, just as without a Worker.

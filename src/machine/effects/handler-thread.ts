@@ -5,7 +5,7 @@
 import { MessageChannel, type MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../../base/index.ts';
 import { sharedController } from '../../client/time/waiting.ts';
-import type { EffectLimits, LocalMachine, NodeThread } from '../../embed/index.ts';
+import type { EffectLimits, Finish, LocalMachine, NodeThread } from '../../embed/index.ts';
 import { PortCalls, receivedError, sentError } from '../../embed/thread/port-calls.ts';
 import type { SentError } from '../../embed/thread/port-calls.ts';
 import { addAbortListener, callGuarded, checkOnRead } from '../../system/index.ts';
@@ -34,7 +34,7 @@ interface RunnerCalls {
   /**
    * Called before the node stops, to let running handlers finish: see `HandlingParts.beforeStop`.
    */
-  finish(): Promise<void> | undefined;
+  finish(forMs: number): Promise<void> | undefined;
 }
 
 /**
@@ -42,8 +42,8 @@ interface RunnerCalls {
  */
 export function remoteHandling<E>(port: MessagePort, limits: EffectLimits): Handling<E> {
   const stopped = new AbortController();
-  let finish: (() => Promise<void>) | undefined;
-  const own: RunnerCalls = { stop: () => stopped.abort(), finish: () => finish?.() };
+  let finish: Finish | undefined;
+  const own: RunnerCalls = { stop: () => stopped.abort(), finish: (ms) => finish?.(ms) };
   const program = new PortCalls<HandlerCalls<E>>(port, own);
   let lastNumber = 0;
   return {
@@ -79,7 +79,7 @@ export async function handleForThread<E>(
   const stop = (): void => runner.notify('stop');
   if (signal?.aborted === true) stop();
   addAbortListener(signal, stop);
-  const forget = beforeStop(() => runner.call('finish').catch(() => undefined));
+  const forget = beforeStop((forMs) => runner.call('finish', forMs).catch(() => undefined));
   const ignoreExpiry = thread.onLeaseExpiry(() => void handlers.end());
   const { concurrency, timeoutMs, attempts } = handling.settings;
   try {

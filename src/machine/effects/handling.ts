@@ -1,6 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
-import type { NodeLeadership } from '../../embed/index.ts';
+import type { Finish, NodeLeadership } from '../../embed/index.ts';
 import {
   addAbortListener,
   removeAbortListener,
@@ -59,11 +59,8 @@ export interface HandlingParts<E> {
    */
   readonly isServed?: () => boolean;
   readonly timers?: TimerSource;
-  /**
-   * Registers `finish`, which the node calls and briefly awaits before it stops. Returns a function
-   * that unregisters it.
-   */
-  readonly beforeStop?: (finish: () => Promise<void>) => () => void;
+  /** See `LocalMachine.beforeStop`. */
+  readonly beforeStop?: (finish: Finish) => () => void;
   readonly handler: EffectHandler<E>;
   readonly options: EffectOptions<E>;
   readonly settings: EffectSettings;
@@ -91,6 +88,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   };
   const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
   const runners = new Set<EffectRunner<E>>();
+  let isFinishing = false;
   const stop = new AbortController();
   const abort = (): void => stop.abort();
   if (options.signal?.aborted === true) abort();
@@ -99,7 +97,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const lead = ({ signal: lost }: NodeLeadership): void => {
     const dropped = new AbortController();
     const signal = AbortSignal.any([lost, stop.signal, dropped.signal]);
-    if (signal.aborted) return;
+    if (signal.aborted || isFinishing) return;
     // Handlers pass this signal to all their requests, and Node.js warns above ten listeners.
     setMaxListeners(0, signal);
     const source = parts.source();
@@ -117,18 +115,24 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     runner.start();
   };
 
-  const forget = parts.beforeStop?.(async () => {
-    await Promise.all(Array.from(runners, (runner) => runner.finish()));
+  const forget = parts.beforeStop?.(async (forMs) => {
+    isFinishing = true;
+    let cancel!: () => void;
+    const late = new Promise<void>((resolve) => (cancel = timers.setDeadline(forMs, resolve)));
+    const finished = Promise.all(Array.from(runners, (runner) => runner.finish()));
+    await Promise.race([finished, late]);
+    cancel();
+    abort();
     await close();
   });
   for await (const leadership of parts.leaderships({ signal: stop.signal })) {
     lead(leadership);
   }
   abort();
-  forget?.();
   removeAbortListener(options.signal, abort);
   await Promise.all(Array.from(runners, (runner) => runner.ended()));
   await close();
+  forget?.();
 }
 
 /**
