@@ -265,6 +265,8 @@ export interface MachineReport {
    * which the node stopped serving the machine; 0 if they have not.
    */
   readonly divergedAt?: number;
+  /** Present if the migration to `newest` has failed on this node. `waitsFor` has the error. */
+  readonly migrationFailed?: true;
 }
 
 /** A state machine that was dropped. */

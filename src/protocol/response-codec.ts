@@ -261,6 +261,7 @@ function writeStatusExtensions(writer: ByteWriter, status: StatusReport): void {
   writer.boolean(status.replica !== undefined);
   if (status.replica !== undefined) writeReplicaStatus(writer, status.replica);
   writer.text(status.blockedLoop ?? '');
+  for (const { migrationFailed } of machines) writer.boolean(migrationFailed === true);
 }
 
 function writeMachine(writer: ByteWriter, machine: MachineReport): void {
@@ -324,9 +325,12 @@ function readStatus(reader: ByteReader, version: number): StatusReport {
   const near = readList(reader, line);
   const dropped = readList(reader, () => ({ name: line(reader), isNeeded: reader.boolean() }));
   const skippedEntries = readList(reader, line);
-  const machines = listed.map((machine) => withHealth(reader, machine));
+  const described = listed.map((machine) => withHealth(reader, machine));
   const replica = reader.remaining > 0 && reader.boolean() && readReplicaStatus(reader);
   const blockedLoop = reader.remaining === 0 ? '' : line(reader);
+  const machines = described.map((one): MachineReport =>
+    reader.remaining > 0 && reader.boolean() ? { ...one, migrationFailed: true } : one,
+  );
   return {
     ...status,
     ...(open === '' ? {} : { open }),

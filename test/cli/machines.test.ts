@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { connect, defineStateMachine, Holdfast, MemoryLogStore, ofType } from '../../src/index.ts';
-import { startCluster, until } from '../embed/support/cluster.ts';
+import { freeAddresses, startCluster, until } from '../embed/support/cluster.ts';
 import { runCli, startCli } from './run-cli.ts';
 
 const machineOf = (name: string, version: number) =>
@@ -115,4 +115,31 @@ test('[SM-107] status and log report effects that have no handler', async () => 
   assert.match(await status(), /machine orders: no handler for the effects that wait \(1\)/);
   void node.machine(orders).effects(() => undefined);
   await until('it is handled', async () => !/no handler/.test(await status()));
+});
+
+test('[SM-891] status has a field for a failed migration, and warns of it', async () => {
+  const faulty = defineStateMachine({
+    name: 'orders',
+    version: 2,
+    migrate: { 2: () => assert.fail('no such row') },
+    state: () => ({}),
+    apply: (_state, _command: 0) => 0,
+  });
+  const store = new MemoryLogStore();
+  const options = {
+    id: 'a',
+    store,
+    peers: { a: (await freeAddresses(1))[0]! },
+    log: () => undefined,
+  };
+  const first = await Holdfast.start({ ...options, machines: { orders: machineOf('orders', 1) } });
+  await first.machine(machineOf('orders', 1)).propose(0);
+  await first.stop();
+  await using node = await Holdfast.start({ ...options, machines: { orders: faulty } });
+  await until('the failure', () => node.status().machines?.[0]?.migrationFailed === true);
+  const status = ['status', '--endpoints', node.address, '-w'];
+  const { stdout } = await runCli([...status, 'json']);
+  assert.equal(JSON.parse(stdout)[0].machines[0].migrationFailed, true);
+  const { stderr } = await runCli([...status, 'table']);
+  assert.match(stderr, /^warning: .*machine orders 2: its migration failed: .*no such row/m);
 });

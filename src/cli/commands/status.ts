@@ -217,7 +217,7 @@ function printTable(rows: readonly StatusRow[]): void {
   printText(statusTable(rows));
   for (const { status } of rows) {
     const text = status?.replica?.otherCluster || status?.replica?.waitsFor;
-    const failed = status?.machines?.filter(({ waitsFor }) => /migration failed/.test(waitsFor));
+    const failed = status?.machines?.filter(({ migrationFailed }) => migrationFailed);
     for (const line of [text, ...(failed ?? []).map(machineNote)]) {
       if (line) process.stderr.write(`warning: ${oneLine(`${status!.id}: ${line}`)}\n`);
     }

@@ -158,7 +158,7 @@ export class MachineVersions {
       const version = active.get(name) ?? 0;
       const migration = this.#machine.machines?.migrations?.get(name);
       if (migration !== undefined) {
-        return { name, version, newest: migration.version, waitsFor: describe(migration) };
+        return { name, version, newest: migration.version, ...statusOf(migration) };
       }
       const newest = Math.max(version, ...members.map((member) => versionOf(member, name)));
       const waitsFor =
@@ -195,9 +195,10 @@ export class MachineVersions {
   }
 }
 
-function describe({ error }: { readonly error?: string }): string {
-  if (error === undefined) return 'it migrates, and calls wait';
-  return `its migration failed: ${error}. It runs again once every node was restarted`;
+function statusOf({ error }: { readonly error?: string }) {
+  if (error === undefined) return { waitsFor: 'it migrates, and calls wait' };
+  const waitsFor = `its migration failed: ${error}. It runs again once every node was restarted`;
+  return { waitsFor, migrationFailed: true } as const;
 }
 
 function byName(a: DroppedMachine, b: DroppedMachine): number {

@@ -236,6 +236,8 @@ export interface NamedMachineStatus extends MachineVersionStatus {
   readonly name: string;
   /** The active version; 0 while the machine is not active. */
   readonly version: number;
+  /** Present if the migration to `newest` has failed on this node. `waitsFor` has the error. */
+  readonly migrationFailed?: true;
 }
 
 /** A machine that was active once, and can never be activated again. */
