@@ -92,3 +92,17 @@ test('[KIT-697] errors, functions of the runtime and unfired timers are warnings
   assert.match(warnings[2]!, /^no run fired any timer of machine bank/);
   for (const warning of warnings) assert.ok(summary.includes(`warning: ${warning}`));
 });
+
+test('[KIT-697] `Intl` with a locale is a warning, also if its object is older', async () => {
+  const [euros, names] = [new Intl.NumberFormat('de'), new Intl.Collator('de')];
+  const formatting = bankWith((bank) => {
+    bank.sum = euros.format(1e4).length + (1e4).toLocaleString('de').length;
+    bank.sum += ['b', 'a'].toSorted(names.compare).length;
+  });
+  const { passed, warnings = [], summary } = await run(formatting);
+  assert.equal(passed, true, summary);
+  assert.deepEqual(
+    warnings.map((warning) => /^apply calls (\S+) at .*Node\.js$/.exec(warning)?.[1]),
+    ['numberFormat.format()', 'number.toLocaleString()', 'collator.compare()'],
+  );
+});

@@ -4,7 +4,7 @@
  */
 import { syncBuiltinESMExports } from 'node:module';
 import { format } from 'node:util';
-import { FORMAT_NOW, PROCESS_VALUES, SOURCES, type Source } from './sources.ts';
+import { GETTERS, PROCESS_VALUES, SOURCES, type Source } from './sources.ts';
 import { currentCall, stopTracking } from './watched-call.ts';
 
 type Undo = () => void;
@@ -27,7 +27,7 @@ export const whilePatched: During = shared(() => [
   ...SOURCES.filter((source) => !isDate(source)).map(patchFunction),
   ...PROCESS_VALUES.map(patchValue),
   patchEnvironment(),
-  patchFormat(),
+  ...GETTERS.map(patchGetter),
   ...CONSOLE_METHODS.map((key) => patchOutput(console, key)),
   ...[process.stdout, process.stderr].map((stream) => patchOutput(stream, 'write')),
 ]);
@@ -93,25 +93,27 @@ function patchFunction(source: Source): Undo {
   return replace(source.owner, source.key, { value, writable: true });
 }
 
-/** Patches `DateTimeFormat.prototype.format`, which is a getter rather than a plain method. */
-function patchFormat(): Undo {
-  const { prototype } = Intl.DateTimeFormat;
-  const own = Object.getOwnPropertyDescriptor(prototype, 'format')!;
-  return replace(prototype, 'format', {
+function patchGetter(source: Source): Undo {
+  const own = Object.getOwnPropertyDescriptor(source.owner, source.key)!;
+  return replace(source.owner, source.key, {
     get(): Callable {
       const bound = own.get!.call(this) as Callable;
-      return (...given) => call(FORMAT_NOW, given, (all) => bound(...all));
+      return (...given) => call(source, given, (all) => bound(...all));
     },
   });
 }
 
 function call(
-  source: Omit<Source, 'owner' | 'key'>,
+  source: Source,
   given: readonly unknown[],
   real: (given: readonly unknown[]) => unknown,
 ): unknown {
   const watched = currentCall();
-  if (watched === undefined || source.isAmbient?.(given) === false) return real(given);
+  if (watched === undefined) return real(given);
+  if (source.isAmbient?.(given) === false) {
+    const value = real(given);
+    return source.usesIcu ? watched.used({ kind: 'runtime', name: source.name }, value) : value;
+  }
   const fake = watched.isFaked ? source.fake : undefined;
   const value = watched.unheard(() => (fake ? fake(watched, real, given) : real(given)));
   return watched.used(source, value);

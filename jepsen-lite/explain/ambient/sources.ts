@@ -25,6 +25,8 @@ export interface Source {
   readonly key: string;
   /** Whether a call with these arguments depends on the process; by default every call does. */
   readonly isAmbient?: (given: Arguments) => boolean;
+  /** Whether the other calls depend on the locale data of Node.js, which change with releases. */
+  readonly usesIcu?: boolean;
   /** Returns the call's result on a replica; `real` makes the real call. */
   readonly fake?: (fakes: Fakes, real: (given: Arguments) => unknown, given: Arguments) => unknown;
 }
@@ -72,8 +74,9 @@ function lacksLocale(locale: unknown): boolean {
   return locale === undefined || (Array.isArray(locale) && locale.length === 0);
 }
 
-const NO_LOCALE: Partial<Source> = { isAmbient: ([locale]) => lacksLocale(locale) };
+const NO_LOCALE: Partial<Source> = { usesIcu: true, isAmbient: ([locale]) => lacksLocale(locale) };
 const NO_LOCALE_OR_ZONE: Partial<Source> = {
+  usesIcu: true,
   isAmbient: ([locale, options]) => lacksLocale(locale) || Object(options).timeZone === undefined,
 };
 
@@ -87,9 +90,10 @@ const NOW: Partial<Source> = { fake: (fakes) => fakes.now() };
 const TEMPORAL_NOW = Object(Reflect.get(globalThis, 'Temporal')).Now as object | undefined;
 
 /** Without a date, a `DateTimeFormat` formats the current time. */
-export const FORMAT_NOW: Omit<Source, 'owner' | 'key'> = {
+const FORMAT_NOW: Omit<Source, 'owner' | 'key'> = {
   name: 'dateTimeFormat.format()',
   kind: 'clock',
+  usesIcu: true,
   isAmbient: ([date]) => date === undefined,
   fake: (fakes, real) => real([fakes.now()]),
 };
@@ -172,6 +176,7 @@ const LOCALES: readonly Source[] = [
     NO_LOCALE,
   ),
   ...sources('locale', ['text.', String.prototype], 'localeCompare', {
+    usesIcu: true,
     isAmbient: ([, locale]) => lacksLocale(locale),
   }),
   ...sources('locale', ['Intl.', Intl], 'DateTimeFormat', NO_LOCALE_OR_ZONE),
@@ -184,7 +189,10 @@ const LOCALES: readonly Source[] = [
   ...sources('locale', ['Temporal.Now.', TEMPORAL_NOW], 'timeZoneId'),
 ];
 
-/** The functions whose last digits the language leaves to the engine. */
+/**
+ * The functions whose last digits the language leaves to the engine, and the methods of `Intl`
+ * objects, which a module may have created before.
+ */
 const RUNTIME: readonly Source[] = [
   ...sources(
     'runtime',
@@ -193,6 +201,19 @@ const RUNTIME: readonly Source[] = [
       'sin sinh tan tanh',
   ),
   ...sources('runtime', ['Math.', Math], 'pow', { isAmbient: (given) => !isWholePower(given) }),
+  ...sources('runtime', ['numberFormat.', Intl.NumberFormat.prototype], 'formatToParts'),
+  ...sources('runtime', ['pluralRules.', Intl.PluralRules.prototype], 'select'),
+  ...sources('runtime', ['listFormat.', Intl.ListFormat.prototype], 'format'),
+  ...sources('runtime', ['relativeTimeFormat.', Intl.RelativeTimeFormat.prototype], 'format'),
+  ...sources('runtime', ['displayNames.', Intl.DisplayNames.prototype], 'of'),
+  ...sources('runtime', ['segmenter.', Intl.Segmenter.prototype], 'segment'),
+];
+
+/** The functions that are returned by a getter, rather than being plain methods. */
+export const GETTERS: readonly Source[] = [
+  { ...FORMAT_NOW, owner: Intl.DateTimeFormat.prototype, key: 'format' },
+  ...sources('runtime', ['numberFormat.', Intl.NumberFormat.prototype], 'format'),
+  ...sources('runtime', ['collator.', Intl.Collator.prototype], 'compare'),
 ];
 
 function isWholePower([base, exponent]: Arguments): boolean {

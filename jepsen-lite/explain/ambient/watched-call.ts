@@ -141,9 +141,9 @@ export class WatchedCall implements Fakes {
    * @param depth see `callSite`; `anywhere` counts the use whichever code has made it
    */
   used({ kind, name }: Input, value: unknown, depth: number | 'anywhere' = 0): unknown {
-    const stacks = this.#stacks.get(name) ?? 0;
+    const stacks = this.#stacks.get(kind + name) ?? 0;
     if (stacks === MAX_STACKS) return value;
-    this.#stacks.set(name, stacks + 1);
+    this.#stacks.set(kind + name, stacks + 1);
     const site = this.unheard(() =>
       depth === 'anywhere' ? (callSite(0) ?? NO_SITE) : callSite(depth),
     );
