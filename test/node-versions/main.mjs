@@ -83,6 +83,8 @@ async function main() {
     ...process.env,
     // Programs that the tests start by the name `node` get this version, too.
     PATH: join(home, 'bin') + delimiter + process.env.PATH,
+    // For the tests in which a cluster changes its Node.js.
+    EARLIER_NODE: process.execPath,
     npm_config_nodedir: home,
     // Drivers that could be downloaded are not: the headers decide what is compiled.
     npm_config_build_from_source: 'better-sqlite3',

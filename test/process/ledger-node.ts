@@ -36,4 +36,5 @@ void node.machine(ledger).effects((_, { id }) => {
   process.send!(`effect ${id}`);
   return new Promise(() => undefined);
 });
+process.send!(process.version);
 process.send!('started');

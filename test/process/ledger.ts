@@ -11,19 +11,26 @@ export type Edition = 'first' | 'refactored' | 'wrong' | 'migrating';
 type Command =
   | { readonly type: 'pay'; readonly invoice: number }
   | { readonly type: 'import'; readonly count: number }
-  | { readonly type: 'plan' | 'remind' };
+  | { readonly type: 'plan' | 'remind' | 'lend' };
 
 interface Ledger {
   readonly paid: StateMap<number, number>;
   readonly refunded: StateMap<number, number>;
+  readonly debts: StateMap<number, number>;
   readonly customers: StateMap<number, { readonly plan?: string }>;
 }
 
 export interface Totals {
   readonly paid: number;
   readonly refunded: number;
+  readonly debts: readonly number[];
   readonly customers: number;
   readonly withPlan: number;
+}
+
+/** Some of these numbers differ between Node.js 22 and 24. */
+export function compoundDebts(): number[] {
+  return Array.from({ length: 100 }, (_, loan) => (1 + loan / 1200) ** 360);
 }
 
 function* addPlans({ customers }: Ledger): Generator<undefined> {
@@ -58,11 +65,13 @@ export const ledgerOf = (
     state: (): Ledger => ({
       paid: new StateMap(),
       refunded: new StateMap(),
+      debts: new StateMap(),
       customers: new StateMap(),
     }),
     apply(state, command: Command, { after, effect }) {
       const { paid, refunded, customers } = state;
       if (command.type === 'pay') pay(state, command.invoice, edition);
+      if (command.type === 'lend') compoundDebts().forEach((debt, id) => state.debts.set(id, debt));
       if (command.type === 'plan') after('2s', { type: 'remind' });
       if (command.type === 'remind') effect('reminder');
       for (let left = command.type === 'import' ? command.count : 0; left > 0; left--) {
@@ -70,7 +79,8 @@ export const ledgerOf = (
       }
       return paid.size + refunded.size;
     },
-    query: ({ paid, refunded, customers }): Totals => ({
+    query: ({ paid, refunded, debts, customers }): Totals => ({
+      debts: [...debts.values()],
       paid: paid.size,
       refunded: refunded.size,
       customers: customers.size,

@@ -1,9 +1,12 @@
 /**
  * The years of a state machine in real processes, with a client that writes throughout: a
  * refactoring, a wrong edit and its rollback, a large migration, and a restore.
+ *
+ * `npm run test:node` adds a change of Node.js: it sets EARLIER_NODE to the binary that began it.
+ * With `--quick` it runs only that change, since `test:long` has the others.
  */
 import assert from 'node:assert/strict';
-import { fork, type ChildProcess } from 'node:child_process';
+import { execFileSync, fork, type ChildProcess } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -15,13 +18,12 @@ import { statusOf } from '../../src/client/index.ts';
 import { connect, FileLogStore, restoreBackup, saveBackup } from '../../src/index.ts';
 import type { HoldfastClient } from '../../src/index.ts';
 import type { LedgerOptions } from './ledger-node.ts';
-import { ledgerOf, type Edition } from './ledger.ts';
+import { compoundDebts, ledgerOf, type Edition } from './ledger.ts';
 
 const CUSTOMERS = 300_000;
 const PER_IMPORT = 10_000;
 const PATIENT = { timeout: '60s' } as const;
-/** Source maps would slow the start of each process. */
-const NO_SOURCE_MAPS = { execArgv: [] };
+const { EARLIER_NODE, TEST_QUICK } = process.env;
 const ledger = ledgerOf('first');
 
 interface Running {
@@ -36,6 +38,8 @@ class Deployment implements AsyncDisposable {
   readonly running = new Set<Running>();
   readonly lines: string[] = [];
   readonly addresses: readonly string[];
+  /** The Node.js of the processes that start from now on. */
+  execPath = EARLIER_NODE ?? process.execPath;
   readonly #hasReplicas: boolean;
   /** Raised for each new set of data directories. */
   #generation = 0;
@@ -79,7 +83,8 @@ class Deployment implements AsyncDisposable {
     const child = fork(
       new URL('ledger-node.js', import.meta.url),
       [JSON.stringify(options)],
-      NO_SOURCE_MAPS,
+      // Source maps would slow the start of each process.
+      { execArgv: [], execPath: this.execPath },
     );
     const one: Running = { place, child, lines: [] };
     child.on('message', (line: string) => {
@@ -185,6 +190,24 @@ async function payingDuring(client: HoldfastClient, work: () => Promise<void>): 
   return progress.paid;
 }
 
+/** Follows the manual: no command that depends on Node.js arrives during the change. */
+async function changeNode(cluster: Deployment, client: HoldfastClient): Promise<void> {
+  await client.machine(ledger).propose({ type: 'lend' }, PATIENT);
+  cluster.lines.length = 0;
+  cluster.execPath = process.execPath;
+  await cluster.deploy('refactored');
+  for (const { lines } of cluster.running) assert.ok(lines.includes(process.version));
+  assert.doesNotMatch(cluster.lines.join('\n'), /^\d error /m);
+  const { debts } = await client.machine(ledger).query(undefined, PATIENT);
+  assert.deepEqual(debts, debtsOn(EARLIER_NODE!));
+  assert.equal((await client.verify(PATIENT)).diverged, false);
+}
+
+function debtsOn(execPath: string): number[] {
+  const code = `JSON.stringify((${String(compoundDebts)})())`;
+  return JSON.parse(execFileSync(execPath, ['--print', code], { encoding: 'utf8' }));
+}
+
 async function migrate(cluster: Deployment, client: HoldfastClient): Promise<void> {
   for (let count = 0; count < CUSTOMERS; count += PER_IMPORT) {
     await client.machine(ledger).propose({ type: 'import', count: PER_IMPORT }, PATIENT);
@@ -220,14 +243,20 @@ async function liveThroughYears(hasReplicas: boolean): Promise<void> {
   await using cluster = new Deployment(hasReplicas, endpoints);
   await cluster.begin('first');
   await using client = await connect({ endpoints });
+  if (EARLIER_NODE !== undefined && TEST_QUICK !== undefined) {
+    await payingDuring(client, () => changeNode(cluster, client));
+    return;
+  }
   const paid = await payingDuring(client, async () => {
     await cluster.deploy('refactored');
     assert.doesNotMatch(cluster.lines.join('\n'), /^\d error /m);
     await cluster.tryWrongEdit();
+    if (EARLIER_NODE !== undefined) await changeNode(cluster, client);
     await cluster.deploy('migrating');
     await migrate(cluster, client);
   });
-  const totals = { paid, refunded: 0, customers: CUSTOMERS, withPlan: CUSTOMERS };
+  const debts = EARLIER_NODE === undefined ? [] : debtsOn(EARLIER_NODE);
+  const totals = { paid, debts, refunded: 0, customers: CUSTOMERS, withPlan: CUSTOMERS };
   assert.deepEqual(await client.machine(ledger).query(undefined, PATIENT), totals);
   await restoreAll(cluster, client);
   await using later = await connect({ endpoints });
