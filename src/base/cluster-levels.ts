@@ -95,6 +95,8 @@ const FEATURES = {
 
   /** A write may name the token with which its session must hold the lock of the key. */
   fences: 5,
+  /** A grant reports the lock-delay of its queue entry, and no `unlock` ends a running delay. */
+  entryDelays: 5,
   /** `persist` counts against the memory limit: its copy of the value, and its cached result. */
   persistGrowth: 5,
   /** A command may name the write that it follows, and is rejected if it arrives out of order. */

@@ -2,6 +2,7 @@ import type { Caller } from './hosted-machines.ts';
 import type { LockQueue } from './store/lock-queue.ts';
 import { registryError, show } from './limit-checks.ts';
 import type { RegistryState } from './state.ts';
+import { ANY_TOKEN } from './schema/codec/fence.ts';
 import type { FencingToken, KeyView, RegistryCommand, RegistryError } from './schema/types.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
 
@@ -41,7 +42,8 @@ export function checkNotLocked(
   fence?: FencingToken,
 ): RegistryError | undefined {
   const queue = context.state.store.locks.queue(name);
-  if (fence !== undefined && queue?.granted.get(context.session)?.token !== fence) {
+  const token = fence === undefined ? undefined : queue?.granted.get(context.session)?.token;
+  if (fence === ANY_TOKEN ? token === undefined : token !== fence) {
     const text = `lock ${show(name)} is lost, so its former holder cannot change its key`;
     const remedy = 'unlock it or return from withLock, take it again, and read the key again';
     return registryError('not-held', `${text}: ${remedy} (token ${fence} does not hold it)`);

@@ -133,6 +133,10 @@ test('[API-163] a limit of 0 returns no records, in a page and one by one', asyn
   assert.deepEqual([page.records, page.more], [[], true]);
   const each = registry.records({ limit: 0 })[Symbol.asyncIterator]();
   assert.equal((await time.until(each.next())).done, true);
+  const { id } = await time.until(registry.openSession());
+  await time.until(registry.put('e', 'v', { session: id, ephemeral: true }));
+  assert.deepEqual(await time.until(registry.sessions({ limit: 0 })), []);
+  assert.deepEqual((await time.until(registry.session(id, { limit: 0 })))!.keyNames, []);
 });
 
 test('[LOCK-115] a campaign with a value that cannot be stored never waits', async () => {

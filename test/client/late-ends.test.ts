@@ -12,7 +12,9 @@ import { VirtualTime } from './support/virtual-time.ts';
 
 test('[LOCK-67] a release that failed can be tried again', async () => {
   const outcomes = [new HoldfastError('timeout', 'nobody answered'), undefined];
+  const claims = new LockClaims();
   const locks = {
+    claims,
     work: new PendingWork(),
     fences: { granted: () => ({ handles: 0 }), leave: () => undefined },
     unlock: () => {
@@ -20,7 +22,6 @@ test('[LOCK-67] a release that failed can be tried again', async () => {
       return error === undefined ? Promise.resolve() : Promise.reject(error);
     },
   };
-  const claims = new LockClaims();
   const claim = claims.enterNow('n', NO_SESSION.session)!;
   claim.holds();
   type Place = ConstructorParameters<typeof Hold>[3];

@@ -51,7 +51,8 @@ test('[LOCK-184] a hold whose signal has aborted does not keep the lock', async 
 
 test('[LOCK-184] the end of an aborted hold does not release a later one', async () => {
   const one = harness();
-  const { time, registry } = one;
+  const { time, cluster, registry } = one;
+  cluster.raise();
   const old = await time.until(registry.lock('k'));
   const { session, token } = old;
   const byToken = () => registry.unlock('k', { session, token }, { timeout: 100 });

@@ -2,7 +2,10 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { allocateShortLived } from '../../src/base/index.ts';
+import { compare, HoldfastError } from '../../src/client/index.ts';
 import { failure, harness } from './support/harness.ts';
+
+const body = (): Promise<void> => Promise.resolve();
 
 test('[LOCK-197] breakLock rejects a reason that is not a string', async () => {
   const { time, registry } = harness();
@@ -58,4 +61,53 @@ test('[API-960] a ttl of the wrong type is rejected beside a session', async () 
     assert.equal((await time.until(failure(run(ttl)))).code, 'invalid-argument');
   }
   for (const ttl of ['5s', 0, null]) await time.until(run(ttl));
+});
+
+test('[LOCK-197] no argument of a lock call causes a bare TypeError', async () => {
+  const { time, registry } = harness();
+  const held = await time.until(registry.lock('held'));
+  const election = registry.election('e');
+  const leadership = await time.until(election.campaign('me'));
+  const options = 'session ttl wait try mode limit permits lockDelay metadata timeout signal';
+  const calls: ((bad: never) => Promise<unknown>)[] = [
+    (bad) => registry.lock(bad),
+    (bad) => registry.lock('k', bad),
+    (bad) => registry.acquire('a', bad),
+    (bad) => registry.withLock('w', bad, body),
+    (bad) => registry.withLock('w', {}, bad),
+    (bad) => registry.put('p', '', bad),
+    (bad) => registry.put('p', '', { lock: true, session: bad }),
+    (bad) => registry.unlock(bad, held),
+    (bad) => registry.unlock('k', bad),
+    (bad) => registry.unlock('k', { session: bad, token: bad }),
+    (bad) => registry.unlock('k', { session: 1, token: 1 }, bad),
+    (bad) => registry.breakLock('k', bad, ''),
+    (bad) => registry.breakLock('k', 1, '', bad),
+    (bad) => registry.lockQueue('k', bad),
+    (bad) => registry.locks(bad),
+    (bad) => registry.sessions(bad),
+    (bad) => election.campaign('me', bad),
+    (bad) => election.leader(bad),
+    (bad) => election.observe(bad)[Symbol.asyncIterator]().next(),
+    (bad) => leadership.proclaim(bad),
+    (bad) => leadership.proclaim('me', bad),
+    async (bad) => (await registry.lock('u')).unlock(bad),
+    async (bad) => (await registry.election('r').campaign('me', { try: true })).resign(bad),
+    async (bad) => registry.txn().if(compare.held(bad)).commit(),
+    ...options
+      .split(' ')
+      .map((name) => (bad: never) => registry.withLock('w', { [name]: bad }, body)),
+  ];
+  const faults: string[] = [];
+  for (const call of calls) {
+    for (const bad of [null, 7n, 'text', Symbol('s'), [null], Object.create(null)]) {
+      const settled = call(bad as never).catch((error: unknown) => {
+        if (!(error instanceof HoldfastError)) faults.push(`${String(call)}: ${String(error)}`);
+      });
+      await time.until(
+        Promise.race([settled, new Promise<void>((done) => time.setTimer(100, done))]),
+      );
+    }
+  }
+  assert.deepEqual(faults, []);
 });

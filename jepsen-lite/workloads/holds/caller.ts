@@ -153,11 +153,11 @@ export class LockCaller {
     if (isStubborn) await running.program.pause(STUBBORN_MS);
   }
 
-  #optionsOf(call: HoldCall): WithLockOptions {
+  #optionsOf(call: HoldCall, omitsDelay: boolean): WithLockOptions {
     const { ttlMs, delayMs, isCalm } = this.#plan;
     const terms = {
       ...(!isCalm && pick(this.#context, WAITS)),
-      ...(delayMs > 0 && { lockDelay: delayMs }),
+      ...(delayMs > 0 && !omitsDelay && { lockDelay: delayMs }),
     };
     if (this.#use === 'opened' && this.#session === 0) return { ...terms, ttl: `${ttlMs}ms` };
     if (this.#use === 'own' && (call === 'lock' || call === 'putLock')) return terms;
@@ -167,11 +167,12 @@ export class LockCaller {
   async #take(call: HoldCall): Promise<void> {
     const running = this.#running;
     const { key, delayMs } = this.#plan;
-    const [id, options] = [running.newId(), this.#optionsOf(call)];
+    const omitsDelay = this.#holds.length > 0 && this.#context.random() < 0.5;
+    const [id, options] = [running.newId(), this.#optionsOf(call, omitsDelay)];
     const value: Take = {
       hold: id,
       caller: this.#id,
-      delayMs: call === 'putLock' ? 0 : delayMs,
+      delayMs: call === 'putLock' || omitsDelay ? 0 : delayMs,
       isNested: this.#holds.length > 0,
     };
     const taking = (): Promise<Handle | undefined> =>

@@ -55,7 +55,7 @@ const UNCACHED_ERRORS: ReadonlySet<string> = new Set([
 /** The predecessor of an ordered write that follows no unfinished one. */
 const FIRST = { session: 0 as SessionId, sequence: 0 };
 /** The command of a tombstone. */
-const NO_OP: RegistryCommand = { type: 'txn', compares: [], success: [], failure: [] };
+export const NO_OP: RegistryCommand = { type: 'txn', compares: [], success: [], failure: [] };
 
 export type { Applied, Prepared };
 

@@ -26,8 +26,8 @@ export function getKey(
   options: GetOptions,
 ): Promise<RegistryRecord | undefined> {
   try {
-    const query = getQuery(encodeKey(key), wholeNumber(options.revision ?? 0, 'revision'));
     const deadline = calls.deadline(options, 'get');
+    const query = getQuery(encodeKey(key), wholeNumber(options.revision ?? 0, 'revision'));
     return calls.queryFor(query, consistencyOf(options), deadline, foundRecord);
   } catch (error) {
     return Promise.reject(error);

@@ -43,6 +43,7 @@ export function putKey(
   locks: KeyLocks,
 ): Promise<RegistryRecord> {
   try {
+    const deadline = calls.deadline(options, 'put');
     const command = {
       type: 'put',
       key: encodeKey(key),
@@ -51,7 +52,6 @@ export function putKey(
       ephemeral: options.ephemeral === true,
       lock: options.lock === true,
     } as const;
-    const deadline = calls.deadline(options, 'put');
     const { session } = options;
     const fenced = locks.fences.ofKey(command, session);
     if (fenced instanceof Promise) return fenced;

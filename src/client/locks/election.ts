@@ -185,7 +185,7 @@ class LeadershipHandle implements Leadership {
   resign(options: CallOptions = {}): Promise<void> {
     this.#resigned ??= this.#resign(options).catch((error: unknown) => {
       this.#resigned = undefined;
-      this.#lock.stopCounting();
+      this.#lock.claim.stopCounting();
       throw error;
     });
     return this.#resigned;
@@ -230,7 +230,7 @@ class LeadershipHandle implements Leadership {
     } else if (!this.#isLost) {
       const { session, token } = this;
       const hasTwin = [...this.#locks.leaderships].some((other) => other.token === token);
-      if (!hasTwin && !this.#lock.isBorrowed) {
+      if (!hasTwin && !this.#lock.claim.isBorrowed) {
         const resigning = this.#registry.txn().if(this.#holds()).then(op.delete(this.#key));
         // A session needs no permission to release its lock, and a value without it has no effect.
         await resigning.commit({ ...options, session }).catch((error: unknown) => {
@@ -252,10 +252,9 @@ class LeadershipHandle implements Leadership {
     // Do not close an expired session: that would release the lock without its lock-delay.
     if (loss.code === 'session-expired' && !this.#lock.isOverdue) return;
     if (loss.code === 'closed' && !this.#lock.isRenewed) return;
-    // The proclaimed value may outlive the lock, as when an operator broke it. Delete the value,
-    // either directly or by closing the campaign's own session.
-    const { closesSession, isBorrowed } = this.#lock;
-    if (!closesSession && (!isBorrowed || loss.code === 'not-held'))
+    // The proclaimed value outlives a broken lock, and the campaign's own session may stay open.
+    const { closesSession, claim } = this.#lock;
+    if (loss.code === 'not-held' || (!closesSession && !claim.isBorrowed))
       void this.#locks.persistently(this.session, () => this.#withdraw());
     // A client that closes releases its locks itself, once its running functions have ended.
     if (loss.code === 'closed') return;

@@ -4,6 +4,7 @@
  */
 import { HoldfastError, supports } from '../../base/index.ts';
 import {
+  ANY_TOKEN,
   queueKey,
   type ByteString,
   type FencingToken,
@@ -104,7 +105,7 @@ export class Fences {
   granted(entry: QueueEntryRef, acting: ActingSession): Fence {
     if (this.#count >= this.#sweepAt) this.#sweep();
     const others = this.#byName.get(entry.name) ?? NONE;
-    const same = others.find(({ token }) => token === entry.token);
+    const same = others.find((one) => one.token === entry.token && one.session === entry.session);
     if (same !== undefined) {
       same.removal = undefined;
       same.wasReported = false;
@@ -133,6 +134,8 @@ export class Fences {
    * are not binding. Returns `surplus` for the `unlock` of a put whose hold has ended already.
    */
   unlocked({ name, session, token }: QueueEntryRef): 'surplus' | undefined {
+    const inDoubt = this.#withToken(name, ANY_TOKEN);
+    if (inDoubt?.session === session) this.#endHolds(inDoubt);
     const fence = this.#withToken(name, token);
     if (fence?.session !== session) return undefined;
     if (fence.unmatchedPuts > 0) {
@@ -164,8 +167,9 @@ export class Fences {
     if (fence === undefined) return command;
     // A put with `lock` is the way in which the caller of an earlier one locks the key again. A put
     // has no signal, so a rejection must have reported the loss first.
-    const locksAgain = command.type === 'put' && command.lock && fence.wasReported;
-    if (locksAgain && fence.handles + fence.functions === 0) return command;
+    const mayLockAgain = fence.wasReported && fence.handles + fence.functions === 0;
+    const locks = command.type === 'put' && command.lock;
+    if (locks && (mayLockAgain || fence.token === ANY_TOKEN)) return command;
     const { loss } = fence;
     if (loss !== undefined) return this.#report(fence, fencedError(fence, loss));
     return this.#isCarried(fence) ? { ...command, fence: fence.token } : command;

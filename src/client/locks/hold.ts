@@ -12,7 +12,7 @@ import type { PendingWork } from '../time/pending-work.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 import { textOf } from '../values/records.ts';
 import type { Fence, Fences } from './fences.ts';
-import type { Claim } from './lock-claims.ts';
+import type { Claim, LockClaims } from './lock-claims.ts';
 import type { LockSession } from './lock-sessions.ts';
 import type { HeldEntry, QueueEntry } from './lock-waiting.ts';
 import { LossSignal } from './loss-signal.ts';
@@ -21,10 +21,11 @@ import { LossSignal } from './loss-signal.ts';
 export interface HoldHost {
   readonly work: PendingWork;
   readonly fences: Fences;
+  readonly claims: LockClaims;
   unlock(entry: QueueEntry, acting: ActingSession, options: CallOptions | undefined): Promise<void>;
   persistently(session: number, work: () => Promise<void>): Promise<void>;
   waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void>;
-  releaseInBackground(entry: QueueEntry, claim: Claim, afterMs?: number): void;
+  releaseInBackground(entry: QueueEntry, claim: Claim): void;
   watchForLoss(
     entry: HeldEntry,
     acting: ActingSession,
@@ -40,11 +41,11 @@ export class Hold implements Lock {
   readonly mode: LockMode;
   readonly entry: HeldEntry;
   readonly fence: Fence;
+  readonly claim: Claim;
   /** Set if the release has proved that the lock was gone before. */
   lossAtRelease: HoldfastError | undefined = undefined;
   readonly #host: HoldHost;
   readonly #acting: ActingSession;
-  readonly #claim: Claim;
   /** Whether this hold counts in its fence, which it does until its caller first ends it. */
   #isFenced = true;
   #hasFunction = false;
@@ -70,13 +71,13 @@ export class Hold implements Lock {
     this.entry = entry;
     this.#host = host;
     this.#acting = acting;
-    this.#claim = claim;
+    this.claim = claim;
     this.fence = host.fences.granted(entry, acting);
     this.fence.handles++;
-    claim.onForcedRelease((error) => {
+    claim.onForcedRelease = (error) => {
       this.fence.removal = error;
       this.#watch().lose(error);
-    });
+    };
   }
 
   get signal(): AbortSignal {
@@ -101,19 +102,9 @@ export class Hold implements Lock {
     return this.entry.deadline?.hasPassed === true;
   }
 
-  /** Whether another client had the lock in this session before, and so has to release it. */
-  get isBorrowed(): boolean {
-    return this.#claim.isBorrowed;
-  }
-
   /** Whether `unlock` has been called, and has not failed. */
   get isEnded(): boolean {
     return this.#released !== undefined;
-  }
-
-  /** Whether the caller has not ended the hold, and its signal has not aborted. */
-  get isActive(): boolean {
-    return this.#isFenced && !this.signal.aborted;
   }
 
   /** Records that the hold ends by its loss, which must not release other locks of its session. */
@@ -136,11 +127,6 @@ export class Hold implements Lock {
   endFence(): void {
     if (this.#isFenced) this.#host.fences.leave(this.fence, 'handles');
     this.#isFenced = false;
-  }
-
-  /** Lets other holds release the lock: this one has aborted, or its caller tried to end it. */
-  stopCounting(): void {
-    this.#claim.stopCounting();
   }
 
   /** Keeps the lock's key fenced, also after `unlock`, until the returned function is called. */
@@ -167,17 +153,15 @@ export class Hold implements Lock {
     this.#loss ??= new LossSignal(
       (lost) =>
         this.#host.watchForLoss(this.entry, acting, (error) => {
-          const { code } = error;
-          if (isOver(error)) {
+          if (isOver(error) && !this.isOverdue) {
             this.fence.removal = error;
-            if (!this.isOverdue) this.#claim.gone();
-          } else if (code !== 'closed' && this.#isFenced) {
+            this.claim.gone();
+          } else if (error.code !== 'closed' && (this.#isFenced || this.isOverdue)) {
             this.fence.removal = error;
-            if (!this.isBorrowed)
-              void this.#host.waitOutLoss(this.entry, acting, this.#claim.twin());
+            void this.#host.waitOutLoss(this.entry, acting, this.claim.twin('loss'));
           }
           // The caller of a handle may never unlock it. A function's hold ends with its return.
-          if (!this.#hasFunction) this.stopCounting();
+          if (!this.#hasFunction) this.claim.stopCounting();
           lost(error);
         }),
       () => this.#checkDeadline(),
@@ -201,7 +185,7 @@ export class Hold implements Lock {
       this.endWatch();
       this.#released = this.#end(options);
       // This settles before the caller goes on, whose next `lock` would otherwise wait for it.
-      this.#claim.releasing(this.#released);
+      this.#host.claims.releasing(this.entry, this.#released);
       this.#host.work.track(this.#released);
     }
     return this.#released;
@@ -212,11 +196,11 @@ export class Hold implements Lock {
       await this.#release(options);
     } catch (error) {
       this.#released = undefined;
-      this.stopCounting();
+      this.claim.stopCounting();
       const mayBeReleased = this.#mayBeReleased;
       this.#mayBeReleased ||= error instanceof HoldfastError && error.outcome === 'unknown';
       if (isOver(error)) {
-        this.#claim.gone();
+        this.claim.gone();
         this.#leaveSession();
         if (mayBeReleased) return;
         // The end of the session proves nothing: it may have followed the end of the hold.
@@ -231,21 +215,19 @@ export class Hold implements Lock {
   }
 
   async #release(options: CallOptions | undefined): Promise<void> {
-    const delayLeftMs = this.entry.deadline?.delayLeftMs(this.entry.delayMs ?? 0) ?? 0;
     if (this.closesSession) {
       await this.#closeSession(options);
-    } else if (this.isBorrowed) {
-      return this.#claim.leave();
-    } else if (delayLeftMs > 0 && this.#loss?.signal.aborted === true) {
-      return this.#host.releaseInBackground(this.entry, this.#claim, delayLeftMs);
-    } else if (this.#claim.isShared() || this.fence.functions > 0) {
+    } else if (this.claim.isBorrowed) {
+      return this.claim.leave();
+    } else if (this.claim.isShared() || this.fence.functions > 0) {
       // The removal waits for the other callers, and is dropped if one of them releases the lock.
       // After a loss no claim is left, and the last function that returns releases it.
-      return this.#host.releaseInBackground(this.entry, this.#claim);
+      return this.#host.releaseInBackground(this.entry, this.claim);
     } else {
+      this.claim.stopCounting();
       await this.#host.unlock(this.entry, this.#acting, options);
     }
-    this.#claim.gone();
+    this.claim.gone();
   }
 
   /** The session is over for this client even if that fails, so the close is then retried. */
@@ -273,7 +255,7 @@ export class Hold implements Lock {
     const isLost = this.#acting instanceof ClientSession && !this.#acting.isLive;
     const releasing = this.unlock().catch(() => {
       this.endWatch();
-      this.#host.releaseInBackground(this.entry, this.#claim);
+      this.#host.releaseInBackground(this.entry, this.claim);
       this.#leaveSession();
     });
     if (!isLost) await releasing;

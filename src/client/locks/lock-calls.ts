@@ -1,16 +1,17 @@
 import { HoldfastError } from '../../base/index.ts';
-import type {
-  ByteString,
-  FencingToken,
-  QueueEntryRef,
-  SessionId,
+import {
+  ANY_TOKEN,
+  type ByteString,
+  type FencingToken,
+  type QueueEntryRef,
+  type SessionId,
 } from '../../registry/schema/index.ts';
 import type { CallOptions, Key } from '../api/common.ts';
 import type { LockRef } from '../api/keys.ts';
 import type { AcquireOptions, HeldLock, Lock, LockOptions, WithLockOptions } from '../api/locks.ts';
 import type { Session, SessionRef } from '../api/sessions.ts';
 import type { ActingSession } from '../calls/acting-session.ts';
-import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
+import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
 import { resultOf } from '../calls/results.ts';
 import type { PutCommand } from '../keys/key-writes.ts';
 import { throwAsUnknown } from '../link/errors.ts';
@@ -151,7 +152,7 @@ export class LockCalls {
     });
     const lockSession = this.#lockSessions.find(hold.entry.session);
     if (lockSession?.name === name) hold.keepOpen(lockSession);
-    else if (request.terms.delayMs > 0) lockSession?.addDelayed(hold);
+    else lockSession?.granted(name, hold.claim);
     return hold;
   }
 
@@ -181,13 +182,17 @@ export class LockCalls {
     return settledWithin(disposing, RELEASE_MS, this.#calls.environment);
   }
 
-  expire(session: number): void {
+  /** Leaves a session to expire. The hold of a put does not keep the lock `name` until then. */
+  expireAfterRelease(name: ByteString, session: number): void {
+    const put = this.#putHolds.ofSession(session, name);
+    if (put !== undefined) this.locks.releaseInBackground(put.entry, put.claim);
     this.#calls.sessions.leaveToCluster(session);
   }
 
   expireIfHoldingOthers(name: ByteString, session: number): void {
     const held = this.locks.claims.held();
-    if (held.some((one) => one.session === session && one.name !== name)) this.expire(session);
+    if (!held.some((one) => one.session === session && one.name !== name)) return;
+    this.#calls.sessions.leaveToCluster(session);
   }
 
   /** Sends a put with `lock`. Like `lock`, it first claims the session's queue entry. */
@@ -212,17 +217,37 @@ export class LockCalls {
     const claim =
       this.locks.claims.enterNow(name, acting.session) ??
       (await this.locks.claimAfterRelease(name, acting, deadline));
-    claim.isOfPut = true;
+    claim.kind = 'put';
+    let inDoubt: Prepared | undefined;
     try {
-      const applied = await this.#calls.proposeAs(command, acting, deadline);
+      const applied = await this.#calls.proposeAs(command, acting, deadline, false, (attempt) => {
+        if (attempt.isOrdered && attempt.sequence > 0) inDoubt = attempt;
+        else this.#calls.settle(attempt);
+      });
       const { lock } = resultOf(applied.result, 'key').view;
       if (lock === undefined) claim.leave();
       else this.#heldByPut({ name, ...lock }, acting, claim);
       return applied;
     } catch (error) {
-      claim.leave();
+      if (inDoubt === undefined) claim.leave();
+      else void this.#followPut(name, inDoubt, claim).catch(() => claim.leave());
       return await this.fences.rejected(command, error);
     }
+  }
+
+  /**
+   * Counts the hold of a put with an unknown outcome, since a read may show it to the program.
+   * Until its token is known, a write of the key needs the lock with any token.
+   */
+  async #followPut(name: ByteString, attempt: Prepared, claim: Claim): Promise<void> {
+    const acting = attempt.session;
+    const fence = this.fences.granted({ name, session: acting.session, token: ANY_TOKEN }, acting);
+    fence.handles++;
+    const result = await this.locks.resultInDoubt(attempt, 'cancelled');
+    const lock = result?.type === 'key' && fence.handles > 0 ? result.view.lock : undefined;
+    if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, 'handles');
+    if (lock === undefined) claim.leave();
+    else this.#heldByPut({ name, ...lock }, acting, claim);
   }
 
   /** Counts the hold of a put, if this client opened its session. */
@@ -239,9 +264,10 @@ export class LockCalls {
     }
     if (!(acting instanceof ClientSession)) return claim.leave();
     this.fences.granted(entry, acting).addPut();
+    this.#lockSessions.find(entry.session)?.granted(entry.name, claim);
     // The `unlock` of an earlier put has failed, and may still be called again.
     if (this.#putHolds.find(entry)?.isEnded === true) this.fences.putEnded(entry);
-    if (acting.isLive) this.#putHolds.add(entry.name, acting, entry.token, claim);
+    if (acting.isLive) this.#putHolds.add(entry, acting, claim);
     else claim.leave();
     if (this.#isClosed) this.#releaseAtClose(entry, acting);
   }
@@ -262,7 +288,7 @@ export class LockCalls {
    */
   async unlock(name: Key, lock: LockRef, options?: CallOptions): Promise<void> {
     const key = encodeKey(name, 'name');
-    const session = wholeNumber(lock.session, 'session') as SessionId;
+    const session = wholeNumber(lock?.session, 'session') as SessionId;
     const token = wholeNumber(lock.token, 'token') as FencingToken;
     const deadline = this.#calls.deadline(options, 'call');
     const entry = { name: key, session, token };
@@ -332,6 +358,6 @@ export class LockCalls {
   #releaseAtClose(entry: QueueEntryRef, session: Session | undefined): void {
     if (!(session instanceof ClientSession) || !session.keepsAlive || session.isOwn) return;
     session.abandon();
-    this.locks.leaveInBackground(entry);
+    void this.locks.leaveInBackground(entry);
   }
 }

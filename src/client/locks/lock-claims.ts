@@ -21,15 +21,15 @@ export class Claim {
   /** The fencing token of the caller's queue entry; undefined until the registry has responded. */
   token: FencingToken | undefined = undefined;
   isHeld = false;
-  /** Whether the caller is a put with `lock`. */
-  isOfPut = false;
+  /** A `put` is one with `lock`. A `loss` keeps a lost lock taken until its lock-delay is over. */
+  kind: 'call' | 'put' | 'loss' = 'call';
   /** The token with which `unlock` has ended the hold of this put before its result arrived. */
   unlockedToken: FencingToken | undefined = undefined;
+  onForcedRelease: ((error: HoldfastError) => void) | undefined = undefined;
   readonly #entry: ClaimedEntry;
   #isCounted = true;
   /** The token of an entry that the session had before, and that this client did not take. */
   #found: FencingToken | undefined = undefined;
-  #lost: ((error: HoldfastError) => void) | undefined = undefined;
   /** The entries that `forceRelease` has released since the claim began, with the reasons. */
   #released: Map<FencingToken, () => HoldfastError> | undefined = undefined;
 
@@ -54,9 +54,23 @@ export class Claim {
     if (!isTakenHere) this.#found = token;
   }
 
-  /** Records the fencing token that the registry assigned to the queue entry. */
-  queued(token: FencingToken): void {
+  /** Records the queue entry's fencing token, and its lock-delay as far as the caller knows it. */
+  queued(token: FencingToken, delayMs = 0): void {
     this.token = token;
+    const isLatest = token >= (this.#entry.delay?.token ?? 0);
+    if (isLatest && delayMs > this.delayMs) this.#entry.delay = { token, ms: delayMs };
+  }
+
+  /** The lock-delay of the queue entry, whichever caller has asked for it. */
+  get delayMs(): number {
+    const { delay } = this.#entry;
+    return delay !== undefined && delay.token === this.token ? delay.ms : 0;
+  }
+
+  /** Whether the queue entry has a lock-delay, and any caller still holds it. */
+  get isHeldWithDelay(): boolean {
+    const holders = this.#entry.current?.holders ?? [];
+    return this.delayMs > 0 && holders.some((one) => one.#mayUse(this));
   }
 
   /**
@@ -78,8 +92,10 @@ export class Claim {
   }
 
   /** Returns another claim that holds the same queue entry. */
-  twin(): Claim {
+  twin(kind: Claim['kind']): Claim {
     const twin = new Claim(this.#entry);
+    twin.kind = kind;
+    twin.#found = this.#found;
     twin.token = this.token;
     twin.isHeld = true;
     return twin;
@@ -90,15 +106,10 @@ export class Claim {
     this.#isCounted = false;
   }
 
-  /** Calls `lost` if `forceRelease` releases the entry. */
-  onForcedRelease(lost: (error: HoldfastError) => void): void {
-    this.#lost = lost;
-  }
-
   /** Notifies this caller that `forceRelease` releases the entry with this token. */
   forced(token: FencingToken, reason: () => HoldfastError): void {
     if (!this.isHeld) (this.#released ??= new Map()).set(token, reason);
-    else if (this.token === token) this.#lost?.(reason());
+    else if (this.token === token) this.onForcedRelease?.(reason());
   }
 
   /** Drops this caller's reference to the lock queue entry, and leaves the entry on the cluster. */
@@ -141,11 +152,6 @@ export class Claim {
     this.leave();
   }
 
-  /** Makes new claims to the queue entry wait until `release` has settled. */
-  releasing(release: Promise<unknown>): void {
-    this.#entry.closeWhile(release);
-  }
-
   #runDueRemovals(): void {
     const entry = this.#entry;
     const due = entry.deferred.filter((one) => !entry.claims.some((other) => other.#mayUse(one)));
@@ -176,6 +182,7 @@ type Entries = Map<ByteString, Map<SessionId, ClaimedEntry>>;
 class ClaimedEntry {
   claims: Claim[] = [];
   leaving: Promise<void> | undefined = undefined;
+  delay: { readonly token: FencingToken; readonly ms: number } | undefined = undefined;
   /** Removals of the lock queue entry that are deferred because other callers still used it. */
   deferred: readonly Removal[] = NONE;
   readonly #entries: Entries;
@@ -263,10 +270,15 @@ export class LockClaims {
     return false;
   }
 
+  /** Makes new claims to the queue entry wait until `release` has settled. */
+  releasing({ name, session }: Omit<QueueEntryRef, 'token'>, release: Promise<void>): void {
+    this.#entryOf(name, session).closeWhile(release);
+  }
+
   /** Ends the holds that the session's puts in flight get with this token. */
   endPutsInFlight({ name, session, token }: QueueEntryRef): void {
     for (const claim of this.#entries.get(name)?.get(session)?.claims ?? []) {
-      if (claim.isOfPut && !claim.isHeld) claim.unlockedToken = token;
+      if (claim.kind === 'put' && !claim.isHeld) claim.unlockedToken = token;
     }
   }
 
@@ -282,7 +294,7 @@ export class LockClaims {
 
   /**
    * Releases a queue entry for all of its callers. Their holds end with `reason` before `release`
-   * runs, and new callers wait until that has settled.
+   * runs, and new callers wait until that has settled. A lost lock is left to its `loss` claim.
    */
   forceRelease(
     { name, session, token }: QueueEntryRef,
@@ -291,11 +303,11 @@ export class LockClaims {
   ): Promise<void> {
     const entry = this.#entryOf(name, session);
     const claims = [...entry.claims];
-    const own = new Claim(entry);
-    own.queued(token);
-    const released = release();
-    own.releasing(released);
-    own.gone();
+    const isLost = claims.some((one) => one.token === token && one.kind === 'loss');
+    const released = isLost ? Promise.resolve() : release();
+    entry.closeWhile(released);
+    entry.deferred = entry.deferred.filter((one) => one.token !== token);
+    for (const one of claims) if (one.token === token && one.kind !== 'loss') one.leave();
     for (const one of claims) one.forced(token, reason);
     return released;
   }

@@ -24,8 +24,8 @@ import { lockDetails, lockPlace } from './lock-values.ts';
 
 /** See `Registry.locks`. */
 export async function listLocks(calls: RegistryCalls, options: LocksOptions): Promise<LocksPage> {
-  const range = { ...pageRange(options), limit: queryLimit(options.limit) };
   const deadline = calls.deadline(options, 'locks');
+  const range = { ...pageRange(options), limit: queryLimit(options.limit) };
   const asked = revisionIn(options);
   const { locks, revision, more, time } =
     asked === 0

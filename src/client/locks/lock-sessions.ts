@@ -1,14 +1,11 @@
 /** The sessions that `withLock`, `acquire` and `campaign` open for one lock. */
 import type { ByteString, SessionId } from '../../registry/schema/index.ts';
 import type { Session } from '../api/sessions.ts';
-
-interface OtherHold {
-  readonly isActive: boolean;
-}
+import type { Claim } from './lock-claims.ts';
 
 /** Stops renewing a session, so that its locks pass on only after its TTL and their delays. */
 interface Expiry {
-  expire(session: number): void;
+  expireAfterRelease(name: ByteString, session: number): void;
   expireIfHoldingOthers(name: ByteString, session: number): void;
 }
 
@@ -23,8 +20,8 @@ export class LockSession {
   readonly #expiry: Expiry;
   #isLost = false;
   #users = 0;
-  /** The holds of other locks that have a lock-delay. */
-  #delayed: readonly OtherHold[] = [];
+  /** The last claim to each other lock that has a lock-delay. */
+  readonly #delayed = new Map<ByteString, Claim>();
 
   constructor(name: ByteString, session: Session, expiry: Expiry) {
     this.name = name;
@@ -38,11 +35,13 @@ export class LockSession {
   }
 
   get #hasDelayed(): boolean {
-    return this.#delayed.some(({ isActive }) => isActive);
+    return this.#delayed.size > 0 && [...this.#delayed.values()].some((one) => one.isHeldWithDelay);
   }
 
-  addDelayed(hold: OtherHold): void {
-    this.#delayed = [...this.#delayed.filter(({ isActive }) => isActive), hold];
+  granted(name: ByteString, claim: Claim): void {
+    if (claim.delayMs === 0 || name === this.name) return;
+    for (const [other, one] of this.#delayed) if (!one.isHeldWithDelay) this.#delayed.delete(other);
+    this.#delayed.set(name, claim);
   }
 
   /** Records that a user ends by a loss, which must not release the session's other locks. */
@@ -59,7 +58,7 @@ export class LockSession {
   async leave(): Promise<void> {
     if (--this.#users > 0) return;
     const { name, session } = this;
-    if (this.#hasDelayed) this.#expiry.expire(session.id);
+    if (this.#hasDelayed) this.#expiry.expireAfterRelease(name, session.id);
     else if (this.#isLost) this.#expiry.expireIfHoldingOthers(name, session.id);
     await session[Symbol.asyncDispose]();
   }

@@ -1,7 +1,7 @@
 /** Converts lock options and details between the public types and the registry's. */
 import { byteStringToBytes, HoldfastError } from '../../base/index.ts';
 import type { LockInfo, LockQueueEntry, LockTerms } from '../../registry/schema/index.ts';
-import { parseDuration, parseTtl, wholeNumber } from '../values/arguments.ts';
+import { parseDuration, parseTtl, show, wholeNumber } from '../values/arguments.ts';
 import { encodeMetadata, lockRef, textOf } from '../values/records.ts';
 import type { LockDetails, LockOptions, LockPlace, WithLockOptions } from '../api/locks.ts';
 
@@ -12,7 +12,7 @@ function termsOf(options: LockOptions): LockTerms {
     if (permits !== undefined) throw invalid('permits need a limit: how many there are');
     const named = mode ?? 'exclusive';
     if (named !== 'exclusive' && named !== 'shared') {
-      throw invalid(`mode is '${String(mode)}': exclusive or shared; a semaphore has a limit`);
+      throw invalid(`mode is ${show(mode)}: exclusive or shared; a semaphore has a limit`);
     }
     return { mode: named, permits: 0, limit: 0, delayMs };
   }

@@ -26,7 +26,6 @@ export interface HeldEntry extends QueueEntry {
   readonly revision: number;
   /** Set if the session belongs to another client. */
   readonly deadline?: ForeignDeadline | undefined;
-  readonly delayMs?: number;
 }
 
 /** Timeout of one query for the state of a lock queue entry. A query that times out is retried. */

@@ -1,4 +1,4 @@
-import { HoldfastError, utf8ToByteString } from '../../base/index.ts';
+import { HoldfastError, supports, utf8ToByteString } from '../../base/index.ts';
 import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
 import { ClientSession, isGone } from '../sessions/client-session.ts';
 import { ForeignDeadline } from '../sessions/foreign-deadline.ts';
@@ -23,10 +23,10 @@ import { transaction } from '../transactions/transaction.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { Transaction } from '../api/transactions.ts';
 import { type ActingSession, NO_SESSION } from '../calls/acting-session.ts';
-import { resultOf } from '../calls/results.ts';
+import { type CommandResult, resultOf } from '../calls/results.ts';
 import { withCaller } from '../calls/caller-trace.ts';
 import { isTemporary, retryWithBackoff } from '../calls/retry-with-backoff.ts';
-import type { Applied, Prepared, RegistryCalls } from '../calls/registry-calls.ts';
+import { type Applied, NO_OP, type Prepared, type RegistryCalls } from '../calls/registry-calls.ts';
 import type { CallDeadline } from '../time/call-deadline.ts';
 import { Deadlines, type Expiring } from '../time/deadlines.ts';
 
@@ -97,17 +97,8 @@ export class Locks implements HoldHost {
             ? undefined
             : await ForeignDeadline.read(this.#calls, acting.session, this.deadlineOf(request));
         claim.holds();
-        const { delayMs } = request.terms;
         const { session, token, mode } = queued;
-        return new Hold(this, acting, claim, {
-          name,
-          session,
-          token,
-          mode,
-          revision,
-          deadline,
-          delayMs,
-        });
+        return new Hold(this, acting, claim, { name, session, token, mode, revision, deadline });
       } catch (error) {
         if (isGone(error)) acting.gone();
         this.releaseInBackground(queued, claim);
@@ -231,7 +222,13 @@ export class Locks implements HoldHost {
       throw new HoldfastError('session-expired', message);
     }
     const command = { type: 'unlock', name, session, token } as const;
-    await this.#calls.proposeAs(command, acting, this.#calls.deadline(options));
+    const deadline = this.#calls.deadline(options);
+    await this.#calls.proposeAs(command, acting, deadline, false, (attempt) => {
+      this.#calls.settle(attempt);
+      if (attempt.isOrdered && attempt.sequence > 0) return;
+      // It may take effect after a later `lock`, which must therefore wait and get a new token.
+      this.claims.releasing(place, this.leaveInBackground(place));
+    });
   }
 
   /** Begins a transaction that no fence rejects, for the cleanup after a lost lock. */
@@ -256,29 +253,25 @@ export class Locks implements HoldHost {
   }
 
   /** Removes a queue entry in the background, with retries until the cluster has done so. */
-  releaseInBackground(place: QueueEntryRef, claim: Claim, afterMs = 0): void {
-    claim.leaveAfter(async () => {
-      const { signal } = this.#closed;
-      if (afterMs > 0) await pause(afterMs, this.#calls.environment, signal);
-      if (!signal.aborted) await this.untilRemoved(place, () => this.#leave(place));
-    });
+  releaseInBackground(place: QueueEntryRef, claim: Claim): void {
+    claim.leaveAfter(() => this.leaveInBackground(place));
   }
 
   /** Like `releaseInBackground`, but does not wait for the entry's other callers. */
-  leaveInBackground(entry: QueueEntryRef): void {
-    void this.untilRemoved(entry, () => this.#leave(entry));
+  async leaveInBackground(place: QueueEntryRef): Promise<void> {
+    if (!this.#closed.signal.aborted) await this.untilRemoved(place, () => this.#leave(place));
   }
 
   /**
-   * Follows a loss that the cluster does not know of: the lock can no longer be watched. `claim`
-   * counts as one more hold for as long as an expiry would have kept the entry.
+   * Follows a loss that the cluster does not know of: the hold is overdue, or cannot be watched.
+   * `claim` counts as one more hold for as long as an expiry would have kept the entry.
    */
   async waitOutLoss(entry: HeldEntry, acting: ActingSession, claim: Claim): Promise<void> {
     const { environment, settings } = this.#calls;
     const opened = acting instanceof ClientSession ? acting : undefined;
     const ttlMs = opened?.ttlMs ?? entry.deadline?.leftMs ?? settings.sessionTtlMs;
     if (opened !== undefined) opened.lostLocks++;
-    await pause(ttlMs + (entry.delayMs ?? 0), environment, this.#closed.signal);
+    await pause(ttlMs + claim.delayMs, environment, this.#closed.signal);
     if (opened !== undefined) opened.lostLocks--;
     this.releaseInBackground(entry, claim);
   }
@@ -369,8 +362,9 @@ export class Locks implements HoldHost {
     const { options, terms, metadata } = request;
     const deadline = { deadlineMs: this.deadlineOf(request).deadlineMs, signal: end.signal };
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
-    const wait = options.try !== true;
-    const command = { type: 'lock', name, wait, metadata, terms } as const;
+    const [wait, place] = [options.try !== true, { name, session: acting.session }];
+    const reportsDelay = supports(calls.link.level ?? 0, 'entryDelays');
+    const command = { type: 'lock', name, wait, metadata, terms, reportsDelay } as const;
     let attemptInDoubt: Prepared | undefined;
     const propose = (): Promise<Applied> =>
       calls.proposeAs(command, acting, deadline, false, (attempt) => {
@@ -384,13 +378,14 @@ export class Locks implements HoldHost {
             queuedToken(calls, name, acting.session, deadline).then((token) => claim.found(token)),
             propose,
           ));
-      const { token, revision, held } = resultOf(result, 'lock');
-      claim.queued(token);
+      const { token, revision, held, delayMs = terms.delayMs } = resultOf(result, 'lock');
+      claim.queued(token, delayMs);
+      if (delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
       // The cleanup could not distinguish a later entry of that other client from its own.
       if (attemptInDoubt === undefined || claim.hasFound) claim.leave();
-      else claim.releasing(this.work.add(this.#leaveInDoubt(attemptInDoubt, name, claim)));
+      else this.claims.releasing(place, this.work.add(this.#leaveInDoubt(attemptInDoubt, claim)));
       throw error;
     }
   }
@@ -399,23 +394,35 @@ export class Locks implements HoldHost {
    * Leaves the lock's queue after a `lock` command with an unknown outcome. It learns the token at
    * once, also if other callers share the entry: until then the command's number is reserved.
    */
-  async #leaveInDoubt(attempt: Prepared, name: ByteString, claim: Claim): Promise<void> {
-    let token: FencingToken | undefined;
-    const { session } = attempt.session;
+  async #leaveInDoubt(attempt: Prepared, claim: Claim): Promise<void> {
+    // A read of the queue could overtake the first attempt. A second one is applied after it, and
+    // returns the same entry, also without a sequence number.
+    const result = await this.resultInDoubt(attempt, 'completed');
+    const { command, session: acting } = attempt;
+    if (result?.type !== 'lock' || command.type !== 'lock') return claim.leave();
+    const { token, delayMs = command.terms.delayMs } = result;
+    claim.queued(token, delayMs);
+    this.releaseInBackground({ name: command.name, session: acting.session, token }, claim);
+  }
+
+  /** Learns the result of a write with an unknown outcome; undefined if it has failed. */
+  async resultInDoubt(
+    attempt: Prepared,
+    ifPending: 'completed' | 'cancelled',
+  ): Promise<CommandResult | undefined> {
+    let result: CommandResult | undefined;
     const resend = async (): Promise<void> => {
-      // A read of the queue could overtake the first attempt. A second one is applied after it, and
-      // returns the same entry, also without a sequence number.
-      const { result } = await this.#calls.send(attempt, this.#background());
-      ({ token } = resultOf(result, 'lock'));
+      // No ordered write takes effect after a later one.
+      if (ifPending === 'cancelled')
+        await this.#calls.proposeAs(NO_OP, attempt.session, this.#background());
+      ({ result } = await this.#calls.send(attempt, this.#background()));
     };
     // Without a sequence number, a denial of the second attempt says nothing about the first.
     const isUndecided = ({ code, outcome }: HoldfastError): boolean =>
       outcome === 'unknown' || (code === 'denied' && attempt.sequence === 0);
-    await this.persistently(session, resend, isUndecided);
+    await this.persistently(attempt.session.session, resend, isUndecided);
     this.#calls.settle(attempt);
-    if (token === undefined) return claim.leave();
-    claim.queued(token);
-    this.releaseInBackground({ name, session, token }, claim);
+    return result;
   }
 
   /** Retries `remove` after any error, until the queue entry or its session is gone. */

@@ -1,11 +1,11 @@
 /** The holds of `put` with `lock`. They have no handle: `Registry.unlock` ends them. */
-import type { ByteString, FencingToken, QueueEntryRef } from '../../registry/schema/index.ts';
+import type { ByteString, QueueEntryRef } from '../../registry/schema/index.ts';
 import type { Session } from '../api/sessions.ts';
 import { isOver } from './hold.ts';
 import type { Claim } from './lock-claims.ts';
 
 interface PutHold {
-  readonly token: FencingToken;
+  readonly entry: QueueEntryRef;
   claim: Claim;
   /** Whether `unlock` has ended the hold, but has not released the lock yet. */
   isEnded: boolean;
@@ -17,15 +17,19 @@ export class PutHolds {
   readonly #holds = new Map<number, Map<ByteString, PutHold>>();
 
   /** Records a hold. It replaces an earlier one, and ends with its session at the latest. */
-  add(name: ByteString, session: Session, token: FencingToken, claim: Claim): void {
+  add(entry: QueueEntryRef, session: Session, claim: Claim): void {
     const holds = this.#holds.get(session.id) ?? this.#begin(session);
-    holds.get(name)?.claim.leave();
-    holds.set(name, { token, claim, isEnded: false });
+    holds.get(entry.name)?.claim.leave();
+    holds.set(entry.name, { entry, claim, isEnded: false });
   }
 
   find({ name, session, token }: QueueEntryRef): PutHold | undefined {
-    const hold = this.#holds.get(session)?.get(name);
-    return hold?.token === token ? hold : undefined;
+    const hold = this.ofSession(session, name);
+    return hold?.entry.token === token ? hold : undefined;
+  }
+
+  ofSession(session: number, name: ByteString): PutHold | undefined {
+    return this.#holds.get(session)?.get(name);
   }
 
   remove(entry: QueueEntryRef): void {
@@ -37,7 +41,7 @@ export class PutHolds {
    * a repeated `unlock` then ends no other hold, and `close` still releases the lock.
    */
   async endWith(entry: QueueEntryRef, hold: PutHold, released: Promise<void>): Promise<void> {
-    const claim = hold.claim.twin();
+    const claim = hold.claim.twin('put');
     claim.stopCounting();
     hold.claim = claim;
     hold.isEnded = true;

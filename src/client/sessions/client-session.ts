@@ -72,7 +72,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
   #request: RenewalRequest | undefined = undefined;
   #cancelDeadline: (() => void) | undefined = undefined;
   #closing: Promise<void> | undefined = undefined;
-  /** Whether a lock with a lock-delay was requested in this session. */
+  /** Whether a lock with a lock-delay was requested or granted in this session. */
   hasLockDelay = false;
   /** The lost locks that wait out their TTL and lock-delay. A close would release them early. */
   lostLocks = 0;
@@ -186,6 +186,7 @@ export class ClientSession implements Session, ActingSession, Lease, Renewable {
    * since the local deadline comes earlier and has not passed.
    */
   gone(): void {
+    if (this.hasLockDelay && !this.#hasEnded) this.#clock.leaveToCluster(this.id);
     const why = this.#trapsExits ? '' : ', or ended by an exit notice, which it does not trap';
     const message = `session ${this.id} was closed on the cluster${why}`;
     this.#lose(new HoldfastError('session-expired', message));

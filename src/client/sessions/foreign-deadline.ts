@@ -52,12 +52,6 @@ export class ForeignDeadline {
     return Math.max(0, this.#deadlineMs - this.#calls.environment.now());
   }
 
-  /** How long a lock with this lock-delay must stay unreleased; 0 before the deadline. */
-  delayLeftMs(delayMs: number): number {
-    const leftMs = this.#deadlineMs + delayMs - this.#calls.environment.now();
-    return this.hasPassed ? Math.max(0, leftMs) : 0;
-  }
-
   /** Ends `watch` with `session-expired` once the deadline has passed. */
   async follow(watch: WaitEnd): Promise<void> {
     const { environment } = this.#calls;

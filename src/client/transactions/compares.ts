@@ -89,12 +89,10 @@ export const compare = {
    * Tests that a lock is still held by this session with this fencing token. Takes a `Lock`; if the
    * lock's name is not text, give `name` as bytes.
    */
-  held: ({ name, session, token }: LockHandle): Comparison => {
-    const entryKey = queueKey(
-      encodeKey(name, 'lock'),
-      wholeNumber(session, 'session') as SessionId,
-    );
-    const equal = { operator: 'equal', operand: wholeNumber(token, 'token') } as const;
+  held: (lock: LockHandle): Comparison => {
+    const name = encodeKey(lock?.name, 'lock');
+    const entryKey = queueKey(name, wholeNumber(lock.session, 'session') as SessionId);
+    const equal = { operator: 'equal', operand: wholeNumber(lock.token, 'token') } as const;
     return {
       encoded: { start: entryKey, end: `${entryKey}\0`, target: 'createRevision', ...equal },
     };

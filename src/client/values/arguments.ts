@@ -9,7 +9,8 @@ import type { Duration } from '../api/common.ts';
  */
 export function wholeNumber(value: number, what: string): number {
   if (Number.isSafeInteger(value) && value >= 0) return value;
-  const message = `${what} is ${String(value)}: it must be a whole number, 0 or above`;
+  const shown = typeof value === 'string' ? String(value) : show(value);
+  const message = `${what} is ${shown}: it must be a whole number, 0 or above`;
   throw new HoldfastError('invalid-argument', message);
 }
 
@@ -99,6 +100,7 @@ function toMilliseconds(value: unknown): number | undefined {
   return match === null || unitMs === undefined ? undefined : Number(match[1]) * unitMs;
 }
 
-function show(value: unknown): string {
+export function show(value: unknown): string {
+  if (typeof value === 'object' && value !== null && !('toString' in value)) return 'an object';
   return typeof value === 'string' ? `'${value}'` : String(value);
 }

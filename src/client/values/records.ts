@@ -21,6 +21,7 @@ import {
 import { jsonText } from './json-text.ts';
 import type { Codec, Key, Value } from '../api/common.ts';
 import type { LockRef, RegistryRecord } from '../api/keys.ts';
+import { show } from './arguments.ts';
 
 const KEY_RULE = 'a key is a string or Uint8Array of at least one byte';
 const VALUE_RULE = 'a value is a string, a Uint8Array, or something JSON can say';
@@ -48,8 +49,7 @@ export function encodeKey(key: Key, what = 'key'): ByteString {
     return utf8ToByteString(key);
   }
   if (isBytes(key) && key.length > 0) return bytesToByteString(key);
-  const shown = typeof key === 'string' ? "''" : String(key);
-  throw new HoldfastError('invalid-key', `${what} is ${shown}: ${KEY_RULE}`);
+  throw new HoldfastError('invalid-key', `${what} is ${show(key)}: ${KEY_RULE}`);
 }
 
 /** Like `encodeKey`, but accepts an empty prefix, which all keys have. */

@@ -129,7 +129,7 @@ function writeAndRead(key: ByteString): Requirements {
 /**
  * The error of a failed unlock names the lock holder. So unless the session is in the queue with
  * this token, the caller needs permission to see the lock. During a lock-delay the queue entry has
- * outlived its session and belongs to no user, so only an operator may remove it.
+ * outlived its session and belongs to no user, so only an operator may remove it (below level 5).
  */
 function permissionsForUnlock(command: CommandOf<'unlock'>, now: AuthorizationState): Requirements {
   const { name, session } = command;

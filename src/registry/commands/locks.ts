@@ -1,3 +1,4 @@
+import { supports } from '../../base/index.ts';
 import { type ExecutionContext, type CommandOf, lockedBy } from '../execution-context.ts';
 import type { LockQueue, QueueEntry } from '../store/lock-queue.ts';
 import { storeTerms } from '../store/lock-queue-entry.ts';
@@ -38,7 +39,9 @@ export function lock(context: ExecutionContext, command: CommandOf<'lock'>): Reg
   // With `wait: false`, a session that is already waiting gets an error, but stays in the queue.
   if (!wait && !held && queue !== undefined) return lockedBy(queue);
   const token = queueEntry?.token ?? joinQueue(context, name, terms, metadata);
-  return { type: 'lock', revision: state.commit(), token, held };
+  const result = { type: 'lock', revision: state.commit(), token, held } as const;
+  const delayMs = command.reportsDelay === true ? (queueEntry?.terms.delayMs ?? 0) : 0;
+  return delayMs > terms.delayMs ? { ...result, delayMs } : result;
 }
 
 /**
@@ -88,6 +91,11 @@ export function unlock(context: ExecutionContext, command: CommandOf<'unlock'>):
       checkKey(name, state) ??
       notHeld(context, name, `session ${session} has no place with token ${token}`)
     );
+  }
+  // Not `session-expired`, which clients take for the end of the command's own session.
+  if (queueEntry.entry.latest.expiresAt !== undefined && supports(state.level, 'entryDelays')) {
+    const text = `lock ${show(name)} was lost with session ${session}`;
+    return registryError('not-held', `${text}: only a break ends its lock-delay`);
   }
   state.store.remove(queueEntry.entry, 'request', node);
   return { type: 'done', revision: state.commit() };

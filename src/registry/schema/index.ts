@@ -4,6 +4,7 @@
  * other part of the registry.
  */
 export * from './codec/index.ts';
+export { ANY_TOKEN } from './codec/fence.ts';
 export type * from './basics.ts';
 export { COMMON_NAME_PREFIX, GUEST, NODE, ROOT } from './built-in-rights.ts';
 export {

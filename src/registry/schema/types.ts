@@ -130,6 +130,7 @@ export type RegistryCommand =
       readonly type: 'lock';
       readonly name: ByteString;
       readonly wait: boolean;
+      readonly reportsDelay?: boolean;
       /** Shown to clients that look at the lock. */
       readonly metadata: Uint8Array;
       /**
@@ -318,6 +319,8 @@ export type RegistryResult =
       readonly token: FencingToken;
       /** True if the session holds the lock, false if it waits in the queue. */
       readonly held: boolean;
+      /** With `reportsDelay`: the entry's lock-delay, if that is longer than the request's. */
+      readonly delayMs?: number;
     }
   | {
       readonly type: 'session';

@@ -115,15 +115,21 @@ const forms: CommandForms<RegistryCommand> = {
     number: 4,
     mayJoin: true,
     bufferHint: ({ name, metadata }) => name.length + metadata.length,
-    write(writer, { name, wait, metadata, terms }) {
+    levelOf: ({ reportsDelay }) => (reportsDelay === true ? levelFor('entryDelays') : FIRST_LEVEL),
+    write(writer, { name, wait, metadata, terms, reportsDelay }) {
       writer.byteString(name).boolean(wait).bytes(metadata);
       writeTerms(writer, terms);
+      if (reportsDelay === true) writer.boolean(true);
     },
-    read(reader) {
+    read(reader, level) {
       const name = reader.byteString();
       const wait = reader.boolean();
       const metadata = reader.bytes();
-      return { type: 'lock', name, wait, metadata, terms: readTerms(reader) };
+      const terms = readTerms(reader);
+      const isPlain = reader.remaining === 0 || !supports(level, 'entryDelays');
+      if (isPlain) return { type: 'lock', name, wait, metadata, terms };
+      if (!reader.boolean()) throw new MalformedBytesError('a lock ends with a flag that is unset');
+      return { type: 'lock', name, wait, metadata, terms, reportsDelay: true };
     },
   },
   unlock: {

@@ -10,6 +10,8 @@ import type { CommandForm } from './command-form.ts';
 /** The most fences of a transaction. They do not count against `maxTxnOps`. */
 const MAX_FENCES = 65_536;
 const LEVEL = levelFor('fences');
+/** As a fence, requires that the session holds the lock, whatever its token. */
+export const ANY_TOKEN = 0 as FencingToken;
 
 /** Extends the encoding of a command that changes one key by its optional fence. */
 export function withFence<Command extends KeyFence>(

@@ -98,6 +98,7 @@ export function writeResult(writer: ByteWriter, result: RegistryResult): void {
       return;
     case 'lock':
       writer.varint(result.revision).varint(result.token).boolean(result.held);
+      if (result.delayMs !== undefined) writer.varint(result.delayMs);
       return;
     case 'session':
       writer.varint(result.revision).varint(result.session).varint(result.ttlMs);
@@ -195,7 +196,10 @@ function readBody(reader: ByteReader, tag: number, sent?: SentCommand): Registry
       return { type: 'key', revision, view: readWritten(reader, revision, sent) };
     case Tag.lock: {
       const token = reader.varint() as FencingToken;
-      return { type: 'lock', revision, token, held: reader.boolean() };
+      const result = { type: 'lock', revision, token, held: reader.boolean() } as const;
+      const delayMs = reader.remaining === 0 ? undefined : reader.varint();
+      if (delayMs === 0) throw new MalformedBytesError('a grant reports no lock-delay of 0');
+      return delayMs === undefined ? result : { ...result, delayMs };
     }
     case Tag.session: {
       const session = reader.varint() as SessionId;

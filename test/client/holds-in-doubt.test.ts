@@ -1,0 +1,106 @@
+/** A write with an unknown outcome neither releases a later hold nor leaves one unfenced. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import type { Request } from '../../src/protocol/index.ts';
+import { decodeCommand } from '../../src/registry/index.ts';
+import type { Fate } from './support/fake-cluster.ts';
+import { failure, harness, type Harness } from './support/harness.ts';
+import { running } from './support/holds.ts';
+
+function isNoOp(request: Request): boolean {
+  return request.type === 'propose' && decodeCommand(request.command).command.type === 'txn';
+}
+
+/** Runs a call that fails while proposals have this fate. Returns a function that applies them. */
+async function inDoubt(
+  { time, cluster }: Harness,
+  fate: Fate,
+  call: () => Promise<unknown>,
+): Promise<() => void> {
+  const commands: Uint8Array[] = [];
+  cluster.fateOf = (request) => {
+    if (request.type !== 'propose') return { type: 'served' };
+    commands.push(request.command);
+    return fate;
+  };
+  const error = await time.until(failure(call()));
+  assert.equal(error.outcome, 'unknown');
+  cluster.fateOf = () => ({ type: 'served' });
+  return () => commands.forEach((command) => cluster.apply(command));
+}
+
+/** A client whose put with `lock` in its own session has ended with an unknown outcome. */
+async function putInDoubt(fate: Fate): Promise<Harness & { readonly deliver: () => void }> {
+  const one = harness();
+  one.cluster.raise();
+  await one.time.until(one.registry.put('k', 'before'));
+  const put = (): Promise<unknown> => one.registry.put('k', 'mine', { lock: true, timeout: 100 });
+  return { ...one, deliver: await inDoubt(one, fate, put) };
+}
+
+test('[LOCK-184] an unlock that arrives late releases no later hold', async () => {
+  for (const level of [4, 5]) {
+    for (const kind of ['foreign', 'unnumbered', 'numbered']) {
+      const one = harness({ exactlyOnce: kind !== 'unnumbered' });
+      const { time, cluster, registry, another } = one;
+      cluster.raise(level);
+      await time.until(registry.put('other', ''));
+      const opener = kind === 'foreign' ? another() : registry;
+      const { id: session } = await time.until(opener.openSession());
+      const first = await time.until(registry.lock('k', { session }));
+      const ref = kind === 'foreign' ? first : { session, token: first.token };
+      const unlock = (): Promise<void> => registry.unlock('k', ref, { timeout: 100 });
+      const deliver = await inDoubt(one, { type: 'lost' }, unlock);
+      const later = await time.until(running(registry, 'k', { session }));
+      deliver();
+      await time.advance(500);
+      assert.equal(later.signal!.aborted, false, `${kind}, level ${level}`);
+      await time.until(later.end());
+    }
+  }
+});
+
+test('[LOCK-203] a put in doubt that took the lock is fenced, from its rejection on', async () => {
+  for (const waitMs of [0, 1_000]) {
+    const { time, cluster, registry, another } = await putInDoubt({ type: 'held' });
+    const other = another();
+    // The client learns the token only after the break, or long before.
+    if (waitMs === 0) cluster.fateOf = (request) => ({ type: isNoOp(request) ? 'lost' : 'served' });
+    await time.advance(waitMs);
+    const { lock } = (await time.until(other.get('k')))!;
+    await time.until(other.breakLock('k', lock!.token, 'test'));
+    await time.until(other.put('k', 'next'));
+    const stale = failure(registry.put('k', 'stale', { timeout: '20s' }));
+    cluster.fateOf = () => ({ type: 'served' });
+    assert.equal((await time.until(stale)).code, 'not-held');
+    assert.equal((await time.until(other.get('k')))!.text(), 'next');
+  }
+});
+
+test('[LOCK-203] a put in doubt that took the lock is a hold until its unlock', async () => {
+  const { time, registry } = await putInDoubt({ type: 'held' });
+  await time.until(registry.put('k', 'at once'));
+  await time.advance(1_000);
+  await time.until((await time.until(registry.lock('k'))).unlock());
+  const { lock } = (await time.until(registry.get('k')))!;
+  await time.until(registry.unlock('k', lock!));
+  assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
+});
+
+test('[LOCK-203] a put in doubt that did not arrive is cancelled', async () => {
+  const { time, registry, deliver } = await putInDoubt({ type: 'lost' });
+  await time.advance(1_000);
+  deliver();
+  assert.equal((await time.until(registry.get('k')))!.text(), 'before');
+  assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
+});
+
+test('[LOCK-203] a put in doubt can be repeated at once, and one unlock ends both', async () => {
+  for (const type of ['lost', 'held'] as const) {
+    const { time, registry } = await putInDoubt({ type });
+    const { lock } = await time.until(registry.put('k', 'again', { lock: true }));
+    await time.until(registry.unlock('k', lock!));
+    await time.advance(1_000);
+    assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined, type);
+  }
+});
