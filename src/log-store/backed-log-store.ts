@@ -64,6 +64,7 @@ export class BackedLogStore implements LogStore {
       return Promise.reject(new HoldfastError('data-in-use', message));
     }
     this.#phase = 'opening';
+    this.#closing = Promise.resolve();
     const opening = this.#openBackend(options);
     this.#opening = opening.then(
       () => undefined,
@@ -81,8 +82,8 @@ export class BackedLogStore implements LogStore {
       this.#phase = 'open';
       return recovered;
     } catch (error) {
-      await this.#backend.close();
-      this.#phase = 'closed';
+      // The error of `open` names the cause, so that of the cleanup must not replace it.
+      await this.#shut(undefined).catch(() => undefined);
       throw error;
     }
   }
@@ -310,17 +311,20 @@ export class BackedLogStore implements LogStore {
     if (this.#phase === 'opening') return this.#opening.then(() => this.close());
     if (this.#phase === 'open') {
       this.#phase = 'closing';
-      this.#closing = this.#shut(this.#state!);
+      this.#closing = this.#shut(this.#state);
     }
     return this.#closing;
   }
 
-  async #shut(state: OpenState): Promise<void> {
-    await state.snapshots.close();
-    await state.queue.idle();
-    await this.#backend.close();
-    this.#state = undefined;
-    this.#phase = 'closed';
+  async #shut(state: OpenState | undefined): Promise<void> {
+    try {
+      await state?.snapshots.close();
+      await state?.queue.idle();
+      await this.#backend.close();
+    } finally {
+      this.#state = undefined;
+      this.#phase = 'closed';
+    }
   }
 
   async destroy(): Promise<void> {

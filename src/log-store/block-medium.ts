@@ -51,7 +51,7 @@ export interface BasicBlockMedium {
   /** Deletes all chunks of a snapshot. The deletion need not be durable. */
   deleteChunks(id: number): void | Promise<void>;
 
-  /** Closes the storage, so that another process can open it. */
+  /** Closes the storage, so that another process can open it. Also called after a failed `open`. */
   close(): void | Promise<void>;
   /**
    * Deletes what the driver has created, and nothing else. Throws `data-in-use` while a process has

@@ -146,7 +146,7 @@ test('[CLI-504] a change that was interrupted between two stores is finished', a
   const rejected = await runCli(['change-store', '--data', data, '--to', 'file']);
   assert.match(
     rejected.stderr,
-    /a sqlite and a file store with different data: move one of them away/,
+    /a sqlite and a file store with different data: the target \(file\) is an older copy/,
   );
   assert.ok(existsSync(join(data, 'holdfast.db')) && existsSync(join(data, 'holdfast-log')));
 });

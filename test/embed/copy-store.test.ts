@@ -11,6 +11,7 @@ import {
   bytesOf,
   chunksOf,
   entries,
+  index,
   snapshotMeta,
   term,
 } from '../../src/log-store/conformance/rig.ts';
@@ -31,7 +32,9 @@ test('[LOG-509] a store that does not exist is not copied, and none is left behi
   for (const from of absent) {
     await assert.rejects(copyLogStore(from, new FileLogStore({ path: to })), {
       code: 'data-directory',
-      message: `there is no ${from.kind} store to copy from; check its path`,
+      message:
+        `there is no ${from.kind} store to copy from; check its path, ` +
+        'unless it was destroyed after its copy',
     });
   }
   assert.equal(existsSync(to), false);
@@ -159,4 +162,36 @@ test('[LOG-40] a repeated copy first frees the former snapshot', async () => {
   };
   await copyLogStore(from, to);
   assert.deepEqual(sizes, [0]);
+});
+
+test('[LOG-41] a repeated copy says which store is the later one, if that is certain', async () => {
+  const entry = { entries: entries(10, 10) };
+  const laterTerm = { metadata: { ...VOTE, term: term(4) } };
+  const replaced = { ...laterTerm, truncateFrom: index(8), entries: entries(8, 8, { term: 4 }) };
+  const keepTarget = /the node has run on the target \(memory\): keep it, not the source/;
+  const uncertain = /on which of them the node has run last/;
+  for (const [inSource, inTarget, message] of [
+    [{}, entry, keepTarget],
+    [{}, replaced, keepTarget],
+    [entry, {}, /the target \(memory\) is an older copy/],
+    // A node that starts on the stale source by mistake raises its term.
+    [laterTerm, entry, uncertain],
+    [laterTerm, {}, uncertain],
+  ] as const) {
+    const [from, to] = [await source(4), new MemoryLogStore()];
+    await copyLogStore(from, to);
+    for (const store of [from, to]) {
+      await store.open({ newStoreId: 'other' });
+      await store.write(store === from ? inSource : inTarget);
+      await store.close();
+    }
+    await assert.rejects(copyLogStore(from, to), { code: 'data-directory', message });
+  }
+});
+
+test('[LOG-41] a failed close does not hide why a copy failed', async () => {
+  const from = await source(4);
+  from.slice = () => Promise.reject(new Error('unreadable'));
+  from.close = () => Promise.reject(new Error('no close'));
+  await assert.rejects(copyLogStore(from, new MemoryLogStore()), /unreadable/);
 });

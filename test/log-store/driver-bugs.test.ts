@@ -81,6 +81,23 @@ const BUGS: Readonly<Record<string, Bug>> = {
     foundBy: /long log$/,
     says: /^`scanBlocks` did not give block 101, which `commit` had stored$/,
   },
+  'a scan reads one page of 1,000 keys': {
+    edits: [['ORDER BY first', 'ORDER BY first LIMIT 1000']],
+    foundBy: /long log$/,
+    says: /^`scanBlocks` did not give block 1001, which `commit` had stored$/,
+  },
+  'a removal takes at most 999 keys': {
+    edits: [
+      ['of removed)', 'of removed.map(few))'],
+      [
+        'class Driver',
+        `const few = (range) => { if (range.keys[999]) throw new Error('too many'); return range; };
+        class Driver`,
+      ],
+    ],
+    foundBy: /long log$/,
+    says: /^`commit` \(.*remove 2 through 2200\) threw: too many/,
+  },
   'blocks are added before others are removed': {
     edits: [
       ['of removed)', 'of [])'],
@@ -171,6 +188,20 @@ const BUGS: Readonly<Record<string, Bug>> = {
     foundBy: /destroy refuses/,
     says: /^`destroy` must delete the store's files, and keep .* but left \[\]/,
   },
+  'destroy removes the directory': {
+    edits: [['const own =', 'return rmSync(this.#directory, { recursive: true }); const own =']],
+    foundBy: /destroy refuses/,
+    says: /^`destroy` must delete the store's files, and keep .* but left \[\]/,
+  },
+  'close needs an open database': {
+    edits: [
+      ['this.#db = db;', ''],
+      ['COMMIT`));', 'COMMIT`)); this.#db = db;'],
+      ['this.#db?.close()', 'this.#db.close()'],
+    ],
+    foundBy: /open once/,
+    says: /^`close` threw after a failed `open`: Cannot read properties of undefined/,
+  },
   'no lock': {
     edits: [['locking_mode = EXCLUSIVE', 'locking_mode = NORMAL']],
     foundBy: /open once/,
@@ -225,6 +256,17 @@ for (const [name, { edits, foundBy, says }] of bugs) {
     const [error = 'the bug was not found'] = await failures(edits, [foundBy]);
     assert.match(error, says);
     assert.doesNotMatch(error, /damaged|rejoin/);
+  });
+}
+
+for (const method of ['deleteChunks(id)', 'scanBlocks(visit)', 'close()']) {
+  test(`[LOG-38] the error names a call that never settles: ${method}`, async (t) => {
+    t.mock.timers.enable({ apis: ['setTimeout'] });
+    const clock = setInterval(() => t.mock.timers.tick(10_000), 5);
+    t.after(() => clearInterval(clock));
+    const edit = [`${method} {`, `${method} { return new Promise(() => {});`] as const;
+    const [error = ''] = await failures([edit], [/lastEntry and lastIndex|open creates/]);
+    assert.match(error, new RegExp(`^\`${method.split('(')[0]}.*\` did not settle within 30 s$`));
   });
 }
 

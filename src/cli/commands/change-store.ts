@@ -92,9 +92,10 @@ async function changeLocked(
  */
 async function checkSame(old: LogStore, next: LogStore, shown: string): Promise<void> {
   const { copyWhileOpen } = await import('../../log-store/fill/copy-store.ts');
-  if (await copyWhileOpen(old, next)) return;
+  const remedy = await copyWhileOpen(old, next);
+  if (remedy === undefined) return;
   const text = `'${shown}' holds a ${old.kind} and a ${next.kind} store with different data`;
-  throw new HoldfastError('data-directory', `${text}: move one of them away`);
+  throw new HoldfastError('data-directory', `${text}: ${remedy}`);
 }
 
 /**

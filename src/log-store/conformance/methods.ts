@@ -1,6 +1,6 @@
 /** Checks each method of the contract (rules L1 to L13). */
 import assert from 'node:assert/strict';
-import { mkdirSync, readdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import type { Entry, NodeId } from '../../raft/index.ts';
 import {
@@ -17,8 +17,8 @@ import {
 } from './rig.ts';
 import type { Define, Rig } from './rig.ts';
 
-/** Enough entries to fill a store's smallest plausible read buffer many times. */
-const LONG_LOG = 200;
+/** More blocks than a usual read buffer, page of a listing or list of SQL parameters holds. */
+const LONG_LOG = 2_200;
 const VOTE = { term: term(3), votedFor: 'b' as NodeId };
 
 async function reopens(rig: Rig): Promise<void> {
@@ -56,7 +56,7 @@ async function reopens(rig: Rig): Promise<void> {
 
 /**
  * Checks that recovered membership entries stay intact, even if the store reads a long log in parts
- * through one reused buffer.
+ * through one reused buffer, and that one write can remove nearly all of that log.
  */
 async function reopensLongLog(rig: Rig): Promise<void> {
   const directory = rig.directory();
@@ -64,16 +64,17 @@ async function reopensLongLog(rig: Rig): Promise<void> {
   const log: Entry[] = [];
   for (let at = 1; at <= LONG_LOG; at++) {
     const type = at % 20 === 1 ? 'membership' : 'command';
-    const written = entry(at, { type, data: new Uint8Array(300).fill(at) });
+    const written = entry(at, { type, data: new Uint8Array(30).fill(at) });
     log.push(written);
     await store.storeEntries([written]);
   }
   await store.close();
-  const { membershipEntries } = (await rig.recover(directory)).recovered;
-  assertEntries(
-    membershipEntries,
-    log.filter(({ type }) => type === 'membership'),
-  );
+  const { store: again, recovered } = await rig.recover(directory);
+  const memberships = log.filter(({ type }) => type === 'membership');
+  assertEntries(recovered.membershipEntries, memberships);
+  await again.write({ truncateFrom: index(2) });
+  await again.close();
+  await assertLog(await rig.open(directory), log.slice(0, 1));
 }
 
 async function closes(rig: Rig): Promise<void> {
@@ -114,7 +115,7 @@ async function destroys(rig: Rig, durable: boolean): Promise<void> {
   mkdirSync(join(directory, 'not ours'));
   writeFileSync(join(directory, 'notes.txt'), 'not ours');
   await store.destroy();
-  const left = readdirSync(directory).toSorted();
+  const left = existsSync(directory) ? readdirSync(directory).toSorted() : [];
   const rule = "`destroy` must delete the store's files, and keep 'not ours' and 'notes.txt'";
   assert.deepEqual(left, ['not ours', 'notes.txt'], `${rule}, but left [${left.join(', ')}]`);
   const fresh = rig.create(durable ? rig.directory() : directory);

@@ -29,13 +29,14 @@ const NOTHING_STORED = 'nothing was stored';
  * await from.destroy();
  */
 export async function copyLogStore(from: LogStore, to: LogStore): Promise<void> {
-  if (await copyWhileOpen(from, to)) return;
-  const text = `the ${to.kind} store to copy into has data already; give an empty one`;
+  const remedy = await copyWhileOpen(from, to);
+  if (remedy === undefined) return;
+  const text = `the ${to.kind} store to copy into has data already: ${remedy}`;
   throw new HoldfastError('data-directory', text);
 }
 
 /**
- * Like `copyLogStore`, but resolves to false if `to` has other data. `whenCopied` runs once the
+ * Like `copyLogStore`, but resolves to a remedy if `to` has other data. `whenCopied` runs once the
  * copy is complete and closed, while `from` is still open, so that no other process can use `from`
  * until it has finished.
  */
@@ -43,23 +44,23 @@ export async function copyWhileOpen(
   from: LogStore,
   to: LogStore,
   whenCopied?: () => void,
-): Promise<boolean> {
+): Promise<string | undefined> {
   const outcome = await whileOpen(from, { newStoreId: NOTHING_STORED }, async (found) => {
-    if (found.storeId === NOTHING_STORED && isBlank(found)) return 'no-source';
+    if (found.storeId === NOTHING_STORED && isBlank(found)) return NOTHING_STORED;
     checkComplete(found, `the ${from.kind} store to copy from`);
-    if (!(await copyInto(from, found, to))) return 'other-data';
-    whenCopied?.();
-    return 'copied';
+    const remedy = await copyInto(from, found, to);
+    if (remedy === undefined) whenCopied?.();
+    return remedy;
   });
-  if (outcome !== 'no-source') return outcome === 'copied';
+  if (outcome !== NOTHING_STORED) return outcome;
   // Delete the empty store that this call created, so that no node starts on it.
   await from.destroy();
   const text = `there is no ${from.kind} store to copy from; check its path`;
-  throw new HoldfastError('data-directory', text);
+  throw new HoldfastError('data-directory', `${text}, unless it was destroyed after its copy`);
 }
 
-/** Fills `to`, unless it has data. Resolves to whether it is a copy of `from` afterwards. */
-async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore): Promise<boolean> {
+/** Fills `to`, unless it has data. Resolves to a remedy if it is no copy of `from` afterwards. */
+async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore) {
   const { storeId, metadata } = found;
   const content = (): StoreContent => contentIn(from, found);
   const isFilled = await fillStore(to, { operation: 'copy', storeId, metadata, content });
@@ -69,7 +70,20 @@ async function copyInto(from: LogStore, found: RecoveredLog, to: LogStore): Prom
       copy.storeId === storeId && term === metadata.term && votedFor === metadata.votedFor;
     // `fillStore` has compared everything but its last write, that of the term and the vote.
     if (isFilled && !isSameMember) throw notAsWritten(to);
-    if (isFilled || !isSameMember) return isSameMember;
-    return (await readContent(contentIn(to, copy))) === (await readContent(content()));
+    const isSame = async (): Promise<boolean> =>
+      (await readContent(contentIn(to, copy))) === (await readContent(content()));
+    if (isFilled || (isSameMember && (await isSame()))) return undefined;
+    const [source, target] = [`the source (${from.kind})`, `the target (${to.kind})`];
+    if (isLater(copy, found)) return `the node has run on ${target}: keep it, not ${source}`;
+    if (isLater(found, copy)) return `${target} is an older copy: move it away, and repeat`;
+    return 'find out on which of them the node has run last, and use or copy only that one';
   });
+}
+
+const lastTerm = (log: RecoveredLog): number => (log.termRuns.at(-1) ?? log.snapshot)?.term ?? 0;
+
+/** Whether `one` is a later state of the same store: its log is ahead, and its term not behind. */
+function isLater(one: RecoveredLog, other: RecoveredLog): boolean {
+  const log = lastTerm(one) - lastTerm(other) || one.lastIndex - other.lastIndex;
+  return one.storeId === other.storeId && log > 0 && one.metadata.term >= other.metadata.term;
 }

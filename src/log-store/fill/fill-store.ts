@@ -104,9 +104,11 @@ export async function whileOpen<T>(
   work: (found: RecoveredLog) => Promise<T>,
 ): Promise<T> {
   const found = await store.open(options);
-  try {
-    return await work(found);
-  } finally {
-    await store.close();
-  }
+  const working = work(found);
+  // The error of `work` names the cause, so that of `close` must not replace it.
+  await working.then(
+    () => store.close(),
+    () => store.close().catch(() => undefined),
+  );
+  return await working;
 }

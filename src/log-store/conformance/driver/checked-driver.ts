@@ -57,6 +57,7 @@ export class CheckedDriver implements BlockMedium {
   readonly #findings: Findings;
   /** The id of the current snapshot. */
   #current: number | undefined;
+  #isOpen = false;
   /** The last result of `readBlock`, which must not change. */
   #lastRead: { readonly bytes: Uint8Array; readonly first: number } | undefined;
 
@@ -76,7 +77,11 @@ export class CheckedDriver implements BlockMedium {
   }
 
   /** Makes a call, notes its error, and runs `finish` once it has finished. */
-  #call<T>(call: string, run: () => T | Promise<T>, finish: (result: T) => T): T | Promise<T> {
+  #call<T>(
+    call: string,
+    run: () => T | Promise<T>,
+    finish = (result: T) => result,
+  ): T | Promise<T> {
     const fail = (error: unknown): never => {
       this.#findings.thrown.set(error, call);
       throw error;
@@ -87,7 +92,8 @@ export class CheckedDriver implements BlockMedium {
     } catch (error) {
       return fail(error);
     }
-    return isPromise(result) ? result.then(finish, fail) : finish(result);
+    if (!isPromise(result)) return finish(result);
+    return this.#findings.inTime(call, result).then(finish, fail);
   }
 
   /** Makes a call whose result tells the store whether it has finished. */
@@ -135,6 +141,7 @@ export class CheckedDriver implements BlockMedium {
         model.apply([[key, digestOf(identity)]], '');
         model.durable = model.changes.length;
       }
+      this.#isOpen = true;
       return repaired;
     };
     this.#lastRead = undefined;
@@ -211,7 +218,7 @@ export class CheckedDriver implements BlockMedium {
     const call = '`scanBlocks`';
     const seen = new Map<string, string>();
     let previous = -Infinity;
-    await this.#driver.scanBlocks((first, bytes) => {
+    const scanning = this.#driver.scanBlocks((first, bytes) => {
       if (!Number.isSafeInteger(first)) {
         this.#report(`${call} gave the key ${shown(first)}, not a number`);
       } else if (first <= previous) {
@@ -224,6 +231,7 @@ export class CheckedDriver implements BlockMedium {
       seen.set(blockKey(first), this.#model?.isUncertain === true ? digestOf(bytes) : '');
       visit(first, bytes);
     });
+    await this.#findings.inTime(call, scanning);
     this.#checkScan(seen);
   }
 
@@ -325,13 +333,16 @@ export class CheckedDriver implements BlockMedium {
     return this.#driver.ownershipLost?.();
   }
 
-  close(): void | Promise<void> {
-    this.#current = undefined;
-    return this.#call(
-      '`close`',
-      () => this.#driver.close(),
-      () => undefined,
-    );
+  async close(): Promise<void> {
+    const wasOpen = this.#isOpen;
+    [this.#current, this.#isOpen] = [undefined, false];
+    try {
+      await this.#call('`close`', () => this.#driver.close());
+    } catch (error) {
+      const text = `\`close\` threw after a failed \`open\`: ${messageOf(error)}`;
+      if (!wasOpen) this.#findings.violation ??= text;
+      throw error;
+    }
   }
 
   destroy(): void | Promise<void> {

@@ -1,6 +1,8 @@
 /** What the checks of a driver have found during one case, and how that explains its failure. */
 import { messageOf } from '../../../base/index.ts';
 
+const CALL_LIMIT_S = 30;
+
 function causesOf(error: unknown): unknown[] {
   return error instanceof Error ? [error, ...causesOf(error.cause)] : [error];
 }
@@ -15,6 +17,18 @@ export class Findings {
   suspicion: string | undefined;
   /** The call that threw each error. Many cases expect errors. */
   readonly thrown: Map<unknown, string> = new Map();
+
+  /** Rejects in place of a call that never settles. Once the case has failed, it waits less. */
+  inTime<T>(call: string, pending: T | Promise<T>): Promise<T> {
+    const text = `${call} did not settle within ${CALL_LIMIT_S} s`;
+    const limitMs = 1_000 * (this.violation === undefined ? CALL_LIMIT_S : 1);
+    return new Promise((resolve, reject) => {
+      const timer = setTimeout(() => reject(new Error((this.violation ??= text))), limitMs);
+      void Promise.resolve(pending)
+        .finally(() => clearTimeout(timer))
+        .then(resolve, reject);
+    });
+  }
 
   /** @throws DriverFailure if a call has broken the contract */
   assertNone(): void {
