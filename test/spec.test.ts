@@ -43,6 +43,7 @@ const AREAS = [
   'CONN',
   'REPLICA',
   'SHUTDOWN',
+  'JOB',
 ];
 const ID = new RegExp(`\\[((?:${AREAS.join('|')})-\\d+|[LMTBH]\\d+)\\]`, 'g');
 

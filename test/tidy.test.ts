@@ -16,6 +16,8 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
   'src/raft': ['src/base'],
   'src/registry/schema': ['src/base'],
   'src/registry': ['src/base', 'src/registry/schema'],
+  'src/machine/state': ['src/base', 'src/system'],
+  'src/jobs': ['src/base', 'src/registry', 'src/machine/state'],
   'src/wire': ['src/base', 'src/system'],
   'src/connections': ['src/base', 'src/system', 'src/metrics', 'src/wire'],
   'src/log-store': ['src/base', 'src/system', 'src/raft'],
@@ -45,6 +47,7 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/node',
     'src/raft',
     'src/registry',
+    'src/jobs',
     'src/protocol',
     'src/wire',
     'src/transport',
@@ -80,13 +83,22 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
     'src/node',
     'src/protocol',
     'src/server',
+    'src/jobs',
     'src/transport',
     'src/client',
     'src/gateways/http',
     'src/gateways/etcd',
     'src/wire',
   ],
-  'src/machine': ['src/base', 'src/system', 'src/node', 'src/registry', 'src/client', 'src/embed'],
+  'src/machine': [
+    'src/base',
+    'src/system',
+    'src/node',
+    'src/registry',
+    'src/machine/state',
+    'src/client',
+    'src/embed',
+  ],
   'src/cli': [
     'src',
     'src/embed',
@@ -108,7 +120,14 @@ const ARROWS: Readonly<Record<string, readonly string[]>> = {
 const LAZY: Readonly<Record<string, { readonly file: string; readonly module: string }>> = {
   'src/client': { file: 'backup-file.ts', module: 'src/registry' },
 };
-const PURE_MODULES = ['src/base', 'src/metrics', 'src/raft', 'src/registry', 'src/registry/schema'];
+const PURE_MODULES = [
+  'src/base',
+  'src/metrics',
+  'src/raft',
+  'src/registry',
+  'src/registry/schema',
+  'src/jobs',
+];
 const AMBIENT = new RegExp(
   [
     'Date\\.now',
@@ -134,6 +153,7 @@ function moduleOf(path: string): string {
   const parts = path.split('/');
   if (path.startsWith('src/') || path.startsWith('adapters/')) {
     if (path.startsWith('src/registry/schema/')) return 'src/registry/schema';
+    if (path.startsWith('src/machine/state/')) return 'src/machine/state';
     if (path.startsWith('src/gateways/')) return parts.slice(0, 3).join('/');
     // A file directly in `src` belongs to the module `src`.
     return parts.slice(0, parts.length === 2 ? 1 : 2).join('/');

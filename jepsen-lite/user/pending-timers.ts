@@ -31,7 +31,7 @@ export function firePendingTimers(
   const [node] = cluster.running().toSorted((a, b) => b.raft.appliedIndex - a.raft.appliedIndex);
   const backup = node?.application.backup?.();
   if (node === undefined || backup === undefined) return;
-  const reader = new SnapshotReader(machines);
+  const reader = new SnapshotReader({ known: machines, jobs: undefined });
   for (const chunk of backup.chunks()) reader.push(chunk);
   const state = reader.finishWithMachines();
   const entries = new EntryApplier(state, new ResultPool(), new SessionLeases(() => state));

@@ -111,6 +111,8 @@ const FEATURES = {
   netDigests: 5,
   /** `apply` checks the fields of a cron rule. The old rule stays if a new one has no date. */
   checkedSchedules: 5,
+  /** The built-in machine of jobs: queues, schedules and their workers. */
+  jobs: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

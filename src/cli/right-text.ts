@@ -20,12 +20,13 @@ const VERBS: Readonly<Record<string, readonly Verb[]>> = {
   lock: ['lock'],
   readwrite: ['read', 'write'],
 };
-const KINDS: readonly string[] = ['keys', 'maps', 'tables', 'machines'];
+const KINDS: readonly string[] = ['keys', 'maps', 'tables', 'machines', 'queues'];
 const SINGULAR: Readonly<Record<NameKind, string>> = {
   keys: 'key',
   maps: 'map',
   tables: 'table',
   machines: 'machine',
+  queues: 'queue',
 };
 
 /** What a role may do, and where: one row for each permission. */

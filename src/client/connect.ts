@@ -25,6 +25,8 @@ import { ReplicaRepair } from './verify/repair.ts';
 import type { BackupOptions } from './api/backup.ts';
 import type { CallOptions } from './api/common.ts';
 import type { ConnectOptions, DiscoverOptions } from './api/connect.ts';
+import type { Jobs } from './api/jobs.ts';
+import type { ClientJobs } from './jobs/jobs.ts';
 import type { NamedMachine } from './api/machines.ts';
 import type { Registry } from './api/registry.ts';
 import type { ReplicaCare, Verification, VerifyOptions } from './api/verify.ts';
@@ -41,6 +43,8 @@ export interface NewMember {
 /** A connection to a cluster, with its registry and the calls that operators need. */
 export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
   readonly registry: Registry;
+  /** Queues and schedules. A client can add jobs and run them, like a node. */
+  readonly jobs: Jobs;
   /**
    * Returns the calls of a state machine that the cluster's nodes were started with.
    *
@@ -86,9 +90,9 @@ export interface HoldfastClient extends ReplicaCare, AsyncDisposable {
    */
   backup(options?: BackupOptions): AsyncIterable<Uint8Array>;
   /**
-   * Releases the client's locks, ends the registry's own session, and closes all connections. Can
-   * be called repeatedly. The signals of the locks abort first, and functions of `withLock` have 2
-   * s to end. The lock of a function that still runs then is left to expire.
+   * Drains the client's jobs, releases its locks, ends the registry's own session, and closes all
+   * connections. Can be called repeatedly. The signals of the locks abort first, and functions of
+   * `withLock` have 2 s to end. The lock of a function that still runs then is left to expire.
    */
   close(): Promise<void>;
 }
@@ -131,6 +135,7 @@ export async function connect(options: ConnectOptions | DiscoverOptions): Promis
 
 /** The client of a node in the same process. */
 export interface NodeBoundClient extends HoldfastClient {
+  readonly jobs: ClientJobs;
   /** See `EmbeddedParts.nodeFailed`. */
   nodeFailed(why: string): void;
 }
@@ -303,12 +308,17 @@ class ClusterClient implements NodeBoundClient {
     this.#replicas = new ReplicaRepair(this.registry, members, registry);
   }
 
+  get jobs(): ClientJobs {
+    return this.registry.jobs;
+  }
+
   machine<Calls>(definition: NamedMachine<Calls>): Calls {
     return this.registry.machine(definition);
   }
 
   nodeFailed(why: string): void {
     this.#link.giveUp(`its node stopped: ${why}`);
+    void this.jobs.stop({ drain: 0 });
   }
 
   async reached(): Promise<void> {

@@ -95,6 +95,7 @@ export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
     silenceMs: SILENCE_MS,
   });
   const registry = new RegistryClient(link, environment, settings, members);
+  registry.jobs.worker.node = nodeId;
   return {
     registry,
     replicas: new ReplicaRepair(registry, members, settings),
@@ -104,7 +105,10 @@ export function embeddedRegistry(given: EmbeddedOptions): EmbeddedParts {
     },
     throughLeader: (addresses, user) => throughLeader(options, addresses, user),
     backup: (how = {}) => backupFromNode(options, openHere, how),
-    nodeFailed: (why) => link.giveUp(`its node stopped: ${why}`),
+    nodeFailed: (why) => {
+      link.giveUp(`its node stopped: ${why}`);
+      void registry.jobs.stop({ drain: 0 });
+    },
   };
 }
 

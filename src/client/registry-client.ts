@@ -47,6 +47,8 @@ import { RegistryCalls } from './calls/registry-calls.ts';
 import { authors, changes } from './history/changes.ts';
 import { compact } from './history/compact.ts';
 import { timeline } from './history/timeline.ts';
+import { hostOf } from './jobs/host.ts';
+import { ClientJobs } from './jobs/jobs.ts';
 import { allRecords, countKeys, getKey, listKeys } from './keys/key-reads.ts';
 import { changeKey, putKey } from './keys/key-writes.ts';
 import type { Link } from './link/link.ts';
@@ -82,6 +84,8 @@ export class RegistryClient implements Registry {
   readonly hashTree: ClientHashTree;
   readonly limits: ClusterLimits;
   readonly access: ClusterAccess;
+  /** See `HoldfastClient.jobs`. */
+  readonly jobs: ClientJobs;
   readonly #calls: RegistryCalls;
   readonly #commit: Commit;
   readonly #lockCalls: LockCalls;
@@ -106,6 +110,7 @@ export class RegistryClient implements Registry {
     this.#commit = commitThrough(calls, this.#lockCalls.fences);
     this.#tables = new Tables(calls);
     this.#maps = new Maps(calls);
+    this.jobs = new ClientJobs(hostOf(calls));
   }
 
   /** See `HoldfastClient.machine`. */
@@ -295,6 +300,9 @@ export class RegistryClient implements Registry {
   }
 
   async #close(): Promise<void> {
+    // Jobs drain first, since their handlers may hold locks.
+    const jobs = this.jobs.stop();
+    if (this.jobs.worker.drainMs !== undefined) await jobs;
     const functions = this.#lockCalls.abort();
     // Await only if needed: meanwhile the registry accepts calls, which those functions may make.
     if (functions !== undefined) await functions;

@@ -19,7 +19,7 @@ import { handOverMs } from './replica/options.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
 
 export type NodeClient = Omit<HoldfastClient, 'status' | 'members' | keyof AsyncDisposable> &
-  Pick<NodeBoundClient, 'nodeFailed'>;
+  Pick<NodeBoundClient, 'nodeFailed' | 'jobs'>;
 
 /** The clock and the network of a node's client. A simulation replaces them. */
 export interface ClientNodeEnvironment {
@@ -71,6 +71,10 @@ export abstract class ClientNode implements HoldfastNode {
 
   get registry(): Registry {
     return this.client.registry;
+  }
+
+  get jobs(): NodeBoundClient['jobs'] {
+    return this.client.jobs;
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
@@ -136,6 +140,11 @@ export abstract class ClientNode implements HoldfastNode {
   async stop(options?: StopOptions): Promise<void> {
     const given = options?.handOver;
     const forMs = given === undefined ? this.#parts.handOverMs : handOverMs(given);
+    const jobs = (this.client as NodeClient | undefined)?.jobs;
+    if (given !== undefined) jobs?.worker.abortIn(forMs);
+    const drained = jobs?.stop();
+    // Jobs drain beside the hand-over: one after the other, they would outlast the grace period.
+    if (jobs?.worker.isRunning === true) await Promise.all([drained, this.beginHandOver(forMs)]);
     await this.finish(undefined, this.#beginStop(forMs));
     this.leave(this.#leftMs);
     await this.stopped;
@@ -160,8 +169,8 @@ export abstract class ClientNode implements HoldfastNode {
    * Begins the hand-over of a replica, and keeps its client working until `stop`. The time from now
    * on counts towards `handOver`.
    */
-  async beginHandOver(): Promise<void> {
-    const { handOverMs: forMs, machines, leaderships } = this.#parts;
+  async beginHandOver(forMs: number = this.#parts.handOverMs): Promise<void> {
+    const { machines, leaderships } = this.#parts;
     if (forMs === 0) return;
     // The hand-over moves the leadership, which would abort the running effects.
     await machines.stop(this.#beginStop(forMs));
@@ -191,6 +200,7 @@ export abstract class ClientNode implements HoldfastNode {
       login: {},
       followsRestores: true,
     });
+    client.jobs.worker.node = this.id;
     this.client = client;
     return client;
   }

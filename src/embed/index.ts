@@ -28,3 +28,4 @@ export type { Drain } from './shutdown/drains.ts';
 export type { ShutdownOptions } from './shutdown/options.ts';
 export type { ThreadOptions } from './thread/start-thread.ts';
 export type { QueryOptions, StateMachineNode, StateVerifyOptions } from './state-machine-node.ts';
+export { testJobs, type TestJobs, type TestJobsOptions } from './test-jobs.ts';

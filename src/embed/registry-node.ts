@@ -4,6 +4,7 @@ import {
   type BackupOptions,
   type CallOptions,
   type Duration,
+  type Jobs,
   type Registry,
   type RegistryOptions,
   type ReplicaCare,
@@ -56,6 +57,8 @@ export interface HoldfastNode extends EmbeddedNode, ReplicaCare {
    * The registry, accessed through this node. Requests that need the leader are forwarded to it.
    */
   readonly registry: Registry;
+  /** Queues and schedules, whose handlers run in this process. */
+  readonly jobs: Jobs;
   /**
    * Returns the calls of one of the state machines in `machines`, used through this node. They are
    * those of a client, plus `effects`.
@@ -192,9 +195,9 @@ function diagnoseOf(
     }),
     compareMachines: async (asked) => {
       const server = started()?.server;
-      if (server === undefined || server.registry.machines.inForce.size === 0) {
-        return NOTHING_COMPARED;
-      }
+      if (server === undefined) return NOTHING_COMPARED;
+      const { machines, jobs } = server.registry.view;
+      if (machines.inForce.size === 0 && jobs === undefined) return NOTHING_COMPARED;
       return await server.node.compareStates({ ...asked, onlyEntries: true });
     },
   });
@@ -202,6 +205,7 @@ function diagnoseOf(
 
 class RegistryNode extends NodeControls implements HoldfastNode {
   readonly registry: Registry;
+  readonly jobs: Jobs;
   readonly address: string;
   readonly stopped: Promise<HoldfastError | undefined>;
   readonly #server: RunningServer;
@@ -223,6 +227,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
     this.#skipSnapshot = skipSnapshot;
     this.#stopTimeoutMs = around.stopTimeoutMs;
     this.registry = parts.registry;
+    this.jobs = parts.registry.jobs;
     this.address = server.address;
     this.#server = server;
     this.#parts = parts;
@@ -268,6 +273,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
    * cluster can still be reached.
    */
   protected async shutDown(): Promise<void> {
+    void this.jobs.stop();
     const finishing = this.#machines.stop(drainMs(0, this.#stopTimeoutMs));
     // Effects and the last snapshot share `stopTimeoutMs`.
     const late =

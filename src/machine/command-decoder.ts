@@ -3,7 +3,7 @@ import { HoldfastError, levelFor, supports } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
 import { MAX_BATCH, MAX_ERROR_CHARS, type EffectFailure } from './effects/effect.ts';
-import { checkJsonLimits, MAX_VALUE_DEPTH } from './json-limits.ts';
+import { checkJsonLimits, MAX_VALUE_DEPTH } from './state/json-limits.ts';
 import { decodeMessage, checkIsJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
 

@@ -5,7 +5,7 @@ import type { Duration } from '../client/index.ts';
 import { scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
-import { scheduleRule, type ScheduleOptions } from './schedules.ts';
+import { scheduleRule, type ScheduleOptions } from '../client/schedules/schedules.ts';
 import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText } from './state/digest.ts';
 
 /** Emits an event, optionally under a topic. A watch can follow a single topic. */

@@ -34,7 +34,7 @@ import {
 import { OpenCommand } from './open-command.ts';
 import type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
 import { randomOf, type Random } from './random.ts';
-import { nextRun } from './schedules.ts';
+import { nextRun } from '../client/schedules/schedules.ts';
 import { addChange, Change, currentDigest, isNet, mixValue, resetDigest } from './state/digest.ts';
 import { lastHash } from './state/json.ts';
 import { keepDecoded, QUERY_KEPT_BYTES } from './state/off-heap.ts';

@@ -12,7 +12,7 @@ export type { Applied, CommandCodec } from './messages.ts';
 export type { NodeMachine } from './node-machine.ts';
 export type { CommandContext, StateMachineOptions, StateOf } from './options.ts';
 export type { Random } from './random.ts';
-export { checkSchedule, type ScheduleOptions } from './schedules.ts';
+export { checkSchedule, type ScheduleOptions } from '../client/schedules/schedules.ts';
 export { ofType, type StandardSchema } from './schema.ts';
 export type { SortedKey } from './state/sorted-key.ts';
 export { SortedMap, type KeyStart, type SortedRange } from './state/sorted-map.ts';

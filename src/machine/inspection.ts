@@ -12,7 +12,7 @@ import { CommandDecoder } from './command-decoder.ts';
 import { listedEffect } from './effects/pending.ts';
 import { QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
-import { pageOf } from './state/pages.ts';
+import { pageOf } from './pages.ts';
 import { mapIn, type State } from './state/state.ts';
 
 /** The longest JSON of a property's value that the overview of a state includes. */

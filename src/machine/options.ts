@@ -6,7 +6,7 @@ import type { CommandKeys } from './command-keys.ts';
 import type { Emit } from './command-timers.ts';
 import type { CommandCodec } from './messages.ts';
 import type { Random } from './random.ts';
-import type { ScheduleOptions } from './schedules.ts';
+import type { ScheduleOptions } from '../client/schedules/schedules.ts';
 import type { StandardSchema } from './schema.ts';
 import type { SortedKey } from './state/sorted-key.ts';
 import type { SortedMap } from './state/sorted-map.ts';

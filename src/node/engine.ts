@@ -334,6 +334,7 @@ export class Engine {
       },
       machines: () => this.machines.ready(),
       isAgreed: () => this.peers.agree,
+      voters: () => this.peers.voters,
       stateShare: () => this.capacity.share,
       memoryLimit: () => this.capacity.limit,
       isReadable: () => this.applier.isReadable,

@@ -9,7 +9,10 @@ import {
   type StateEntry,
 } from '../base/index.ts';
 import { NONE_ACTIVE } from './active-machines.ts';
+import type { HostedJobs } from './hosted-jobs.ts';
+import type { HostedState } from './hosted-state.ts';
 import type { ByteString, SessionId } from './schema/basics.ts';
+import { JOBS } from './schema/job-types.ts';
 import type { ActiveMachines } from './schema/machine-types.ts';
 import type { ScheduleRule, TimerHeader, TimerRecord } from './schema/timer-record.ts';
 import type { FencingToken, KeyView, RegistryError, TxnOp } from './schema/types.ts';
@@ -94,16 +97,9 @@ export function throwIfRejected(rejection: RegistryError | undefined): void {
 }
 
 /** A user's state machine, as the registry sees it. */
-export interface HostedMachine {
+export interface HostedMachine extends HostedState {
   /** The newest version that this program knows. */
   readonly version: number;
-  /** The machine's approximate size in a snapshot, in bytes. It depends only on the state. */
-  readonly bytes: number;
-  /**
-   * An upper estimate of the heap that its state takes, including uncommitted changes. It is an
-   * integer that depends only on the state, so `apply` may base decisions on it.
-   */
-  readonly heapBytes: number;
   /** The number of pending effects, whose handler has not yet succeeded on the leader. */
   readonly effects: number;
   /**
@@ -133,30 +129,11 @@ export interface HostedMachine {
   migrate?(from: number, to: number, level: number): Steps<void>;
   /** For the leader: a schedule's first run after the date `after`. Throws if there is none. */
   nextRun?(cron: string, timeZone: string, after: number): number;
-  commit(): void;
-  /** Discards pending changes. Also called after a command that threw, and when none is pending. */
-  rollBack(): void;
   query(body: Uint8Array): Uint8Array;
   /**
    * Called when the machine is dropped: it discards its state and cancels the work it requested.
    */
   drop(): void;
-  /** Takes a snapshot of the current state. It is encoded lazily, while commands continue. */
-  capture(): Iterable<Uint8Array>;
-  /** Returns the entries of the current state. They are read lazily, while commands continue. */
-  entries(): Iterable<StateEntry>;
-  reader(): MachineReader;
-}
-
-/** Reads a machine's part of a snapshot, without changing the machine's current state. */
-export interface MachineReader {
-  /** Reads the next chunk, exactly as `capture` yielded it. The caller may reuse its bytes. */
-  push(chunk: Uint8Array): void;
-  /**
-   * Throws if anything is missing. The returned function installs the state that was read, or the
-   * initial state if no chunk was pushed.
-   */
-  finish(): () => void;
 }
 
 /** Each machine's part of a snapshot, sorted by machine name. */
@@ -225,6 +202,8 @@ export class HostedMachines {
    * such as `holdfast snapshot restore`, copies them without the machines' code.
    */
   readonly carried: ReadonlyMap<ByteString, readonly Uint8Array[]>;
+  /** The built-in machine. It has no version, and no status or message names it. */
+  readonly jobs: HostedJobs | undefined;
   observer: HostedObserver | undefined;
   /** The `MachineCall.index` of the last machine command. */
   lastIndex = 0;
@@ -243,8 +222,10 @@ export class HostedMachines {
 
   constructor(
     known: ReadonlyMap<ByteString, HostedMachine> = new Map(),
+    jobs?: HostedJobs,
     carried: ReadonlyMap<ByteString, readonly Uint8Array[]> = new Map(),
   ) {
+    this.jobs = jobs;
     this.known = known;
     this.carried = carried;
     this.#newest = new Map(Array.from(known, ([name, { version }]) => [name, version]));
@@ -334,13 +315,13 @@ export class HostedMachines {
   }
 
   get bytes(): number {
-    let bytes = 0;
+    let bytes = this.jobs?.bytes ?? 0;
     for (const [, hosted] of this.#used) bytes += hosted.bytes;
     return bytes;
   }
 
   get heapBytes(): number {
-    let bytes = 0;
+    let bytes = this.jobs?.heapBytes ?? 0;
     for (const [, hosted] of this.#used) bytes += hosted.heapBytes;
     return bytes;
   }
@@ -368,12 +349,16 @@ export class HostedMachines {
    * prefix: `asks` of the machine `orders` becomes `orders.asks`.
    */
   entries(): Iterable<StateEntry> {
-    return namedEntries(this.#used.map(([name, hosted]) => [name, hosted.entries()]));
+    return namedEntries(this.#states.map(([name, hosted]) => [name, hosted.entries()]));
   }
 
   capture(): MachineParts {
-    const used = this.#used.map(([name, hosted]) => [name, hosted.capture()] as const);
+    const used = this.#states.map(([name, hosted]) => [name, hosted.capture()] as const);
     return [...used, ...this.carried].toSorted(byName);
+  }
+
+  get #states(): readonly (readonly [ByteString, HostedState])[] {
+    return this.jobs?.isUsed === true ? [[JOBS, this.jobs], ...this.#used] : this.#used;
   }
 }
 

@@ -7,9 +7,10 @@ export type {
   HostedMachine,
   MachineCall,
   HostedObserver,
-  MachineReader,
   MachineSize,
 } from './hosted-machines.ts';
+export type * from './hosted-jobs.ts';
+export type * from './hosted-state.ts';
 export { OWN_PROGRAM, RejectedCall } from './hosted-machines.ts';
 export { SnapshotImage } from './snapshot/seed.ts';
 export type { OpenSessions } from './authorization/authorization-state.ts';

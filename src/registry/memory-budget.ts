@@ -10,6 +10,8 @@ import type { StateMemory } from './store/state-memory.ts';
 
 /** Machines stop growing at this share of the limit. Keys and timers may use the rest. */
 export const MACHINES_SHARE = 0.9;
+/** Jobs may take this share of the limit, so that a backlog leaves memory for keys and locks. */
+export const JOBS_SHARE = 0.5;
 /**
  * Sessions can be opened up to this share of the limit. It is above 1 because a client needs a
  * session before it can delete anything.

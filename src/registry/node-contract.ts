@@ -1,4 +1,5 @@
 /** The types that a node exchanges with its replica of the registry, apart from encoded bytes. */
+import type { HostedJobs } from './hosted-jobs.ts';
 import type { HostedMachine, HostedObserver } from './hosted-machines.ts';
 import type { ByteString, Revision } from './schema/basics.ts';
 import type { RegistryLimits } from './schema/cluster-limits.ts';
@@ -40,5 +41,6 @@ export interface RegistryOptions {
   readonly limits?: Partial<RegistryLimits>;
   /** Hosted state machines by name. This replica takes ownership of them. */
   readonly machines?: ReadonlyMap<ByteString, HostedMachine> | undefined;
+  readonly jobs?: HostedJobs | undefined;
   readonly observer?: HostedObserver | undefined;
 }

@@ -97,7 +97,7 @@ function dispatch(
     case 'limits':
       return { type: 'limits', revision, limits: state.limits };
     case 'machine':
-      return askMachine(state, query);
+      return askMachine(state, query, login);
     case 'pastLocks':
       return pastLocks(state, query);
     case 'pastQueue':

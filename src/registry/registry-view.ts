@@ -1,3 +1,4 @@
+import type { HostedJobs } from './hosted-jobs.ts';
 import { checkNotDiverged } from './commands/machines.ts';
 import type { CurrentState } from './entry-applier.ts';
 import type { HostedMachine, HostedVersions, MachineSize } from './hosted-machines.ts';
@@ -87,6 +88,12 @@ export class RegistryView {
   /** The versions of the hosted state machines. */
   get machines(): HostedVersions {
     return this.#current.state.machines.versions;
+  }
+
+  /** The machine of jobs, once the cluster has used it. */
+  get jobs(): Pick<HostedJobs, 'queues'> | undefined {
+    const { jobs } = this.#current.state.machines;
+    return jobs?.isUsed === true ? jobs : undefined;
   }
 
   /** The sizes of the hosted state machines. */

@@ -60,10 +60,10 @@ export class RegistryStateMachine {
   #treeListener: (() => void) | undefined;
 
   /** Throws a `RangeError` when a limit is invalid. */
-  constructor({ limits = {}, machines, observer }: RegistryOptions = {}) {
+  constructor({ limits = {}, machines, jobs, observer }: RegistryOptions = {}) {
     this.proposedConfiguration = limitsText(resolveLimits(limits));
     this.configuration = limitsText(limitsAt(FIRST_LEVEL, limits));
-    const hosted = new HostedMachines(machines);
+    const hosted = new HostedMachines(machines, jobs);
     hosted.observer = observer;
     const state = new RegistryState(INITIAL_LIMITS, undefined, undefined, undefined, hosted);
     this.leaderSide = new RegistryLeaderSide(() => this.#current.state, limits);
@@ -235,7 +235,7 @@ export class RegistryStateMachine {
 
   /** The same as `restore`, for synchronous callers: push every chunk, then finish. */
   restorer(): { push(chunk: Uint8Array): void; finish(): void } {
-    const reader = new SnapshotReader(this.#current.state.machines.known);
+    const reader = new SnapshotReader(this.#current.state.machines);
     return {
       push: (chunk) => reader.push(chunk),
       finish: () => this.#replaceState(reader.finishWithMachines()),

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cron } from 'croner';
-import { cronDefect } from '../../src/machine/cron-syntax.ts';
+import { cronDefect } from '../../src/client/schedules/cron-syntax.ts';
 import { checkSchedule, type ScheduleOptions } from '../../src/machine/index.ts';
 
 function rejects(when: string | ScheduleOptions, part: string): void {

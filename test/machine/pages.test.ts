@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { SortedMap, StateMap } from '../../src/index.ts';
-import { pageOf } from '../../src/machine/state/pages.ts';
+import { pageOf } from '../../src/machine/pages.ts';
 import { sortedTableOf } from '../../src/machine/state/sorted-map.ts';
 import { tableOf } from '../../src/machine/state/state-map.ts';
 

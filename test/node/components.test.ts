@@ -427,6 +427,7 @@ test('[NODE-19] entries of earlier terms do not yet make a leader of the leader 
     stateShare: () => 0,
     memoryLimit: () => undefined,
     machines: () => new Map(),
+    voters: () => ({ missing: [], needed: [] }),
     isReadable: () => true,
   });
   const apply = (index: number, term: number): void =>

@@ -72,6 +72,7 @@ class Closed extends RightsRig {
       if (permission.type === 'power') powers.push(permission.power);
       if (permission.type !== 'names') continue;
       const { kind, verb, start, end } = permission;
+      assert.ok(kind !== 'queues');
       grants.push({ kind, verbs: [verb], start, end });
     }
     idOf(this.putRole({ id: this.#role, name: 'r', powers, grants }));

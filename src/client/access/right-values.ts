@@ -1,5 +1,6 @@
 /** Converts rights between the API's keys and prefixes and the registry's byte ranges. */
 import { HoldfastError, prefixEnd } from '../../base/index.ts';
+import { grantedQueues, storedQueues } from '../../registry/schema/index.ts';
 import type {
   ByteString,
   Grant,
@@ -11,7 +12,7 @@ import type {
 import type { GrantDetails, NamedRange, NamesRight, Right, RoleDetails } from '../api/access.ts';
 import { encodeKey, encodePrefix, textOf } from '../values/records.ts';
 
-const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
+const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines', 'queues'];
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];
 
@@ -66,6 +67,7 @@ function grantOf(right: NamesRight): Grant {
     throw invalid(`to is '${String(to)}': ${VERBS.join(', ')}, or a list of these`);
   }
   if (!KINDS.includes(kind)) throw invalid(`kind is '${kind}': ${KINDS.join(', ')}`);
+  if (kind === 'queues') return { kind: 'machines', verbs, ...storedQueues(rangeOf(right)) };
   return { kind, verbs, ...rangeOf(right) };
 }
 
@@ -90,8 +92,10 @@ export function roleDetails({ name, powers, auditsReads, grants }: Role): RoleDe
   return { name: textOf(name), powers, grants: grants.map(grantDetails), auditsReads };
 }
 
-function grantDetails({ kind, verbs, start, end }: Grant): GrantDetails {
-  return { kind, to: verbs, ...namesIn(start, end) };
+function grantDetails(grant: Grant): GrantDetails {
+  const queues = grantedQueues(grant);
+  const { start, end } = queues ?? grant;
+  return { kind: queues ? 'queues' : grant.kind, to: grant.verbs, ...namesIn(start, end) };
 }
 
 function namesIn(

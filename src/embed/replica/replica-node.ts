@@ -126,6 +126,7 @@ class ReplicaNode extends ClientNode {
       tls: this.#listeners.tls,
       registry: this.#settings,
     });
+    this.jobs.isEphemeral = this.#discovery.isEphemeral;
     await this.#checkAccess(client);
   }
 

@@ -1,5 +1,7 @@
 /** The part that one node takes in the shutdown of its process. */
 import { messageOf } from '../../base/index.ts';
+import type { ClientJobs } from '../../client/jobs/jobs.ts';
+import { GRACE_MS } from '../../client/jobs/run.ts';
 import type { NodeLogger } from '../../node/index.ts';
 import { MAX_TIMER_MS, systemTimers } from '../../system/index.ts';
 import { ClientNode } from '../client-node.ts';
@@ -41,7 +43,12 @@ export class Participant {
   get limitMs(): number {
     const { handOverMs, stopTimeoutMs = 0 } = this.#times;
     const stopMs = Math.max(MIN_STOP_MS, stopTimeoutMs - EXIT_MARGIN_MS);
-    return Math.max(this.settings.drainTimeoutMs, handOverMs) + stopMs;
+    const { drainMs = -GRACE_MS } = this.#jobs?.worker ?? {};
+    return Math.max(this.settings.drainTimeoutMs, handOverMs, drainMs + GRACE_MS) + stopMs;
+  }
+
+  get #jobs(): ClientJobs | undefined {
+    return (this.#node as { readonly jobs?: ClientJobs } | undefined)?.jobs;
   }
 
   /** Starts the node, with a signal that the shutdown aborts. */
@@ -67,13 +74,14 @@ export class Participant {
   }
 
   /**
-   * Gives up a start that still waits. Otherwise lets the service drain, while a replica hands its
-   * role over.
+   * Gives up a start that still waits. Otherwise lets the service and jobs drain, while a replica
+   * hands its role over.
    */
   async drain(): Promise<void> {
     this.#abortStart.abort();
     const node = this.#node;
     void node?.stopped.then((why) => (this.hasFailed ||= why !== undefined));
+    void this.#jobs?.stop();
     if (node instanceof ClientNode) void node.beginHandOver();
     const drains = this.#drains;
     if (drains === undefined) return;

@@ -173,6 +173,7 @@ export class ThreadNode extends ClientNode {
       };
     return {
       registry,
+      jobs: registry.jobs,
       nodeFailed,
       backup,
       machine: (definition) => registry.machine(definition),

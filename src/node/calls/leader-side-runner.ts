@@ -37,6 +37,8 @@ export interface LeaderSideRunnerOptions {
   readonly memoryLimit: () => ClusterView['memoryLimit'];
   /** Supplies the field of the same name in `ClusterView`. */
   readonly machines: () => ReadonlyMap<string, number>;
+  /** Supplies the field of the same name in `ClusterView`. */
+  readonly voters: () => NonNullable<ClusterView['voters']>;
   /** Whether the state can be read: no restore is running, and no command is partly applied. */
   readonly isReadable: () => boolean;
 }
@@ -74,6 +76,9 @@ export class LeaderSideRunner implements LeaderService {
       },
       get machines(): ReadonlyMap<string, number> {
         return options.machines();
+      },
+      get voters(): NonNullable<ClusterView['voters']> {
+        return options.voters();
       },
     };
   }

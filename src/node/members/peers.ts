@@ -144,6 +144,18 @@ export class Peers {
     return this.silentMs(id) > SILENT_TIMEOUTS * electionTimeoutMs;
   }
 
+  /** See `ClusterView.voters`. */
+  get voters(): { readonly missing: readonly NodeId[]; readonly needed: readonly NodeId[] } {
+    const { voters = [] } = this.#membership() ?? {};
+    const isMissing = (id: NodeId): boolean =>
+      id !== this.#options.id &&
+      (!this.#connected.has(id) || this.isSilent(id) || this.hasLostStore(id));
+    const missing = voters.filter(isMissing);
+    const present = voters.filter((id) => !missing.includes(id));
+    const isTight = missing.length > 0 && present.length <= majority(voters.length);
+    return { missing, needed: isTight ? present : [] };
+  }
+
   /** The time since the last message of a peer. */
   silentMs(id: NodeId): number {
     return this.#options.environment.now() - (this.#aliveAt.get(id) ?? -Infinity);

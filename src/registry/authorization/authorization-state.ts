@@ -1,3 +1,5 @@
+import { supports } from '../../base/index.ts';
+import { JOBS } from '../schema/job-types.ts';
 import { mapKey } from '../schema/reserved-keys.ts';
 import type { ByteString, LeaseId, SessionId } from '../schema/basics.ts';
 import type { QueueEntryRef } from '../schema/types.ts';
@@ -12,6 +14,8 @@ export interface OpenSessions {
  */
 export interface AuthorizationState extends OpenSessions {
   hasMap(name: ByteString): boolean;
+  /** Whether this is the machine of jobs, which checks the permissions on each queue itself. */
+  isJobs(machine: ByteString): boolean;
   /** Whether the session is in the lock's queue with this token. */
   hasQueueEntry(queueEntry: QueueEntryRef): boolean;
   /** The open session with this lease id. */
@@ -33,6 +37,10 @@ export class CurrentAuthorizationState implements AuthorizationState {
 
   hasMap(name: ByteString): boolean {
     return this.#state.store.find(mapKey(name))?.live !== undefined;
+  }
+
+  isJobs(machine: ByteString): boolean {
+    return machine === JOBS && supports(this.#state.level, 'jobs');
   }
 
   hasQueueEntry({ name, session, token }: QueueEntryRef): boolean {

@@ -85,6 +85,7 @@ const ONE: Record<NameKind, string> = {
   maps: 'map',
   tables: 'table',
   machines: 'machine',
+  queues: 'queue',
 };
 
 function describeNames(
@@ -94,7 +95,7 @@ function describeNames(
 ): Missing {
   const { kind, verb, start, end } = permission;
   if (end === `${start}\0`) {
-    const remedy = givenBy(`${verb} ${prefixOf(start)}`, kind);
+    const remedy = givenBy(`${verb} ${kind === 'queues' ? start : prefixOf(start)}`, kind);
     return { may: `may not ${verb} ${ONE[kind]} ${show(start)}`, remedy };
   }
   const gap = rights.accessOf(user).gap(permission) ?? start;

@@ -49,7 +49,7 @@ export function permissionsForCommand(
       return permissionsForTxn(command, now);
     case 'machine':
       // No key permissions are required: the machine's own code decides which keys it changes.
-      return [named('machines', 'write', command.machine)];
+      return now.isJobs(command.machine) ? NOTHING : [named('machines', 'write', command.machine)];
     case 'closeSession':
       return [own(command.session)];
     case 'compact':
@@ -234,7 +234,7 @@ function permissionsForOp(op: Exclude<TxnOp, TxnCommand>, now: AuthorizationStat
     case 'range':
       return readRange(op, now);
     case 'machine':
-      return [named('machines', 'write', op.machine)];
+      return now.isJobs(op.machine) ? NOTHING : [named('machines', 'write', op.machine)];
     default:
       return unreachable(op);
   }

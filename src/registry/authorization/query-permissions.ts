@@ -2,6 +2,7 @@
 import { unreachable } from '../../base/index.ts';
 import { FIRST_CLIENT_KEY } from '../schema/reserved-keys.ts';
 import type { SessionId } from '../schema/basics.ts';
+import { JOBS } from '../schema/job-types.ts';
 import { QueryKind } from '../schema/machine-kinds.ts';
 import type { MachineQuery } from '../schema/machine-types.ts';
 import type { RegistryQuery } from '../schema/query-types.ts';
@@ -62,7 +63,8 @@ export function permissionsForQuery(query: RegistryQuery, now: AuthorizationStat
     case 'owners':
       return SEE_SESSIONS;
     case 'machine':
-      return permissionsForMachineQuery(query);
+      // The machine of jobs checks the permission on each queue.
+      return query.machine === JOBS ? NOTHING : permissionsForMachineQuery(query);
     case 'treeHash':
     case 'treeBucket':
     case 'treeKeys':

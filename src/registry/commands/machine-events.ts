@@ -58,6 +58,11 @@ export class MachineEventBuffer {
     else order.push(key);
   }
 
+  /** Buffers a short event without a topic, in place of an earlier one. No limit applies. */
+  replace(machine: ByteString, event: ByteString): void {
+    this.#lists.set(eventsKey(machine, ''), event);
+  }
+
   /** The bytes of memory that writing the buffered records would add. */
   get addedBytes(): number {
     let bytes = 0;

@@ -12,6 +12,7 @@ import {
 } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { type HostedMachine, RejectedCall } from '../hosted-machines.ts';
+import type { HostedState } from '../hosted-state.ts';
 import { registryError, show } from '../limit-checks.ts';
 import { CommandKind, isInspection } from '../schema/machine-kinds.ts';
 import type { RegistryState } from '../state.ts';
@@ -20,6 +21,7 @@ import type { ByteString } from '../schema/basics.ts';
 import type { MachineCommand, MachineQuery, MachineReply } from '../schema/machine-types.ts';
 import type { RegistryError } from '../schema/types.ts';
 import { DeadLetters } from './dead-letters.ts';
+import { jobsCall, jobsNamed, queuePermission, resultOrRejection } from './jobs.ts';
 import { OpenCall } from './machine-call.ts';
 import { MachineEventBuffer } from './machine-events.ts';
 import { fitsInMemory, mayGrow, growthError } from './machine-growth.ts';
@@ -75,7 +77,7 @@ export function checkActive(state: RegistryState, name: ByteString): RegistryErr
  */
 export class OpenMachines {
   readonly #context: ExecutionContext;
-  readonly #machines: HostedMachine[] = [];
+  readonly #machines: HostedState[] = [];
   #keys: MachineKeyChanges | undefined;
   #lastIndex: number;
   /** The heap bytes of all machines before the command. */
@@ -119,6 +121,11 @@ export class OpenMachines {
   /** Runs a command on a machine. After an error, the caller must call `rollBack`. */
   run(command: MachineCommand): Uint8Array | RegistryError {
     const { state } = this.#context;
+    const jobs = jobsNamed(state, command.machine);
+    if (jobs !== undefined) {
+      if (!this.#machines.includes(jobs)) this.#machines.push(jobs);
+      return resultOrRejection(() => jobs.run(command.body, jobsCall(this.#context, this)));
+    }
     const machine = activeMachine(state, command.machine);
     if ('code' in machine) return machine;
     const result = this.#call(machine, command);
@@ -285,7 +292,15 @@ export function callMachine(
 export function askMachine(
   state: RegistryState,
   { machine: name, body }: MachineQuery,
+  login: number,
 ): MachineReply | RegistryError {
+  const jobs = jobsNamed(state, name);
+  if (jobs !== undefined) {
+    const payload = resultOrRejection(() => jobs.query(body, queuePermission(state, login)));
+    return 'code' in payload
+      ? payload
+      : { type: 'machine', revision: state.store.revision, payload };
+  }
   const machine = activeMachine(state, name);
   if ('code' in machine) return machine;
   const rejection = isInspection(body) ? undefined : checkNotDiverged(state, name);

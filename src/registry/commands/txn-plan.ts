@@ -101,8 +101,8 @@ export class Planner {
   constructor(context: ExecutionContext, txn: TxnCommand) {
     this.#context = context;
     this.#fences = txn.fences;
-    // Most clusters have no active machine, and skip the search for machine commands.
-    if (context.state.machines.inForce.versions.size > 0 && usesMachines(txn)) {
+    const { machines, level } = context.state;
+    if ((machines.inForce.versions.size > 0 || supports(level, 'jobs')) && usesMachines(txn)) {
       this.#keys = new TxnKeys(context);
       this.machines = new OpenMachines(context, this.#keys);
     }

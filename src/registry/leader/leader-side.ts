@@ -1,6 +1,8 @@
 import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
 import { supports, type HoldfastError } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
+import type { VoterView } from '../hosted-jobs.ts';
+import { JOBS } from '../schema/job-types.ts';
 import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
 import { limitsAt, sameLimits } from '../schema/limits.ts';
@@ -8,7 +10,7 @@ import type { RegistryState } from '../state.ts';
 import { MACHINES_SHARE, SMALL_HISTORY_SHARE } from '../memory-budget.ts';
 import { NODE } from '../store/rights.ts';
 import type { RegistryCommand } from '../schema/types.ts';
-import type { ByteString, Revision } from '../schema/basics.ts';
+import type { ByteString, Revision, SessionId } from '../schema/basics.ts';
 import type { MemoryLimit, RegistryLimits } from '../schema/cluster-limits.ts';
 
 /** What the leader knows about the members. The node passes an object of this shape. */
@@ -18,6 +20,7 @@ interface ClusterView {
   readonly stateShare?: number;
   readonly memoryLimit?: MemoryLimit | undefined;
   readonly machines?: ReadonlyMap<ByteString, number>;
+  readonly voters?: VoterView;
 }
 
 /**
@@ -260,8 +263,16 @@ export class RegistryLeaderSide {
 
   #machinesDue(time: number, cluster: ClusterView): Uint8Array | undefined {
     if (!this.#leading || time < this.#machinesDueAt) return undefined;
-    const command = this.#machines(cluster) ?? this.machines.migration(cluster);
+    const command =
+      this.#machines(cluster) ?? this.machines.migration(cluster) ?? this.#jobs(cluster);
     this.#machinesDueAt = time + (command === undefined ? RECHECK_MS : PROPOSE_AGAIN_MS);
     return command;
+  }
+
+  #jobs(cluster: ClusterView): Uint8Array | undefined {
+    const { machines, store } = this.#state();
+    const isOpen = (id: number): boolean => store.sessions.get(id as SessionId) !== undefined;
+    const body = machines.jobs?.due(isOpen, () => cluster.voters ?? { missing: [], needed: [] });
+    return body && this.#ordered({ type: 'machine', machine: JOBS, needs: 1, body });
   }
 }

@@ -5,7 +5,7 @@
 import type { ByteString, Revision, SessionId } from './basics.ts';
 
 /** The namespaces that grants apply to. Locks share the namespace of keys. */
-export type NameKind = 'keys' | 'maps' | 'tables' | 'machines';
+export type NameKind = 'keys' | 'maps' | 'tables' | 'machines' | 'queues';
 /** `write` includes `lock`, because a lock stops the writers of its key. */
 export type Verb = 'read' | 'write' | 'lock';
 /**
@@ -22,7 +22,8 @@ interface NameRange {
 
 /** Allows some uses of the names in a range. */
 export interface Grant extends NameRange {
-  readonly kind: NameKind;
+  /** A grant on queues is stored as one on machines: see `storedQueues`. */
+  readonly kind: Exclude<NameKind, 'queues'>;
   readonly verbs: readonly Verb[];
 }
 

@@ -1,9 +1,11 @@
 import { type ByteReader, type ByteWriter, finish, supports } from '../../base/index.ts';
 import { liveWithPrefix } from '../commands/live-keys.ts';
-import { type HostedMachine, type MachineReader, HostedMachines } from '../hosted-machines.ts';
+import { HostedMachines } from '../hosted-machines.ts';
+import type { MachineReader } from '../hosted-state.ts';
 import { readActive } from '../active-machines.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { readDigests, writeDigests } from '../schema/codec/machine-maintenance.ts';
+import { JOBS } from '../schema/job-types.ts';
 import type { EntryDigests } from '../schema/machine-types.ts';
 import { DROPPED_PREFIX, MACHINES_KEY } from '../schema/reserved-keys.ts';
 import type { RegistryState } from '../state.ts';
@@ -47,16 +49,19 @@ export function readMarks(reader: ByteReader, { machines, level }: RegistryState
   if (supports(level, 'freshSnapshots')) machines.digests.replaceUnchecked(readDigests(reader));
 }
 
-/** Reads the states of users' machines from a snapshot. */
+export type MachineCode = Pick<HostedMachines, 'known' | 'jobs'>;
+
+/** Reads the states of machines from a snapshot. */
 export class MachinePartsReader {
   readonly machines: HostedMachines;
   readonly #readers = new Map<ByteString, MachineReader>();
   readonly #carried = new Map<ByteString, Uint8Array[]>();
 
-  /** `known` holds this program's machines. Other machines' parts are preserved as opaque bytes. */
-  constructor(known: ReadonlyMap<ByteString, HostedMachine>) {
+  /** Takes this program's machines. Other machines' parts are preserved as opaque bytes. */
+  constructor({ known, jobs }: MachineCode) {
     for (const [name, hosted] of known) this.#readers.set(name, hosted.reader());
-    this.machines = new HostedMachines(known, this.#carried);
+    if (jobs !== undefined) this.#readers.set(JOBS, jobs.reader());
+    this.machines = new HostedMachines(known, jobs, this.#carried);
   }
 
   push(name: ByteString, chunk: Uint8Array): void {

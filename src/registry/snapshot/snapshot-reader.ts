@@ -20,9 +20,8 @@ import { LeaderDates } from '../store/leader-dates.ts';
 import { Session } from '../store/session-table.ts';
 import { BLOCK_HEADER_BYTES, BLOCK_MARK, ItemTag, SnapshotVersion } from './snapshot-format.ts';
 import { readLease } from '../schema/lease-id.ts';
-import type { HostedMachine } from '../hosted-machines.ts';
 import { readCompaction } from './compaction-item.ts';
-import { MachinePartsReader, readMachines, readMarks } from './machine-parts.ts';
+import { MachinePartsReader, type MachineCode, readMachines, readMarks } from './machine-parts.ts';
 import { RegistryState } from '../state.ts';
 import type {
   KeyEvent,
@@ -73,7 +72,7 @@ export class SnapshotReader {
   /**
    * `machines` receive their states from the snapshot. Other machines' states are kept as bytes.
    */
-  constructor(machines: ReadonlyMap<ByteString, HostedMachine> = new Map()) {
+  constructor(machines: MachineCode = { known: new Map(), jobs: undefined }) {
     this.#machines = new MachinePartsReader(machines);
   }
 

@@ -7,6 +7,8 @@ import type {
   Verb,
 } from '../schema/rights-types.ts';
 import type { ByteString } from '../schema/basics.ts';
+import { ROOT } from '../schema/built-in-rights.ts';
+import { grantedQueues } from '../schema/job-types.ts';
 import type { KeyRange } from '../schema/types.ts';
 import { NameRanges } from './name-ranges.ts';
 
@@ -29,6 +31,7 @@ export class Access {
       maps: usesOf('maps'),
       tables: usesOf('tables'),
       machines: usesOf('machines'),
+      queues: usesIn(roles.flatMap(queueGrants)),
     };
   }
 
@@ -46,6 +49,15 @@ export class Access {
   gap({ kind, verb, start, end }: NamesNeeded): ByteString | undefined {
     return this.#names[kind][verb].gap(start, end);
   }
+}
+
+/** A grant on all machines covers no queue, so that no role from before jobs can read them. */
+function queueGrants({ id, grants }: Role): readonly Grant[] {
+  if (id === ROOT.id) return grants;
+  return grants.flatMap((grant) => {
+    const names = grantedQueues(grant);
+    return names === undefined ? [] : { ...grant, ...names };
+  });
 }
 
 function usesIn(grants: readonly Grant[]): Uses {

@@ -1,4 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
+import { JobsMachine } from '../../jobs/index.ts';
 import {
   RegistryStateMachine,
   type HostedMachine,
@@ -51,6 +52,7 @@ export function emptyRegistry(options: {
   return new RegistryStateMachine({
     limits: options.limits,
     machines: hostedMachinesOf(options.machines),
+    jobs: new JobsMachine(),
   });
 }
 

@@ -1,4 +1,5 @@
 /** One instance of a server's node. A reinstall ends one instance and starts the next. */
+import { JobsMachine } from '../../jobs/index.ts';
 import {
   createNode,
   type Environment,
@@ -96,10 +97,7 @@ export interface InstanceOptions {
 export function assembleInstance(setup: InstanceOptions): ServerInstance {
   const { options, resolved, environment, peers, joins, maintain, fatal, hooks } = setup;
   const { id, clusterName, address, settings, limits } = resolved;
-  const machines = hostedMachinesOf(resolved.machines);
-  const isLeader = (): boolean => registry.leaderSide.isLeading;
-  const activity = new MachineActivity(environment, [...machines.keys()], isLeader);
-  const registry = new RegistryStateMachine({ limits, machines, observer: activity });
+  const { registry, activity } = registryOf(setup);
   const secured = tlsOf(options.tls);
   const wallClock = datesOf(registry, environment);
   const connections = trackerOf(setup);
@@ -125,7 +123,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
       service.applied();
       notice.applied();
     },
-    isObserved: () => machines.size > 0 || service.isObserved,
+    isObserved: () => resolved.machines.length > 0 || service.isObserved,
     onLeaderChanged: () => service.leaderChanged(),
     onLeadership: hooks.onLeadership,
     onFatal: (error) => {
@@ -135,6 +133,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
   };
   const activeLimits = (): RegistryLimits => registry.view.limits;
   const notice = new LimitsNotice({ activeLimits, configured: limits, environment });
+  const isLeader = (): boolean => registry.leaderSide.isLeading;
   const unhandled = new UnhandledEffects({ registry: registry.view, environment, isLeader });
   const node = createNode(nodeOptions);
   hooks.onStarting?.(node);
@@ -217,4 +216,16 @@ export async function stopInstance({
 
 function tlsOf(tls: ServerTls | undefined): { readonly tls?: RenewableTls } {
   return tls === undefined ? {} : { tls: renewable(tls) };
+}
+
+function registryOf({ resolved, environment }: InstanceOptions): {
+  readonly registry: RegistryStateMachine;
+  readonly activity: MachineActivity;
+} {
+  const machines = hostedMachinesOf(resolved.machines);
+  const isLeader = (): boolean => registry.leaderSide.isLeading;
+  const observer = new MachineActivity(environment, [...machines.keys()], isLeader);
+  const jobs = new JobsMachine();
+  const registry = new RegistryStateMachine({ limits: resolved.limits, machines, jobs, observer });
+  return { registry, activity: observer };
 }

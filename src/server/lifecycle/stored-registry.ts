@@ -1,3 +1,4 @@
+import { JobsMachine } from '../../jobs/index.ts';
 import { replayStore, type Environment, type ReplayedLog } from '../../node/index.ts';
 import { RegistryStateMachine } from '../../registry/index.ts';
 import { checkMachines, hostedMachinesOf } from './machine-options.ts';
@@ -19,7 +20,10 @@ export async function readStoredRegistry(
   { store, machines, skipEntries }: Pick<ServerOptions, 'store' | 'machines' | 'skipEntries'>,
   environment: Environment,
 ): Promise<StoredRegistry> {
-  const machine = new RegistryStateMachine({ machines: hostedMachinesOf(checkMachines(machines)) });
+  const machine = new RegistryStateMachine({
+    machines: hostedMachinesOf(checkMachines(machines)),
+    jobs: new JobsMachine(),
+  });
   const dates = new WallClock(() => Date.now(), machine);
   const log = await replayStore(store, machine, environment, dates, checkSkipEntries(skipEntries));
   const { revision, time } = machine.view;

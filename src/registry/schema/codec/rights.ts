@@ -10,7 +10,6 @@ import type {
   Grant,
   Login,
   LoginMethod,
-  NameKind,
   Power,
   Quota,
   RightsResponse,
@@ -30,7 +29,7 @@ export const RightsResultTag = { rights: 14 } as const;
 export const RightsQueryTag = { rights: 36 } as const;
 
 /** A kind's number is its index here: add new ones at the end. */
-const KINDS: readonly NameKind[] = ['keys', 'maps', 'tables', 'machines'];
+const KINDS: readonly Grant['kind'][] = ['keys', 'maps', 'tables', 'machines'];
 /** Verbs and powers are encoded as bit sets: the index in each list is the bit number. */
 const VERBS: readonly Verb[] = ['read', 'write', 'lock'];
 const POWERS: readonly Power[] = ['sessions', 'operate', 'backup', 'admin'];

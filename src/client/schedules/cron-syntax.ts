@@ -2,7 +2,7 @@
  * Finds mistakes in cron rules, and translates the rules of other schedulers. `apply` rejects with
  * these texts, so any change needs a level, and nothing here may depend on Croner or `Intl`.
  */
-import { nearestName } from '../base/index.ts';
+import { nearestName } from '../../base/index.ts';
 
 const MONTHS = 'JAN FEB MAR APR MAY JUN JUL AUG SEP OCT NOV DEC'.split(' ');
 const WEEKDAYS = 'SUN MON TUE WED THU FRI SAT'.split(' ');

@@ -6,12 +6,12 @@
  * the page, and the next page starts after the latest one that still exists. If none does, as in a
  * queue that was drained, it starts with the first entry.
  */
-import { HoldfastError, MIB } from '../../base/index.ts';
-import type { Page } from '../../client/machines/inspection.ts';
-import { checkJsonLimits } from '../json-limits.ts';
-import { checkKey, compareKeys, keySize, type SortedKey } from './sorted-key.ts';
-import type { SortedTable } from './sorted-table.ts';
-import { Table, type StateKey } from './table.ts';
+import { HoldfastError, MIB } from '../base/index.ts';
+import type { Page } from '../client/machines/inspection.ts';
+import { checkJsonLimits } from './state/json-limits.ts';
+import { checkKey, compareKeys, keySize, type SortedKey } from './state/sorted-key.ts';
+import type { SortedTable } from './state/sorted-table.ts';
+import { Table, type StateKey } from './state/table.ts';
 
 const MAX_ITEMS = 1_000;
 /** The size limit of a page. The item that reaches the limit is still included. */

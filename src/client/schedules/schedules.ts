@@ -1,8 +1,8 @@
 /** Schedule rules: `apply` checks their syntax, and the leader computes their dates. */
 import { Cron } from 'croner';
-import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
-import { messageOf, nearestName, NEWEST_LEVEL, supports } from '../base/index.ts';
-import type { MissedRuns, ScheduleRule } from '../registry/index.ts';
+import { HoldfastError, optionNames, checkKnownOptions } from '../../base/index.ts';
+import { messageOf, nearestName, NEWEST_LEVEL, supports } from '../../base/index.ts';
+import type { MissedRuns, ScheduleRule } from '../../registry/schema/index.ts';
 import { CRON, CRON_SHAPE, cronDefect, fromQuartz } from './cron-syntax.ts';
 
 /** When a schedule runs. */

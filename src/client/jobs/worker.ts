@@ -1,0 +1,219 @@
+/**
+ * Runs the jobs of one client. It sends one command at a time, which reports the runs that have
+ * ended and claims new ones. Its runs belong to its session, and are aborted when that may be lost.
+ */
+import { backoffMs, HoldfastError, messageOf } from '../../base/index.ts';
+import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
+import type { JobClaims, SyncJobsCommand } from '../../registry/schema/index.ts';
+import { pause, settledWithin, sharedController } from '../time/waiting.ts';
+import { decodeResult, encodeRequest, explainLevel } from './host.ts';
+import type { JobsHost, WorkerSession } from './host.ts';
+import { invalid, type WorkSettings } from './options.ts';
+import { Run } from './run.ts';
+import { WorkedQueue } from './worked-queue.ts';
+
+const RETRY = { firstMs: 50, maxMs: 2_000 };
+/** The most results in one command, so that their errors fit into it. */
+const MAX_ENDED = 250;
+/** How long a stopping worker without results waits for the cluster, twice. */
+const CLOSE_MS = 1_000;
+/** The least time between two warnings of one kind about one queue. */
+const WARN_AGAIN_MS = 60_000;
+
+export class JobWorker {
+  /** The node in whose process this worker runs; empty for a client. */
+  node = '';
+  readonly #host: JobsHost;
+  readonly #queues = new Map<string, WorkedQueue>();
+  readonly #runs = new Set<Run>();
+  /** The results that the cluster has not recorded yet. */
+  readonly #ended: EndedRun[] = [];
+  readonly #warnedAtMs = new Map<string, number>();
+  readonly #cancelAborts: (() => void)[] = [];
+  readonly #closed = sharedController();
+  #session: WorkerSession | undefined;
+  #since = Infinity;
+  /** Whether a failed command may have claimed jobs. */
+  #isInDoubt = false;
+  #pumping: Promise<void> | undefined;
+  #cancelPump: (() => void) | undefined;
+  #stopping: Promise<void> | undefined;
+  #hasLeft = false;
+  #onNoRuns: (() => void) | undefined;
+
+  constructor(host: JobsHost) {
+    this.#host = host;
+  }
+
+  /** The longest time for which `stop` lets a run go on; undefined without any handler. */
+  get drainMs(): number | undefined {
+    const all = Array.from(this.#queues.values(), ({ settings }) => settings.drainMs);
+    return all.length === 0 ? undefined : Math.max(...all);
+  }
+
+  get isRunning(): boolean {
+    return this.#runs.size > 0;
+  }
+
+  get isSending(): boolean {
+    return this.#pumping !== undefined;
+  }
+
+  add(settings: WorkSettings): void {
+    const { name } = settings;
+    if (this.#stopping) throw new HoldfastError('stopped', `${name}: jobs have stopped here`);
+    if (this.#queues.has(name)) throw invalid(`${name} already has a handler here`);
+    this.#queues.set(name, new WorkedQueue(this.#host, settings, this.#pump));
+    this.#pump();
+  }
+
+  /** A later call can shorten the drain. */
+  stop(drainMs: number | undefined): Promise<void> {
+    if (this.#stopping === undefined || drainMs !== undefined) this.abortIn(drainMs);
+    this.#stopping ??= this.#drain();
+    if (this.#session !== undefined) this.#pump();
+    return this.#stopping;
+  }
+
+  /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
+  abortIn(delayMs: number | undefined): void {
+    const reason = new HoldfastError('stopped', 'the process stops');
+    for (const run of this.#runs) {
+      const abort = (): void => run.abort(reason, true);
+      const ms = delayMs ?? run.owner.settings.drainMs;
+      this.#cancelAborts.push(this.#host.environment.setTimer(ms, abort));
+    }
+  }
+
+  async #drain(): Promise<void> {
+    const { environment, requestTimeoutMs } = this.#host;
+    await (this.isRunning ? new Promise<void>((resolve) => (this.#onNoRuns = resolve)) : undefined);
+    const waitMs = this.#ended.length > 0 ? requestTimeoutMs : CLOSE_MS;
+    if (this.#session !== undefined) {
+      await settledWithin(this.#pumping ?? Promise.resolve(), waitMs, environment);
+    }
+    this.#closed.abort();
+    for (const cancel of this.#cancelAborts) cancel();
+    this.#cancelPump?.();
+    for (const queue of this.#queues.values()) queue.cancelTimers();
+    if (this.#ended.some(([, , outcome]) => outcome === 'done')) {
+      this.#warn('stop', 'the cluster could not record that jobs are done, so they will run again');
+    }
+    await this.#session?.close({ timeout: CLOSE_MS }).catch(() => undefined);
+  }
+
+  readonly #pump = (): void => {
+    this.#cancelPump?.();
+    this.#cancelPump = undefined;
+    this.#pumping ??= this.#sendAll();
+  };
+
+  async #sendAll(): Promise<void> {
+    const { signal } = this.#closed;
+    // Let the declarations of this tick share a command.
+    await Promise.resolve();
+    for (let failures = 0; !signal.aborted;) {
+      try {
+        const session = this.#session?.signal.aborted === false ? this.#session : undefined;
+        if (session === undefined && this.#stopping && this.#ended.length === 0) break;
+        const command = session && this.#nextCommand(session);
+        if (session !== undefined && command === undefined) break;
+        await (session && command ? this.#sync(session, command) : this.#openSession());
+        failures = 0;
+      } catch (error) {
+        for (const queue of this.#queues.values()) queue.markDue();
+        const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
+        if (isUseless || signal.aborted) break;
+        if (failures > 0) this.#warn('wait', `jobs wait for the cluster: ${messageOf(error)}`);
+        await pause(backoffMs(RETRY, failures++), this.#host.environment, signal);
+      }
+    }
+    this.#pumping = undefined;
+  }
+
+  async #openSession(): Promise<void> {
+    const session = await this.#host.openSession('jobs');
+    if (this.#closed.signal.aborted) return await session.close({ timeout: CLOSE_MS });
+    this.#session = session;
+    this.#since = Math.min(this.#since, session.id);
+    this.#hasLeft = false;
+    for (const queue of this.#queues.values()) queue.markDue();
+    session.signal.addEventListener('abort', () => {
+      for (const run of this.#runs) run.abort(session.signal.reason);
+      this.#pump();
+    });
+  }
+
+  #nextCommand(session: WorkerSession): SyncJobsCommand | undefined {
+    const isLeaving = this.#stopping !== undefined && !this.#hasLeft;
+    const queues = this.#stopping ? [] : Array.from(this.#queues.values());
+    const wants = queues.flatMap((queue) => queue.takeRequest(session) ?? []);
+    const ended = this.#ended.slice(0, MAX_ENDED);
+    if (wants.length + ended.length === 0 && !isLeaving && !this.#isInDoubt) return undefined;
+    const holds = this.#isInDoubt
+      ? [...Array.from(this.#runs, ({ call }) => call.token), ...this.#ended.map((end) => end[1])]
+      : undefined;
+    const label = (this.node || this.#host.label).slice(0, JOB_LIMITS.textChars);
+    const isKnown = wants.length > 0 && wants.every(({ policy }) => policy === undefined);
+    const worker = isKnown ? undefined : { label, node: this.node, since: this.#since };
+    return { type: 'sync', worker, ended, wants, holds, isLeaving: isLeaving || undefined };
+  }
+
+  async #sync(session: WorkerSession, command: SyncJobsCommand): Promise<void> {
+    const options = { session: session.id, signal: session.signal };
+    const { payload, revision } = await this.#host.machine
+      .propose(encodeRequest(command), options)
+      .catch((error: unknown) => {
+        this.#isInDoubt ||= (error as HoldfastError).outcome !== 'not-applied';
+        return explainLevel(this.#host, error);
+      });
+    this.#ended.splice(0, command.ended.length);
+    this.#isInDoubt = false;
+    this.#hasLeft ||= command.isLeaving === true;
+    for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
+      const queue = this.#queues.get(command.wants[i]!.queue)!;
+      const { name } = queue.settings;
+      try {
+        if (this.#stopping === undefined) queue.received(claims, session, revision);
+      } catch (error) {
+        this.#warn(`wait ${name}`, `the jobs of ${name} cannot run here: ${messageOf(error)}`);
+      }
+      for (const claim of claims.runs) this.#start(queue, session, claim);
+    }
+  }
+
+  #start(queue: WorkedQueue, { signal }: WorkerSession, claim: ClaimedJob): void {
+    if (this.#stopping !== undefined || signal.aborted) {
+      this.#ended.push([claim[0], claim[1], 'returned']);
+      return;
+    }
+    const { environment } = this.#host;
+    const { settings } = queue;
+    const ended = (run: Run, end: EndedRun): void => this.#runEnded(queue, run, end);
+    const run = new Run({ environment, settings, session: signal, warn: this.#warn, ended }, claim);
+    this.#runs.add(run);
+    queue.running += 1;
+    void run.start(claim[4]);
+  }
+
+  #runEnded(queue: WorkedQueue, run: Run, end: EndedRun): void {
+    this.#runs.delete(run);
+    this.#ended.push(end);
+    queue.running -= 1;
+    queue.markDue();
+    // While others run, wait for a moment, so that those that end together share a command.
+    if (this.isRunning) this.#cancelPump ??= this.#host.environment.setTimer(0, this.#pump);
+    else {
+      this.#pump();
+      this.#onNoRuns?.();
+    }
+  }
+
+  readonly #warn = (kind: string, text: string): void => {
+    const { environment } = this.#host;
+    const nowMs = environment.now();
+    if (nowMs < (this.#warnedAtMs.get(kind) ?? -Infinity) + WARN_AGAIN_MS) return;
+    this.#warnedAtMs.set(kind, nowMs);
+    environment.warn?.(text);
+  };
+}

@@ -1,0 +1,188 @@
+/** `testJobs`: the rules and the worker of jobs without a cluster, on a clock that a test moves. */
+import { EventEmitter, on } from 'node:events';
+import { checkKnownOptions, HoldfastError, optionNames } from '../base/index.ts';
+import type { Duration, Jobs } from '../client/index.ts';
+import type { JobsHost } from '../client/jobs/host.ts';
+import { ClientJobs } from '../client/jobs/jobs.ts';
+import { durationOrZero, invalid } from '../client/jobs/options.ts';
+import { JobsMachine } from '../jobs/index.ts';
+import { machineClock, setImmediate, setTimeout } from '../system/index.ts';
+
+/** Options of `testJobs`. */
+export interface TestJobsOptions {
+  /** The date at which the clock begins; the present by default. */
+  readonly now?: Date | undefined;
+  /**
+   * How much real time `advance` gives a handler before the clock moves on without it; 1 s by
+   * default.
+   */
+  readonly patience?: Duration | undefined;
+}
+
+/** Jobs for a unit test. Nothing runs but in `advance`. */
+export interface TestJobs extends Jobs {
+  /** The date of the clock. `Date.now()` is not changed. */
+  readonly now: Date;
+  /** Moves the clock, and runs everything that is or becomes due: jobs, retries and schedules. */
+  advance(by?: Duration): Promise<void>;
+}
+
+interface Timer {
+  readonly due: number;
+  readonly callback: () => void;
+}
+
+const NAMES = optionNames<TestJobsOptions>({ now: true, patience: true });
+const SESSION = 1;
+
+/**
+ * Returns jobs for a unit test, to use in place of `node.jobs`. They open no port and no file, and
+ * need no cleanup.
+ *
+ * @example
+ * const jobs = testJobs({ now: new Date('2030-01-01T00:00Z') });
+ * jobs.cron('report', '0 2 * * *', sendReport);
+ * await jobs.advance('3d');
+ */
+export function testJobs(options: TestJobsOptions = {}): TestJobs {
+  checkKnownOptions('testJobs', options, NAMES);
+  const date = (options.now ?? new Date()).getTime?.();
+  if (!(date >= 0)) throw invalid('now is a valid Date');
+  return new FakeJobs(new FakeHost(date), durationOrZero(options.patience ?? '1s', 'patience'));
+}
+
+class FakeJobs extends ClientJobs implements TestJobs {
+  readonly #host: FakeHost;
+  readonly #patienceMs: number;
+
+  constructor(host: FakeHost, patienceMs: number) {
+    super(host);
+    this.#host = host;
+    this.#patienceMs = patienceMs;
+  }
+
+  get now(): Date {
+    return new Date(this.#host.date);
+  }
+
+  async advance(by: Duration = 0): Promise<void> {
+    const host = this.#host;
+    const end = host.date + durationOrZero(by, 'the time to advance');
+    host.resume();
+    for (let timer; await this.#settle(), (timer = host.nextTimer(end));) timer.callback();
+    host.date = end;
+    host.hold();
+  }
+
+  /** Moves the clock until the runs have ended or were aborted. */
+  override async stop(options?: Parameters<Jobs['stop']>[0]): Promise<void> {
+    const stopping = super.stop(options);
+    this.#host.resume();
+    const isOver = (): Promise<boolean> =>
+      Promise.race([stopping.then(() => true), this.#settle().then(() => false)]);
+    while (!(await isOver())) this.#host.nextTimer(Infinity)?.callback();
+  }
+
+  /** Waits until the worker has nothing to do at this date. A stuck run gets its patience once. */
+  async #settle(): Promise<void> {
+    const { worker } = this;
+    for (let isFirst = true; ; isFirst = false) {
+      await new Promise<void>((resolve) =>
+        isFirst ? setImmediate(resolve) : setTimeout(resolve, 1),
+      );
+      this.#host.nextTimer(this.#host.date)?.callback();
+      const isPatient = machineClock.now() < this.#host.claimedAtMs + this.#patienceMs;
+      if (!worker.isSending && !(worker.isRunning && isPatient)) return;
+    }
+  }
+}
+
+class FakeHost implements JobsHost {
+  date: number;
+  /** The real time at which a run began last. */
+  claimedAtMs = 0;
+  readonly label = 'test';
+  readonly requestTimeoutMs = 1_000;
+  readonly #rules = new JobsMachine();
+  readonly #timers = new Set<Timer>();
+  readonly #events = new EventEmitter();
+  /** The worker's commands wait for this, so that no handler runs outside of `advance`. */
+  #resumed!: Promise<void>;
+  resume!: () => void;
+
+  constructor(date: number) {
+    this.date = date;
+    this.hold();
+  }
+
+  hold(): void {
+    this.#resumed = new Promise((resolve) => (this.resume = resolve));
+  }
+
+  readonly environment: JobsHost['environment'] = {
+    now: () => this.date,
+    random: () => 0,
+    setTimer: (delayMs, callback) => {
+      const timer = { due: this.date + delayMs, callback };
+      this.#timers.add(timer);
+      return () => this.#timers.delete(timer);
+    },
+  };
+
+  readonly machine: JobsHost['machine'] = {
+    propose: async ({ body }, options) => {
+      if (options?.session !== undefined) await this.#resumed;
+      return { payload: this.#apply(body), revision: 0 };
+    },
+    query: async (body) => ({ payload: this.#rules.query(body, () => undefined), revision: 0 }),
+    operation: () => {
+      throw new HoldfastError('invalid-argument', 'testJobs has no transactions: start a node');
+    },
+  };
+
+  /** Takes the first timer that is due by `end`, and moves the clock to it. */
+  nextTimer(end: number): Timer | undefined {
+    let first: Timer | undefined;
+    for (const timer of this.#timers) if (timer.due < (first?.due ?? end + 1)) first = timer;
+    if (first !== undefined && this.#timers.delete(first)) this.date = first.due;
+    return first;
+  }
+
+  #apply(body: Uint8Array): Uint8Array {
+    const rules = this.#rules;
+    try {
+      const result = rules.run(body, {
+        date: this.date,
+        session: SESSION,
+        isTrusted: true,
+        maxBytes: Infinity,
+        fits: () => true,
+        denial: () => undefined,
+        ttlOf: () => 1,
+        wake: (queue, event) => this.#events.emit(queue, event),
+      });
+      rules.commit();
+      if (Buffer.from(result).includes('"runs":[[')) this.claimedAtMs = machineClock.now();
+      return result;
+    } finally {
+      rules.rollBack();
+    }
+  }
+
+  async *watch(name: string): AsyncIterable<{ event: unknown }> {
+    for await (const [event] of on(this.#events, name.slice(name.indexOf('/') + 1)))
+      yield { event };
+  }
+
+  async openSession(): ReturnType<JobsHost['openSession']> {
+    return { id: SESSION, signal: new AbortController().signal, close: async () => undefined };
+  }
+
+  hasLevel(): boolean {
+    return true;
+  }
+
+  async isInMemory(): Promise<boolean> {
+    return false;
+  }
+}

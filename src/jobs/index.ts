@@ -1,0 +1,2 @@
+/** The built-in machine of jobs: their replicated state and its rules. */
+export { JobsMachine } from './jobs-machine.ts';

@@ -1,0 +1,167 @@
+/**
+ * The command by which a worker reports ended runs and claims new ones. So an attempt is committed
+ * before its handler starts. A run belongs to the worker's session, not to a leader.
+ */
+import { MIB } from '../base/index.ts';
+import { JOB_LIMITS, RejectedCall, type ClaimedJob, type JobClaims } from '../registry/index.ts';
+import { fields, LAST_DATE, list, malformed, oneOf, queueName, text, whole } from './input.ts';
+import type { Fields } from './input.ts';
+import type { Queues } from './queues.ts';
+import { dateRequest, fire, nextDate, plan } from './schedules.ts';
+import { firstIn, idOf, jobsIn, Lane, type Job } from './state.ts';
+import { declare, leave, workerOf } from './workers.ts';
+
+/** A command claims no further job once its result has this much data. */
+const RESULT_CHARS = MIB / 2;
+/**
+ * Jobs that have lost a run begin one after another, at most this far apart. So one that ends its
+ * process again takes neither the others with it, nor several processes at once.
+ */
+const TRIAL_MS = 5_000;
+/**
+ * How long the needed voters leave a suspect queue alone. Its other jobs are probably harmless, so
+ * the wait is bounded. All runs of a schedule are alike, and wait for as long as a voter is
+ * missing.
+ */
+const SUSPECT_MS = 300_000;
+
+export function sync(queues: Queues, command: Fields): JobClaims[] {
+  const { state, call } = queues;
+  const worker = workerOf(queues, command['worker']);
+  const freed = new Set(list(command['ended'], 'ended').map((end) => endRun(queues, end)));
+  if (command['holds'] !== undefined) {
+    const holds = new Set(list(command['holds'], 'holds'));
+    const runs = worker.queues.flatMap((name) => [
+      ...jobsIn(state, name, Lane.running, call.session),
+    ]);
+    for (const job of runs) if (!holds.has(job.token)) giveBack(queues, job, job.due);
+  }
+  if (command['isLeaving'] === true) leave(queues, call.session, true);
+  const budget = { chars: RESULT_CHARS };
+  const wants = state.workers.get(call.session)!.isLeaving ? [] : list(command['wants'], 'wants');
+  const claims = wants.map((want) => {
+    const name = queueName(fields(want)['queue']);
+    const result = serve(queues, name, fields(want), budget);
+    if (result.runs.length > 0) freed.add(name);
+    return result;
+  });
+  // Pass the call on while jobs are due. Only a command that made progress does so, or workers
+  // that cannot claim would wake each other for ever.
+  for (const name of freed) {
+    const next = name === undefined ? undefined : nextJob(queues, name, false);
+    if (next !== undefined && next.at <= queues.date && hasSlot(queues, name!)) queues.wake(name!);
+  }
+  return claims;
+}
+
+/** Records the end of a run, and returns its queue. */
+function endRun(queues: Queues, end: unknown): string | undefined {
+  const { state, call, date } = queues;
+  const [id, token, given, delay = 0, error = ''] = list(end, 'end');
+  const outcome = oneOf(given, 'outcome', ['done', 'failed', 'dead', 'returned']);
+  const retryAt = date + whole(delay, 'delay', 0, LAST_DATE);
+  const job = state.jobs.get(text(id, 'id'));
+  if (job === undefined || job.token !== whole(token, 'token')) return undefined;
+  const { queue, lane, at } = job;
+  // A later session may report a run, even one that counts as lost, until another run has begun.
+  if (lane !== Lane.running && outcome !== 'done') return undefined;
+  const isOwn = lane === Lane.running && at === call.session;
+  if (!isOwn && call.denial('write', queue) !== undefined) return undefined;
+  if (state.trial.token === token) state.trial = { token: 0, until: 0 };
+  if (outcome === 'done') succeed(queues, job);
+  else if (outcome === 'returned') giveBack(queues, job, delay === 0 ? job.due : retryAt);
+  else {
+    const isLast = outcome === 'dead' || job.attempt >= state.policies.get([queue, at])!.attempts;
+    queues.fail(job, text(error, 'error'), isLast ? undefined : retryAt);
+  }
+  return queue;
+}
+
+function succeed(queues: Queues, job: Job): void {
+  const { schedules } = queues.state;
+  const lastSuccess = queues.date;
+  queues.remove(job, (all) => ({
+    succeeded: all.succeeded + 1,
+    lastSuccess,
+    suspectAt: undefined,
+  }));
+  const schedule = schedules.get(job.queue);
+  if (schedule !== undefined) schedules.set(job.queue, { ...schedule, unmetSince: undefined });
+}
+
+function giveBack(queues: Queues, job: Job, due: number): void {
+  queues.enqueue(job, due, { attempt: job.attempt - 1, token: undefined });
+}
+
+/** Serves one queue. A denial or a limit is its result, so that the worker's other queues go on. */
+function serve(queues: Queues, name: string, want: Fields, budget: { chars: number }): JobClaims {
+  const { state, call, date } = queues;
+  const count = whole(want['count'], 'count', 0, JOB_LIMITS.batch);
+  try {
+    queues.authorize('read', name);
+    queues.authorize('write', name);
+    if (want['policy'] !== undefined) declare(queues, name, want['policy']);
+  } catch (error) {
+    if (!(error instanceof RejectedCall)) throw error;
+    queues.markIdle(name, call.session, false);
+    return { runs: [], nextInMs: null, error: error.rejection };
+  }
+  if (!state.policies.has([name, call.session])) throw malformed('policy');
+  queues.markIdle(name, call.session, false);
+  if (want['plan'] !== undefined) {
+    const [serial, due] = list(want['plan'], 'plan');
+    plan(queues, name, whole(serial, 'serial'), whole(due, 'date', 0, LAST_DATE));
+  }
+  fire(queues, name);
+  const isNeeded = state.voters.needed.includes(state.workers.get(call.session)!.node);
+  const runs: ClaimedJob[] = [];
+  let next = nextJob(queues, name, isNeeded);
+  for (; next !== undefined && next.at <= date; next = nextJob(queues, name, isNeeded)) {
+    if (runs.length === count || budget.chars <= 0 || !hasSlot(queues, name)) break;
+    const run = claim(queues, next.job);
+    budget.chars -= run[4].length;
+    runs.push(run);
+  }
+  const isIdle = runs.length < count;
+  queues.markIdle(name, call.session, isIdle);
+  // A busy worker asks again when a run ends, and one that waits for `limit` is woken.
+  const mayClaim = isIdle && next !== undefined && (next.at > date || hasSlot(queues, name));
+  const nextAt = Math.min(mayClaim ? next!.at : Infinity, nextDate(queues, name));
+  const nextInMs = nextAt === Infinity ? null : Math.max(0, nextAt - date);
+  return { runs, nextInMs, dateRequest: dateRequest(queues, name) };
+}
+
+function claim(queues: Queues, job: Job): ClaimedJob {
+  const { state, date } = queues;
+  const { token = 0, attempt, due, number, traceparent = null } = queues.claim(job);
+  if (job.lane === Lane.lost) state.trial = { token, until: date + TRIAL_MS };
+  // The number of a scheduled run is its date, and that of a run by hand is in microseconds.
+  const dated = job.isScheduled && number <= LAST_DATE ? number : due;
+  return [idOf(job), token, attempt, dated, state.data.get(idOf(job))!, traceparent];
+}
+
+/** Whether the `limit` that the command's worker has declared allows another run. */
+function hasSlot({ state, call }: Queues, name: string): boolean {
+  const limit = state.policies.get([name, call.session])?.limit;
+  return limit === undefined || state.queues.get(name)!.running < limit;
+}
+
+/**
+ * Returns the job that a worker may claim next, and from when on. If the majority needs the
+ * worker's node, it gets no job that may have ended a process.
+ */
+function nextJob(
+  { state }: Queues,
+  name: string,
+  isNeeded: boolean,
+): { readonly job: Job; readonly at: number } | undefined {
+  const { waiting, suspectAt } = state.queues.get(name)!;
+  const isSuspect = isNeeded && suspectAt !== undefined;
+  if (waiting === 0 || (isSuspect && state.schedules.has(name))) return undefined;
+  const job = firstIn(state, name, Lane.waiting);
+  const fresh = job && { job, at: Math.max(job.at, isSuspect ? suspectAt + SUSPECT_MS : 0) };
+  const lost = isNeeded ? undefined : firstIn(state, name, Lane.lost);
+  if (lost === undefined) return fresh;
+  const at = Math.max(lost.at, state.trial.until);
+  return fresh !== undefined && fresh.at < at ? fresh : { job: lost, at };
+}

@@ -1,0 +1,109 @@
+/** Declares and removes workers, and settles the runs of those that are lost. */
+import type { VoterView } from '../registry/index.ts';
+import { fields, list, malformed, policyOf, rejected, text, whole, type Fields } from './input.ts';
+import type { Queues } from './queues.ts';
+import { reconcile } from './schedules.ts';
+import { jobsIn, Lane, type Worker } from './state.ts';
+
+/** The heap that a worker's declaration of one queue may take. */
+const DECLARATION_BYTES = 4_096;
+
+/** Returns the worker of the command's session, which its first command introduces. */
+export function workerOf({ state, call }: Queues, identity: unknown): Worker {
+  const known = state.workers.get(call.session);
+  if (known !== undefined) return known;
+  const ttlMs = call.ttlOf(call.session);
+  if (ttlMs === undefined) throw malformed('session');
+  const { label, node, since } = fields(identity);
+  const worker = {
+    label: text(label, 'label'),
+    node: text(node, 'node'),
+    since: whole(since, 'since', 0, call.session),
+    ttlMs,
+    queues: [],
+  };
+  state.workers.set(call.session, worker);
+  return worker;
+}
+
+/** Changes nothing if it throws. */
+export function declare(queues: Queues, name: string, given: unknown): void {
+  const { state, call } = queues;
+  const policy = policyOf(given);
+  if (state.policies.has([name, call.session])) return;
+  // A queue with a backlog always takes workers, since only they free its memory.
+  if (!state.queues.has(name) && !call.fits(DECLARATION_BYTES)) {
+    throw rejected('state-full', `queue ${name}: the nodes are short of memory for the state`);
+  }
+  queues.open(name);
+  const worker = state.workers.get(call.session)!;
+  state.workers.set(call.session, { ...worker, queues: [...worker.queues, name] });
+  state.policies.set([name, call.session], policy);
+  reconcile(queues, name);
+}
+
+/** The worker claims no more jobs, and its rules no longer apply. */
+export function leave(queues: Queues, session: number, isCleanStop: boolean): void {
+  const worker = queues.state.workers.get(session)!;
+  if (worker.isLeaving) return;
+  queues.state.workers.set(session, { ...worker, isLeaving: true });
+  for (const name of worker.queues) {
+    queues.markIdle(name, session, false);
+    reconcile(queues, name, isCleanStop);
+    queues.wake(name);
+  }
+}
+
+/** The leader's command: records the missing voters, and removes the workers of ended sessions. */
+export function sweep(queues: Queues, { missing, needed }: Fields): void {
+  if (!queues.call.isTrusted) throw rejected('denied', 'only the leader may sweep jobs');
+  noteVoters(queues, { missing: ids(missing), needed: ids(needed) });
+  for (const [session, worker] of Array.from(queues.state.workers)) {
+    if (queues.call.ttlOf(session) === undefined) remove(queues, session, worker);
+  }
+}
+
+function ids(value: unknown): string[] {
+  return list(value, 'voters').map((id) => text(id, 'voter'));
+}
+
+/** A queue that a missing voter was running may have ended its process. */
+function noteVoters(queues: Queues, voters: VoterView): void {
+  const { state, date } = queues;
+  const before = state.voters;
+  if (JSON.stringify(before) === JSON.stringify(voters)) return;
+  state.voters = voters;
+  for (const [session, { node, queues: names }] of state.workers) {
+    if (!voters.missing.includes(node) || before.missing.includes(node)) continue;
+    for (const name of names) {
+      const [run] = jobsIn(state, name, Lane.running, session);
+      if (run !== undefined) queues.change(name, () => ({ suspectAt: date }));
+    }
+  }
+  for (const [name, { suspectAt }] of Array.from(state.queues)) {
+    const isCleared = suspectAt !== undefined && voters.missing.length === 0;
+    if (isCleared) queues.change(name, () => ({ suspectAt: undefined }));
+    if (before.needed.length > 0) queues.wake(name);
+  }
+}
+
+function remove(queues: Queues, session: number, worker: Worker): void {
+  const { state, date } = queues;
+  leave(queues, session, false);
+  for (const name of worker.queues) {
+    const { attempts, lostRuns, lostDelayMs } = state.policies.get([name, session])!;
+    // If an operator closed the session, its process may not know that until the TTL has passed.
+    const retryAt = date + Math.max(lostDelayMs, worker.ttlMs);
+    const error = `the process ${worker.label} was lost during the run`;
+    for (const job of Array.from(jobsIn(state, name, Lane.running, session))) {
+      const lost = job.lost + 1;
+      const isLast = job.attempt >= attempts || lost >= lostRuns;
+      queues.fail(job, error, isLast ? undefined : retryAt, lost);
+      // Its slot of `limit` is free.
+      queues.wake(name);
+    }
+    state.policies.delete([name, session]);
+    queues.closeIfUnused(name);
+  }
+  state.workers.delete(session);
+}

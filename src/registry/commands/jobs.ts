@@ -1,0 +1,51 @@
+/** Passes commands and queries to the built-in machine of jobs. */
+import { supports } from '../../base/index.ts';
+import { authorize } from '../authorization/authorize.ts';
+import { named } from '../authorization/permissions.ts';
+import type { ExecutionContext } from '../execution-context.ts';
+import type { HostedJobs, JobsCall, QueuePermission } from '../hosted-jobs.ts';
+import { RejectedCall } from '../hosted-machines.ts';
+import { JOBS_SHARE, MACHINES_SHARE } from '../memory-budget.ts';
+import type { ByteString, SessionId } from '../schema/basics.ts';
+import { JOBS, QUEUE_PREFIX } from '../schema/job-types.ts';
+import type { RegistryError } from '../schema/types.ts';
+import type { RegistryState } from '../state.ts';
+import { GUEST, NODE } from '../store/rights.ts';
+import type { MachineEventBuffer } from './machine-events.ts';
+
+/** Returns the machine of jobs, if it has this name and the cluster's level has jobs. */
+export function jobsNamed(state: RegistryState, name: ByteString): HostedJobs | undefined {
+  return name === JOBS && supports(state.level, 'jobs') ? state.machines.jobs : undefined;
+}
+
+export function queuePermission({ rights }: RegistryState, login: number): QueuePermission {
+  if (rights.isOpen || login === NODE) return () => undefined;
+  return (verb, queue) => authorize(rights, login, [named('queues', verb, queue)]);
+}
+
+export function jobsCall(
+  { state, session, login = GUEST }: ExecutionContext,
+  open: { readonly events: MachineEventBuffer },
+): JobsCall {
+  const { budget, limits } = state;
+  const { heapBytes = Infinity, totalBytes = Infinity } = budget.limit ?? {};
+  return {
+    date: state.date,
+    session,
+    isTrusted: state.rights.isOpen || login === NODE,
+    maxBytes: Math.min(JOBS_SHARE * Math.min(heapBytes, totalBytes), limits.maxMachineBytes),
+    fits: (bytes) => bytes <= budget.freeBytes(MACHINES_SHARE),
+    denial: queuePermission(state, login),
+    ttlOf: (id) => state.store.sessions.get(id as SessionId)?.ttlMs,
+    wake: (queue, worker) => open.events.replace(QUEUE_PREFIX + queue, String(worker)),
+  };
+}
+
+export function resultOrRejection(run: () => Uint8Array): Uint8Array | RegistryError {
+  try {
+    return run();
+  } catch (error) {
+    if (error instanceof RejectedCall) return error.rejection;
+    throw error;
+  }
+}

@@ -1,0 +1,45 @@
+/** The registry's interface to the built-in machine of jobs, which `src/jobs` implements. */
+import type { HostedState } from './hosted-state.ts';
+import type { QueueDetails } from './schema/job-types.ts';
+import type { RegistryError } from './schema/types.ts';
+
+/** The voters of a cluster, as its leader sees them. */
+export interface VoterView {
+  /** The voters that do not respond, or have lost their data. */
+  readonly missing: readonly string[];
+  /** While some are missing: the others, if the loss of one more would cost the majority. */
+  readonly needed: readonly string[];
+}
+
+/** Returns an error if the caller lacks a permission on the queue. */
+export type QueuePermission = (verb: 'read' | 'write', queue: string) => RegistryError | undefined;
+
+/** The context of a command of jobs. It is the same on every replica. */
+export interface JobsCall {
+  /** See `RegistryState.date`. */
+  readonly date: number;
+  /** The acting session; 0 for none. */
+  readonly session: number;
+  /** Whether the caller may speak for the leader. */
+  readonly isTrusted: boolean;
+  /** The heap that all jobs together may take, in bytes. */
+  readonly maxBytes: number;
+  /** Whether the state has memory left for this many bytes. */
+  fits(bytes: number): boolean;
+  readonly denial: QueuePermission;
+  /** Returns the TTL of a session in ms; undefined if it has ended. */
+  ttlOf(session: number): number | undefined;
+  /** Sends an event to the workers of a queue, which names the one that should claim. */
+  wake(queue: string, worker: number): void;
+}
+
+export interface HostedJobs extends HostedState {
+  /** False until the first command. Snapshots then have no part for jobs. */
+  readonly isUsed: boolean;
+  /** Like `HostedMachine.run`. It throws only `RejectedCall`. */
+  run(body: Uint8Array, call: JobsCall): Uint8Array;
+  query(body: Uint8Array, denial: QueuePermission): Uint8Array;
+  queues(): readonly QueueDetails[];
+  /** For the leader: a command that records ended sessions and missing voters, if there are any. */
+  due(isOpen: (session: number) => boolean, voters: () => VoterView): Uint8Array | undefined;
+}

@@ -1,0 +1,205 @@
+/**
+ * The commands and queries of jobs. They travel as JSON in the commands of the built-in machine
+ * `JOBS`, and stay in the log: a change of their meaning needs a level.
+ */
+import { prefixEnd } from '../../base/index.ts';
+import type { ByteString } from './basics.ts';
+import type { Grant } from './rights-types.ts';
+import type { MissedRuns, ScheduleRule } from './timer-record.ts';
+import type { RegistryError } from './types.ts';
+
+/** The name of the built-in machine. Users' machines cannot have it. */
+export const JOBS: ByteString = '#jobs';
+/**
+ * Put before a queue's name, it gives a machine name. The queue's wake-up events and its grants are
+ * stored under that name, in formats that earlier releases can read.
+ */
+export const QUEUE_PREFIX: ByteString = `${JOBS}/`;
+export const QUEUE_NAME: RegExp = /^\w[\w./-]{0,127}$/;
+
+export const JOB_LIMITS = {
+  /** The length of a job's data as JSON. */
+  dataChars: 262_144,
+  /** The length of a key, a worker's label, a `traceparent`, an error, or a part of a rule. */
+  textChars: 500,
+  queues: 1_000,
+  /** The most jobs that one command claims from a queue, or that one query lists. */
+  batch: 1_000,
+} as const;
+
+export type JobState = 'waiting' | 'running' | 'dead';
+export type JobOverlap = 'skip' | 'wait' | 'allow';
+
+export interface JobRule extends ScheduleRule {
+  readonly missed: MissedRuns;
+  readonly overlap: JobOverlap;
+}
+
+/** How one worker runs a queue. */
+export interface JobPolicy {
+  readonly limit?: number | undefined;
+  readonly attempts: number;
+  readonly lostRuns: number;
+  readonly lostDelayMs: number;
+  readonly rule?: JobRule | undefined;
+}
+
+export interface AddJobCommand {
+  readonly type: 'add';
+  readonly queue: string;
+  /** JSON text; empty for none. */
+  readonly data: string;
+  readonly key?: string | undefined;
+  readonly delayMs?: number | undefined;
+  readonly at?: number | undefined;
+  readonly traceparent?: string | undefined;
+}
+
+/** The end of a run. `failed` leads to a retry, `dead` to none, and `returned` is no attempt. */
+export type EndedRun = readonly [
+  id: string,
+  token: number,
+  outcome: 'done' | 'failed' | 'dead' | 'returned',
+  delayMs?: number,
+  error?: string,
+];
+
+export interface WantedJobs {
+  readonly queue: string;
+  readonly count: number;
+  /** Declares the queue. The first request of a session has it. */
+  readonly policy?: JobPolicy | undefined;
+  /** The response to a `DateRequest`. */
+  readonly plan?: readonly [serial: number, due: number] | undefined;
+}
+
+export interface WorkerIdentity {
+  readonly label: string;
+  /** The node in whose process the worker runs; empty for a client. */
+  readonly node: string;
+  /** The first session of the worker. The rule of the worker with the highest one applies. */
+  readonly since: number;
+}
+
+/** Reports the runs that have ended, and claims new ones for the command's session. */
+export interface SyncJobsCommand {
+  readonly type: 'sync';
+  readonly worker?: WorkerIdentity | undefined;
+  readonly ended: readonly EndedRun[];
+  readonly wants: readonly WantedJobs[];
+  /** After a failed command: the tokens of the worker's runs. It does not know of any others. */
+  readonly holds?: readonly number[] | undefined;
+  readonly isLeaving?: boolean | undefined;
+}
+
+export type JobCommand =
+  | AddJobCommand
+  | SyncJobsCommand
+  | { readonly type: 'retry' | 'discard'; readonly id: string }
+  | { readonly type: 'runNow'; readonly queue: string };
+
+export type ClaimedJob = readonly [
+  id: string,
+  token: number,
+  attempt: number,
+  due: number,
+  data: string,
+  traceparent: string | null,
+];
+
+/** Asks a worker for the first date of a rule after `after`: `apply` has no time zone data. */
+export interface DateRequest extends ScheduleRule {
+  readonly serial: number;
+  readonly after: number;
+}
+
+/** The result for one item of `wants`. */
+export interface JobClaims {
+  readonly runs: readonly ClaimedJob[];
+  /** When to ask again, in ms; null if an event will wake the worker. */
+  readonly nextInMs: number | null;
+  readonly dateRequest?: DateRequest | undefined;
+  readonly error?: Pick<RegistryError, 'code' | 'message'>;
+}
+
+export type JobQuery =
+  | { readonly type: 'queues' }
+  | {
+      readonly type: 'list';
+      readonly queue?: string | undefined;
+      readonly state?: JobState | undefined;
+      readonly after?: string | undefined;
+      readonly limit: number;
+    };
+
+/** A job, as `list` returns it. Dates are in ms since 1970. */
+export interface JobDetails<Data = unknown> {
+  readonly id: string;
+  readonly queue: string;
+  readonly state: JobState;
+  readonly data: Data;
+  readonly key?: string | undefined;
+  /** The number of attempts that have begun. */
+  readonly attempt: number;
+  /** When a waiting job may run, when a running one was due, or when a dead one failed. */
+  readonly due: number;
+  /** The process that runs it. */
+  readonly worker?: string | undefined;
+  /** Why its last attempt failed. */
+  readonly error?: string | undefined;
+  /** Pass this as `after` to continue the list after this job. */
+  readonly cursor: string;
+}
+
+/** A schedule. Dates are in ms since 1970. */
+export interface ScheduleDetails extends JobRule {
+  readonly name: string;
+  /** The date of the next run. It is absent for a moment after each run. */
+  readonly next?: number | undefined;
+  /** The last date that was due. */
+  readonly last?: number | undefined;
+  /** The oldest date that no successful run has followed. */
+  readonly unmetSince?: number | undefined;
+  /** The number of dates that were skipped, as `overlap` or `missed` says. */
+  readonly skipped: number;
+  /** No running process declares it. */
+  readonly isDormant: boolean;
+  /** It is dormant, and the last process that declared it stopped cleanly. */
+  readonly isRetired: boolean;
+}
+
+/** A queue, or the runs of a schedule. Dates are in ms since 1970. */
+export interface QueueDetails {
+  readonly name: string;
+  readonly waiting: number;
+  readonly running: number;
+  readonly dead: number;
+  /** The number of attempts that have succeeded. */
+  readonly succeeded: number;
+  /** The number of attempts that have failed or were lost. */
+  readonly failed: number;
+  readonly lastSuccess?: number | undefined;
+  /** The earliest due date of a waiting job. */
+  readonly firstDue?: number | undefined;
+  /** The number of processes that have a handler for it. */
+  readonly workers: number;
+  /** Jobs that may have ended a process wait until the cluster has all its voters. */
+  readonly isWithheld: boolean;
+  readonly schedule?: ScheduleDetails | undefined;
+}
+
+type Names = Pick<Grant, 'start' | 'end'>;
+
+/** Converts a range of queue names to the range of machine names that a grant stores. */
+export function storedQueues({ start, end }: Names): Names {
+  const storedEnd = end === undefined ? prefixEnd(QUEUE_PREFIX) : QUEUE_PREFIX + end;
+  return { start: QUEUE_PREFIX + start, end: storedEnd };
+}
+
+/** Returns the queue names of a grant; undefined if it is not about queues. */
+export function grantedQueues({ kind, start, end }: Grant): Names | undefined {
+  if (kind !== 'machines' || !start.startsWith(QUEUE_PREFIX)) return undefined;
+  const { length } = QUEUE_PREFIX;
+  const isBounded = end?.startsWith(QUEUE_PREFIX) === true;
+  return { start: start.slice(length), end: isBounded ? end.slice(length) : undefined };
+}

@@ -1,0 +1,258 @@
+/** The replicated rules of jobs, with several workers whose sessions and nodes a test controls. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { JobsMachine } from '../../src/jobs/index.ts';
+import { RejectedCall } from '../../src/registry/index.ts';
+import type { EndedRun, JobClaims, JobPolicy, VoterView } from '../../src/registry/index.ts';
+
+const POLICY: JobPolicy = { attempts: 10, lostRuns: 2, lostDelayMs: 30_000 };
+const RULE = { cron: '* * * * *', timeZone: 'UTC', missed: 'once', overlap: 'allow' } as const;
+const COMPLETE = { missing: [], needed: [] };
+
+/** The worker of session N runs on the node `nN`. */
+class Rig {
+  machine = new JobsMachine();
+  date = 1_900_000_000_000;
+  maxBytes = Infinity;
+  readonly closed = new Set<number>();
+  readonly woken: number[] = [];
+
+  apply(command: unknown, session = 0) {
+    const body = command instanceof Uint8Array ? command : Buffer.from(JSON.stringify(command));
+    try {
+      const result = this.machine.run(body, {
+        date: this.date,
+        session,
+        isTrusted: true,
+        maxBytes: this.maxBytes,
+        fits: () => true,
+        denial: () => undefined,
+        ttlOf: (id) => (id === 0 || this.closed.has(id) ? undefined : 15_000),
+        wake: (_, worker) => this.woken.push(worker),
+      });
+      this.machine.commit();
+      return JSON.parse(Buffer.from(result).toString());
+    } finally {
+      this.machine.rollBack();
+    }
+  }
+
+  add(data = '1', queue = 'q'): string {
+    return this.apply({ type: 'add', queue, data }).id;
+  }
+
+  sync(session: number, want: object = {}, more: object = {}): JobClaims {
+    const worker = { label: `w${session}`, node: `n${session}`, since: session };
+    const wants = [{ queue: 'q', count: 10, policy: POLICY, ...want }];
+    return this.apply({ type: 'sync', worker, ended: [], wants, ...more }, session)[0];
+  }
+
+  claim(session: number, want: object = {}, ended: readonly EndedRun[] = []): string[] {
+    return this.sync(session, want, { ended }).runs.map(([id]) => id);
+  }
+
+  sweep(voters: VoterView = COMPLETE): void {
+    const body = this.machine.due(
+      (id) => !this.closed.has(id),
+      () => voters,
+    );
+    if (body !== undefined) this.apply(body);
+  }
+
+  /** Plans the next date of the schedule `q` for now, and lets the worker claim. */
+  tick(session: number, rule: object = RULE): JobClaims {
+    const policy = { ...POLICY, rule };
+    const { dateRequest } = this.sync(session, { policy, count: 0 });
+    this.date += 60_000;
+    return this.sync(session, { policy, plan: dateRequest && [dateRequest.serial, this.date] });
+  }
+
+  get queue() {
+    return this.machine.queues().find(({ name }) => name === 'q')!;
+  }
+
+  get snapshot(): string {
+    return Buffer.concat([...this.machine.capture()]).toString('latin1');
+  }
+}
+
+test('[JOB-12] lost runs are repeated late and one at a time, until a job is lost twice', () => {
+  const rig = new Rig();
+  const ids = [rig.add(), rig.add(), rig.add()];
+  assert.deepEqual(rig.claim(1), ids);
+  rig.closed.add(1);
+  rig.sweep();
+  assert.deepEqual(rig.sync(2), { runs: [], nextInMs: 30_000 });
+  rig.date += 30_000;
+  const [[id, token, attempt] = assert.fail(), ...others] = rig.sync(2).runs;
+  assert.deepEqual([id, attempt, others], [ids[0], 2, []]);
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: 5_000 });
+  assert.deepEqual(rig.claim(2, {}, [[id, token, 'done']]), [ids[1]]);
+  rig.closed.add(2);
+  rig.sweep();
+  rig.date += 5_000;
+  assert.deepEqual(rig.claim(3), [ids[2]]);
+  assert.deepEqual([rig.queue.dead, rig.queue.succeeded, rig.queue.failed], [1, 1, 4]);
+});
+
+test('[JOB-12] a late success counts until another run has begun', () => {
+  const rig = new Rig();
+  rig.add();
+  rig.add();
+  const ends = rig.sync(1).runs.map(([id, token]): EndedRun => [id, token, 'done']);
+  rig.closed.add(1);
+  rig.sweep();
+  rig.date += 30_000;
+  assert.equal(rig.claim(2).length, 1);
+  rig.claim(3, { count: 0 }, ends);
+  assert.deepEqual([rig.queue.running, rig.queue.waiting, rig.queue.succeeded], [1, 0, 1]);
+});
+
+test('[JOB-10] claims whose response was lost are given back', () => {
+  const rig = new Rig();
+  const ids = [rig.add(), rig.add()];
+  const [known] = rig.sync(1).runs;
+  const { runs } = rig.sync(1, {}, { holds: [known![1]] });
+  assert.deepEqual(
+    runs.map(([id, , attempt]) => [id, attempt]),
+    [[ids[1], 1]],
+  );
+});
+
+test('[JOB-13] needed voters leave a lost job alone, and its queue for five minutes', () => {
+  const rig = new Rig();
+  const poison = rig.add();
+  rig.claim(1);
+  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
+  const other = rig.add();
+  assert.deepEqual(rig.sync(2), { runs: [], nextInMs: 300_000 });
+  assert.equal(rig.queue.isWithheld, true);
+  rig.closed.add(1);
+  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
+  rig.date += 300_000;
+  assert.deepEqual(rig.claim(2), [other]);
+  assert.deepEqual(rig.sync(3), { runs: [], nextInMs: null });
+  rig.woken.length = 0;
+  rig.sweep();
+  assert.deepEqual(rig.claim(rig.woken[0]!), [poison]);
+});
+
+test('[JOB-13] a schedule that a missing voter ran waits for it, except on other processes', () => {
+  const rig = new Rig();
+  assert.equal(rig.tick(1).runs.length, 1);
+  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
+  for (let i = 0; i < 10; i++) assert.deepEqual(rig.tick(2).runs, []);
+  assert.equal(rig.tick(4).runs.length, 10);
+});
+
+test('[JOB-11] the newest worker sets the rule, and a rollback brings the old one back', () => {
+  const rig = new Rig();
+  const cron = () => rig.queue.schedule?.cron;
+  const { dateRequest } = rig.sync(1, { policy: { ...POLICY, rule: RULE } });
+  rig.sync(2, { policy: { ...POLICY, rule: { ...RULE, cron: '@daily' } } });
+  rig.sync(1, { plan: [dateRequest!.serial, rig.date + 1] });
+  assert.deepEqual([cron(), rig.queue.schedule?.next], ['@daily', undefined]);
+  rig.sync(2, {}, { isLeaving: true });
+  assert.equal(cron(), RULE.cron);
+  assert.equal(rig.apply({ type: 'discard', id: 'q' }), false);
+  rig.closed.add(1).add(2);
+  rig.sweep();
+  assert.deepEqual([rig.queue.schedule?.isDormant, rig.queue.schedule?.isRetired], [true, false]);
+  assert.equal(rig.apply({ type: 'discard', id: 'q' }), true);
+  assert.deepEqual(rig.machine.queues(), []);
+});
+
+test('[JOB-11] missed says what becomes of the dates of an outage', () => {
+  const counts = (['once', 'all', 'skip'] as const).map((missed) => {
+    const rig = new Rig();
+    const policy = { ...POLICY, rule: { ...RULE, missed } };
+    let { dateRequest: asked } = rig.sync(1, { policy });
+    rig.date += 210_000;
+    while (asked !== undefined) {
+      asked = rig.sync(1, { plan: [asked.serial, asked.after + 60_000] }).dateRequest;
+    }
+    return rig.queue.running;
+  });
+  assert.deepEqual(counts, [1, 3, 0]);
+});
+
+test('[JOB-14] a schedule that always fails, or is never worked off, stays small', () => {
+  const rig = new Rig();
+  for (let i = 0; i < 150; i++) {
+    const [id, token] = rig.tick(1).runs[0]!;
+    rig.claim(1, { count: 0 }, [[id, token, 'dead', 0, 'no']]);
+  }
+  rig.sync(2, { policy: { ...POLICY, rule: RULE, limit: 1 } });
+  for (let i = 0; i < 150; i++) rig.tick(2);
+  assert.deepEqual([rig.queue.dead, rig.queue.waiting], [100, 100]);
+});
+
+test('[JOB-14] a flooded queue leaves room for others, whatever its jobs look like', () => {
+  for (const data of ['', JSON.stringify('ü€'.repeat(2_000))]) {
+    const rig = new Rig();
+    rig.maxBytes = 2_000_000;
+    assert.throws(() => {
+      for (;;) rig.add(data);
+    }, /queue q is full/);
+    const { heapBytes } = rig.machine;
+    assert.ok(heapBytes > 0.25 * rig.maxBytes && heapBytes < 0.55 * rig.maxBytes, `${heapBytes}`);
+    rig.add(data, 'other');
+    const ended = rig.sync(1).runs.map(([id, token]): EndedRun => [id, token, 'done']);
+    rig.claim(1, { count: 0 }, ended);
+    rig.add(data);
+  }
+});
+
+test('[JOB-21] a job wakes one idle worker, which passes the call on if more are due', () => {
+  const rig = new Rig();
+  for (const session of [1, 2, 3]) rig.claim(session);
+  for (let i = 0; i < 3; i++) rig.add();
+  assert.deepEqual(rig.woken, [1]);
+  rig.claim(1, { count: 2 });
+  assert.deepEqual(rig.woken, [1, 2]);
+  rig.claim(2);
+  assert.deepEqual(rig.woken, [1, 2]);
+});
+
+test('[JOB-20] damaged commands are rejected without a change, or keep the state sound', () => {
+  const rig = new Rig();
+  const worker = { label: 'w', node: 'n1', since: 1 };
+  const odd = [null, -1, 0, 0.5, 2 ** 53, '', 'q', 'x'.repeat(600), [], [[]], {}, true];
+  const variants = (value: unknown): unknown[] => {
+    const parts = typeof value === 'object' && value !== null ? Object.entries(value) : [];
+    const changed = parts.flatMap(([name, part]) =>
+      variants(part).map((other) => Object.assign(structuredClone(value)!, { [name]: other })),
+    );
+    return [...odd, undefined, ...changed];
+  };
+  const id = rig.add();
+  const [, token] = rig.sync(1).runs[0]!;
+  const wants = [{ queue: 'q', count: 1, policy: { ...POLICY, rule: RULE }, plan: [1, 2] }];
+  const commands = [
+    { type: 'add', queue: 'q', data: '1', key: 'k', delayMs: 1, at: 1, traceparent: 't' },
+    { type: 'sync', worker, ended: [[id, token, 'failed', 1, 'e']], wants, holds: [1] },
+    { type: 'sweep', missing: ['n1'], needed: ['n2'] },
+    { type: 'retry', id },
+    { type: 'discard', id },
+    { type: 'runNow', queue: 'q' },
+  ];
+  let [rejected, session] = [0, 0];
+  for (const command of commands.flatMap(variants)) {
+    const before = rig.snapshot;
+    try {
+      rig.apply(command ?? null, ++session % 7 === 0 ? 0 : session);
+    } catch (error) {
+      assert.ok(error instanceof RejectedCall, `${JSON.stringify(command)}: ${String(error)}`);
+      assert.equal(rig.snapshot, before);
+      rejected++;
+    }
+    rig.closed.add(session - 3);
+    rig.sweep();
+  }
+  assert.ok(rejected > 300, `${rejected}`);
+  const copy = new Rig();
+  const reader = copy.machine.reader();
+  for (const chunk of rig.machine.capture()) reader.push(chunk);
+  reader.finish()();
+  assert.deepEqual([copy.snapshot, copy.machine.heapBytes], [rig.snapshot, rig.machine.heapBytes]);
+});
