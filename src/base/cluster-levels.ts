@@ -113,6 +113,8 @@ const FEATURES = {
   checkedSchedules: 5,
   /** The built-in machine of jobs: queues, schedules and their workers. */
   jobs: 5,
+  /** Schedules have the option `overlap`. */
+  scheduleOverlap: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

@@ -12,6 +12,7 @@ import type { ApplyContext } from '../node/index.ts';
 import {
   OWN_PROGRAM,
   RejectedCall,
+  type Caller,
   type HostedMachine,
   type MachineCall,
   type MachineReader,
@@ -19,7 +20,7 @@ import {
 import { CommandDecoder } from './command-decoder.ts';
 import { OpenKeys } from './command-keys.ts';
 import { OpenTimers } from './command-timers.ts';
-import { originOf } from './effects/effect.ts';
+import { effectId, originOf } from './effects/effect.ts';
 import { firstEffects } from './effects/pending.ts';
 import { StoredEffects } from './effects/stored-effects.ts';
 import { inspect } from './inspection.ts';
@@ -258,6 +259,14 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
     // Count only after `add` has succeeded, so that effect ids match those of release 0.2.0.
     this.#effects += 1;
   };
+
+  effectsOf(run: Caller, known: number): number {
+    const origin = originOf(this.options.name ?? '', run)!;
+    let count = known;
+    while (this.stored.has(effectId(origin, count))) count++;
+    while (count > 0 && !this.stored.has(effectId(origin, count - 1))) count--;
+    return count;
+  }
 
   drop(): void {
     this.rollBack();

@@ -129,6 +129,8 @@ export interface HostedMachine extends HostedState {
   migrate?(from: number, to: number, level: number): Steps<void>;
   /** For the leader: a schedule's first run after the date `after`. Throws if there is none. */
   nextRun?(cron: string, timeZone: string, after: number): number;
+  /** Counts a run's effects up to the last pending one. It had at least `known` of them. */
+  effectsOf?(run: Caller, known: number): number;
   query(body: Uint8Array): Uint8Array;
   /**
    * Called when the machine is dropped: it discards its state and cancels the work it requested.

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { ScheduleOptions } from '../../src/machine/index.ts';
+import { effectId, originOf } from '../../src/machine/effects/effect.ts';
 import { CommandKind } from '../../src/machine/messages.ts';
 import { GUEST, NODE } from '../../src/registry/index.ts';
 import { rejected, resultOf, type Rig } from '../registry/rig.ts';
@@ -309,6 +310,33 @@ test('[SM-901] `0/5` runs, and `apply` rejects a wrong field or another dialect'
   }
   runUntil(rig, '2027-01-10T12:11:00Z');
   assert.deepEqual(duesOf(rig), ['01-10T12:05', '01-10T12:10']);
+});
+
+function acknowledge(rig: Rig, due: string): void {
+  const origin = originOf('', { type: 'schedule', name: 'job', due: Date.parse(due) })!;
+  send(rig, CommandKind.acknowledgement, [effectId(origin, 0)]);
+}
+
+test('[SM-904] a run that meets effects of the last one runs, is skipped, or waits', () => {
+  const expected = { allow: '01,02,03,04', skip: '01,04', wait: '01,02' };
+  for (const overlap of ['allow', 'skip', 'wait'] as const) {
+    const script = { ...NOTE, effect: 'mail' };
+    const first = scheduled('2027-01-10T12:00:00Z', { cron: '* * * * *', overlap }, script);
+    runUntil(first, '2027-01-10T12:01:30Z');
+    // Neither a restore nor another rule forgets the last run.
+    const rig = first.restored(first.snapshot());
+    rig.machine.leaderSide.elected(rig.time);
+    run(rig, { schedule: ['job', { cron: '0/1 * * * *', overlap }, script] });
+    runUntil(rig, '2027-01-10T12:03:30Z');
+    acknowledge(rig, '2027-01-10T12:01:00Z');
+    runUntil(rig, '2027-01-10T12:04:30Z');
+    assert.equal(
+      duesOf(rig)
+        .map((due) => due.slice(-2))
+        .join(),
+      expected[overlap],
+    );
+  }
 });
 
 test('[SM-200] the caller is a node only for the commands of a node', () => {

@@ -19,9 +19,15 @@ export interface ScheduleOptions {
    * them. `all`: each of them, in order. `skip`: omit runs that are more than a minute late.
    */
   readonly missed?: MissedRuns;
+  /**
+   * What a run does while effects of the last one are pending. `allow`, the default: it runs.
+   * `skip`: it is omitted. `wait`: it runs when they have ended. Requires cluster level 5.
+   */
+  readonly overlap?: 'allow' | 'skip' | 'wait';
 }
 
-const NAMES = optionNames<ScheduleOptions>({ cron: true, timeZone: true, missed: true });
+const FIRST_NAMES = { cron: true, timeZone: true, missed: true } as const;
+const NAMES = optionNames<ScheduleOptions>({ ...FIRST_NAMES, overlap: true });
 const MISSED: readonly MissedRuns[] = ['once', 'all', 'skip'];
 const MAX_RULE_CHARS = 256;
 const TIME_ZONE = /^[A-Za-z][\w/+-]*$/;
@@ -59,8 +65,9 @@ export function checkSchedule(when: string | ScheduleOptions): ScheduleRule {
  */
 export function scheduleRule(options: string | ScheduleOptions, level: number): ScheduleRule {
   const given = typeof options === 'string' ? { cron: options } : options;
-  checkKnownOptions('schedule', given, NAMES);
-  const { timeZone = 'UTC', missed = 'once' } = given;
+  const names = supports(level, 'scheduleOverlap') ? NAMES : optionNames(FIRST_NAMES);
+  checkKnownOptions('schedule', given, names);
+  const { timeZone = 'UTC', missed = 'once', overlap = 'allow' } = given;
   const cron = typeof given.cron === 'string' ? given.cron.trim().replaceAll(/\s+/g, ' ') : '';
   if (cron.length > MAX_RULE_CHARS) throw invalid(CRON_SHAPE);
   const defect = supports(level, 'checkedSchedules') ? cronDefect(cron) : undefined;
@@ -73,7 +80,9 @@ export function scheduleRule(options: string | ScheduleOptions, level: number): 
     throw invalid("timeZone is a name such as 'Europe/Berlin'");
   }
   if (!MISSED.includes(missed)) throw invalid("missed is 'once', 'all' or 'skip'");
-  return { cron, timeZone, missed };
+  if (overlap === 'allow') return { cron, timeZone, missed };
+  if (overlap === 'skip' || overlap === 'wait') return { cron, timeZone, missed, overlap };
+  throw invalid("overlap is 'allow', 'skip' or 'wait'");
 }
 
 function invalid(rule: string): HoldfastError {

@@ -71,7 +71,7 @@ export class MachineTimerChanges {
     if (old === undefined || !isSameRule(old.header.rule, rule)) {
       const { date, level } = this.#context.state;
       const previous = old && supports(level, 'checkedSchedules') ? previousOf(old) : undefined;
-      const header = { schedule: name, rule, after: date, previous };
+      const header = { schedule: name, rule, after: date, previous, lastRun: old?.header.lastRun };
       this.#set(machine, key, { value: encodeTimer({ header, body }), expiresAt: undefined });
     } else if (bytesToByteString(old.body) !== bytesToByteString(body)) {
       const value = encodeTimer({ header: old.header, body });

@@ -48,7 +48,7 @@ export function fireTimer(state: RegistryState, entry: KeyEntry): void {
   const context = { ...leaderContext(state), timerBytes, timer: callerOf(timer) };
   const result = callMachine(context, { type: 'machine', machine, needs: 1, body });
   state.commit();
-  if (result.type !== 'error') return;
+  if (result.type !== 'error') return header.rule && noteRun(state, timer);
   if (!supports(state.level, 'deadLetters'))
     state.machines.observer?.timerLost(machine, result.message);
   else keepFailed(state, timer, result);
@@ -77,12 +77,33 @@ function callerOf({ id, header: { schedule, due = 0 } }: DueTimer): Caller {
  */
 function advanceSchedule(state: RegistryState, timer: DueTimer): boolean {
   const { attempts, due, error: _error, ...header } = timer.header;
-  const { missed } = header.rule!;
+  const { missed, overlap } = header.rule!;
+  const overlaps = overlap && header.lastRun && effectsOf(state, timer, ...header.lastRun) > 0;
+  if (overlaps && overlap === 'wait') {
+    putDated(state, timer, state.leaderClock + RETRY.firstMs);
+    state.commit();
+    return false;
+  }
   const after = missed === 'all' ? (due ?? state.date) : state.date;
   putDated(state, { ...timer, header: { ...header, after } }, undefined);
   state.commit();
-  if (due === undefined) return false;
+  if (due === undefined || overlaps) return false;
   return missed !== 'skip' || attempts !== undefined || state.date - due <= MISSED_MS;
+}
+
+function effectsOf(state: RegistryState, timer: DueTimer, due: number, known: number): number {
+  const run = callerOf({ ...timer, header: { ...timer.header, due } });
+  return state.machines.known.get(timer.machine)?.effectsOf?.(run, known) ?? 0;
+}
+
+/** Remembers a run's effects for `overlap`. Its command may have replaced or ended the schedule. */
+function noteRun(state: RegistryState, run: DueTimer): void {
+  const entry = state.store.find(datedTimerKey(run.machine, run.id));
+  const timer = entry?.live && readTimer(state, entry);
+  if (timer?.header.rule?.overlap === undefined) return;
+  const lastRun = [run.header.due!, effectsOf(state, run, run.header.due!, 0)] as const;
+  putDated(state, { ...timer, header: { ...timer.header, lastRun } }, undefined);
+  state.commit();
 }
 
 function keepFailed(state: RegistryState, timer: DueTimer, { code, message }: RegistryError): void {

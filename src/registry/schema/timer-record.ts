@@ -12,6 +12,7 @@ export interface ScheduleRule {
   readonly cron: ByteString;
   readonly timeZone: ByteString;
   readonly missed: MissedRuns;
+  readonly overlap?: 'skip' | 'wait';
 }
 
 /** The metadata of a dated timer, a schedule or a dead letter. Dates are ms since 1970. */
@@ -24,6 +25,8 @@ export interface TimerHeader {
   readonly after?: number;
   /** The earlier rule. It is kept until `rule` has a date, and returns if it has none. */
   readonly previous?: { readonly rule: ScheduleRule; readonly after: number } | undefined;
+  /** For `overlap`: the date of the last run, and how many effects it requested. */
+  readonly lastRun?: readonly [due: number, effects: number] | undefined;
   /** The date at which the timer was originally due. Postponing does not change it. */
   readonly due?: number;
   readonly isEffect?: true;

@@ -142,6 +142,17 @@ function postponed(log: Recorder): void {
   log.tick(2000);
 }
 
+function overlaps(log: Recorder): void {
+  log.note(DATE);
+  log.send(activate());
+  for (const overlap of ['allow', 'skip', 'wait', 'some'])
+    log.send(schedule(overlap, { cron: '* * * * * *', overlap }, [['context.effect', overlap]]));
+  for (let i = 0; i < 4; i++) {
+    log.lead();
+    log.tick(1000);
+  }
+}
+
 const report = (...all: readonly object[]) => message(CommandKind.failures, all);
 
 function failures(log: Recorder): void {
@@ -179,6 +190,7 @@ export const TIMERS: readonly Scenario[] = [
   { name: 'timers', since: 3, write: timers },
   { name: 'timers with dates', since: 4, write: dated },
   { name: 'schedules', since: 4, write: schedules },
+  { name: 'overlapping runs', since: 5, write: overlaps },
   { name: 'postponed timers', since: 4, write: postponed },
   { name: 'dead letters', since: 4, write: failures },
 ];
