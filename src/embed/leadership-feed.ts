@@ -1,6 +1,6 @@
 /** Yields leaderships to any number of readers, and aborts the signal of each when it ends. */
-import { setMaxListeners } from 'node:events';
 import { checkKnownOptions, checkSignal, HoldfastError, optionNames } from '../base/index.ts';
+import { sharedController } from '../client/time/waiting.ts';
 import { addAbortListener, checkOnRead, removeAbortListener } from '../system/index.ts';
 
 /** A period in which a node leads, and no other node can. */
@@ -56,9 +56,7 @@ export class LeadershipFeed {
       before.ended.abort(new HoldfastError('not-leader', text));
     }
     if (term === undefined || this.#isOver) return;
-    const ended = new AbortController();
-    // No listener limit: a program may pass the signal to any number of requests.
-    setMaxListeners(0, ended.signal);
+    const ended = sharedController();
     if (hasEnded) checkOnRead(ended.signal, () => hasEnded() && this.changed(undefined));
     this.#present = { leadership: { term, signal: ended.signal }, ended };
     for (const reader of this.#readers) reader.offer(this.#present.leadership);

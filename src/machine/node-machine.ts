@@ -8,7 +8,7 @@ import type { EffectLimits, LocalMachine } from '../embed/index.ts';
 import type { EffectFailure, ListedEffect } from './effects/effect.ts';
 import { handleForThread, remoteHandling, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
-import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
+import { handlingOf, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { DefinedHostedMachine } from './hosted-machine.ts';
 import { CommandKind, decodeQueryResponse, encodeMessage, QueryKind } from './messages.ts';
 import type { StateMachineOptions } from './options.ts';
@@ -55,7 +55,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
-    const handling = { handler, options, settings: effectSettings(handler, options) };
+    const handling = handlingOf(handler, options);
     const { thread, beforeStop } = this.#local;
     const { name = '' } = this.#definition;
     if (thread === undefined) await this.#handle(handling);

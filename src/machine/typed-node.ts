@@ -9,7 +9,7 @@ import type {
 import type { StateMachine } from '../node/index.ts';
 import type { PendingEffect } from './effects/effect.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
-import { effectSettings, type EffectHandler, type EffectOptions } from './effects/options.ts';
+import { handlingOf, type EffectHandler, type EffectOptions } from './effects/options.ts';
 import { requestOf } from './command-body.ts';
 import type { DefinedHostedMachine } from './hosted-machine.ts';
 import { DefinedMachine } from './machine.ts';
@@ -91,7 +91,7 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
-    const settings = effectSettings(handler, options);
+    const handling = handlingOf(handler, options);
     if (options.attempts !== undefined) throw needsRegistry('attempts');
     const host = this.#host;
     if (host.leaderships === undefined) {
@@ -101,8 +101,8 @@ export class NodeCalls<S extends object, I, C, R, Q, A, E, V> implements TypedNo
     const { terms } = (host as Partial<LeadingNode>).leading ?? {};
     const leaderships = terms?.read.bind(terms) ?? host.leaderships.bind(host);
     const acknowledge = (ids: readonly string[]): Promise<void> => this.acknowledge(ids);
-    const parts = { leaderships, source: () => hosted.stored, acknowledge, handler, options };
-    await handleOnce(hosted, { ...parts, settings, warn: (text) => process.emitWarning(text) });
+    const parts = { leaderships, source: () => hosted.stored, acknowledge, ...handling };
+    await handleOnce(hosted, { ...parts, warn: (text) => process.emitWarning(text) });
   }
 
   #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {

@@ -2,6 +2,7 @@
  * Guards calls of the user's callbacks where no caller could receive their errors. Uncaught, such
  * an error would end the process, and the same callback would often crash the next node too.
  */
+import { AsyncResource } from 'node:async_hooks';
 import type { Channel } from 'node:diagnostics_channel';
 import { isPromise } from 'node:util/types';
 import { messageOf } from '../base/index.ts';
@@ -12,6 +13,21 @@ const WARNING_INTERVAL_MS = 60_000;
 
 /** When the last warning was emitted, by the name of the callback. The names are a fixed set. */
 const warnedAtMs = new Map<string, number>();
+
+/**
+ * Makes `call` run in the present async context, instead of that of whichever request triggers it.
+ * Each call gets a scope of its own, so that one's `enterWith` does not reach the next.
+ */
+export function bindContext<A extends unknown[], R>(call: (...args: A) => R): (...args: A) => R {
+  const scope = new AsyncResource('Holdfast');
+  return (...args) =>
+    scope.runInAsyncScope(() => new AsyncResource('Holdfast').runInAsyncScope(call, null, ...args));
+}
+
+/** Aborts a signal outside of any request, since its listeners may belong to other ones. */
+export const abortDetached: (controller: AbortController, reason?: unknown) => void = bindContext(
+  (controller, reason) => AbortController.prototype.abort.call(controller, reason),
+);
 
 /**
  * Returns the result of `call`, or undefined if it throws or returns a promise. An exception or a

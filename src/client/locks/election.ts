@@ -8,6 +8,7 @@ import {
 import { checkOnRead } from '../../system/index.ts';
 import { knownOptions } from '../values/option-names.ts';
 import { compare } from '../transactions/compares.ts';
+import { sharedController } from '../time/waiting.ts';
 import type { Hold } from './hold.ts';
 import type { LockCalls } from './lock-calls.ts';
 import type { Locks } from './locks.ts';
@@ -138,7 +139,7 @@ class LeadershipHandle implements Leadership {
   #isLost = false;
   /** The revision at which this leader last wrote its value. */
   #proclaimedAt = 0;
-  readonly #controller = new AbortController();
+  readonly #controller = sharedController();
   #resigned: Promise<void> | undefined = undefined;
   /** A leadership that is lost ends its hold by itself, but stays fenced until it resigns. */
   #endFence: (() => void) | undefined;

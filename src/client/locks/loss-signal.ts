@@ -1,5 +1,5 @@
 import { HoldfastError } from '../../base/index.ts';
-import { checkOnRead } from '../../system/index.ts';
+import { abortDetached, checkOnRead } from '../../system/index.ts';
 import type { WaitEnd } from '../time/waiting.ts';
 
 /** Ends a watch. No caller sees it, so one error serves all locks. */
@@ -42,7 +42,7 @@ export class LossSignal {
 
   /** Aborts the signal, and stops watching. */
   lose(error: HoldfastError): void {
-    this.#controller.abort(error);
+    abortDetached(this.#controller, error);
     this.stop();
   }
 

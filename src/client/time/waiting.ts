@@ -1,16 +1,17 @@
 /** Helpers for waits that can end early: by a signal, a deadline or the loss of a session. */
 import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
-import { addAbortListener, removeAbortListener } from '../../system/index.ts';
+import { abortDetached, addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { ClientEnvironment } from './environment.ts';
 
 /**
- * Returns a controller whose signal may have any number of listeners. By default Node.js warns of a
- * leak when there are more than ten.
+ * Returns a controller whose signal may have any number of listeners, of any requests. By default
+ * Node.js warns of a leak when there are more than ten.
  */
 export function sharedController(): AbortController {
   const controller = new AbortController();
   setMaxListeners(0, controller.signal);
+  controller.abort = (reason) => abortDetached(controller, reason);
   return controller;
 }
 

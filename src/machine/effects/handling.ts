@@ -1,5 +1,6 @@
 import { setMaxListeners } from 'node:events';
 import { HoldfastError } from '../../base/index.ts';
+import { sharedController } from '../../client/time/waiting.ts';
 import type { Finish, NodeLeadership } from '../../embed/index.ts';
 import {
   addAbortListener,
@@ -89,7 +90,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
   const runners = new Set<EffectRunner<E>>();
   let isFinishing = false;
-  const stop = new AbortController();
+  const stop = sharedController();
   const abort = (): void => stop.abort();
   if (options.signal?.aborted === true) abort();
   addAbortListener(options.signal, abort);

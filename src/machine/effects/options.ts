@@ -9,7 +9,7 @@ import {
 import type { Duration } from '../../client/index.ts';
 import { parseDuration } from '../../client/values/arguments.ts';
 import type { EffectLimits } from '../../embed/index.ts';
-import { callGuarded, MAX_TIMER_MS } from '../../system/index.ts';
+import { bindContext, callGuarded, MAX_TIMER_MS } from '../../system/index.ts';
 import type { PendingEffect } from './effect.ts';
 
 /** The context of one handler call. */
@@ -73,11 +73,14 @@ const NAMES = optionNames<EffectOptions<unknown>>({
 const DEFAULT_CONCURRENCY = 16;
 const DEFAULT_BACKOFF: Backoff = { firstMs: 100, maxMs: 30_000 };
 
-/** @throws HoldfastError `invalid-argument` */
-export function effectSettings<E>(
+/**
+ * Checks the arguments of `effects`, and binds the callbacks to the async context of that call.
+ * @throws HoldfastError `invalid-argument`
+ */
+export function handlingOf<E>(
   handler: EffectHandler<E>,
   options: EffectOptions<E>,
-): EffectSettings {
+): { handler: EffectHandler<E>; options: EffectOptions<E>; settings: EffectSettings } {
   checkKnownOptions('effects', options, NAMES);
   const { signal, concurrency = DEFAULT_CONCURRENCY, onError = handler } = options;
   const { timeout, attempts = Infinity, retryDelay } = options;
@@ -89,7 +92,14 @@ export function effectSettings<E>(
   checkCount('concurrency', concurrency);
   if (attempts !== Infinity) checkCount('attempts', attempts);
   const timeoutMs = timeout === undefined ? undefined : timerMs(timeout, 'timeout');
-  return { concurrency, timeoutMs, attempts, retryDelayMs: delaysOf(retryDelay) };
+  return {
+    handler: bindContext(handler),
+    options: {
+      ...(signal && { signal }),
+      ...(options.onError && { onError: bindContext(options.onError) }),
+    },
+    settings: { concurrency, timeoutMs, attempts, retryDelayMs: bindContext(delaysOf(retryDelay)) },
+  };
 }
 
 function delaysOf(retryDelay: EffectOptions<never>['retryDelay']): (attempts: number) => number {

@@ -1,6 +1,6 @@
 /** A node's logger: it keeps the newest lines in memory, and its level may change at run time. */
 import { HoldfastError, LOG_LEVELS, oneLine, type LogLevel } from '../../base/index.ts';
-import { callGuarded, dateNow, printToStderr } from '../../system/index.ts';
+import { bindContext, callGuarded, dateNow, printToStderr } from '../../system/index.ts';
 
 interface KeptLogOptions {
   readonly id?: string;
@@ -71,8 +71,10 @@ export class NodeLogger {
     this.#keep({ at: dateNow(), level, text });
     // `log` may throw, for instance on a full disk. That must not interrupt the node.
     const { log = isRoutine ? undefined : this.#print } = this.#options;
-    callGuarded('`log`', () => log?.(level, text));
+    this.#callGuarded('`log`', () => log?.(level, text));
   };
+
+  readonly #callGuarded = bindContext(callGuarded<void>);
 
   readonly #print = (level: LogLevel, line: string): void => {
     if (level !== 'warn' && level !== 'error') return;
