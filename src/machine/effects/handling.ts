@@ -14,6 +14,8 @@ import { Reports } from './reports.ts';
 import { EffectRunner } from './runner.ts';
 
 const ACKNOWLEDGE_BATCH = 1000;
+/** How long a stop waits for the last reports, which need a majority that may have stopped too. */
+const LAST_REPORTS_MS = 2_000;
 const DROPPED = 'the state machine was dropped, and its effects with it';
 /** The advice to log when the cluster rejects a report of failed effects, by error code. */
 const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
@@ -116,15 +118,15 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     runner.start();
   };
 
+  const within = (ms: number, work: Promise<unknown>): Promise<void> =>
+    new Promise(
+      (resolve) => void work.finally(timers.setDeadline(ms, resolve)).then(() => resolve()),
+    );
   const forget = parts.beforeStop?.(async (forMs) => {
     isFinishing = true;
-    let cancel!: () => void;
-    const late = new Promise<void>((resolve) => (cancel = timers.setDeadline(forMs, resolve)));
-    const finished = Promise.all(Array.from(runners, (runner) => runner.finish()));
-    await Promise.race([finished, late]);
-    cancel();
+    await within(forMs, Promise.all(Array.from(runners, (runner) => runner.finish())));
     abort();
-    await close();
+    await within(LAST_REPORTS_MS, close());
   });
   for await (const leadership of parts.leaderships({ signal: stop.signal })) {
     lead(leadership);
