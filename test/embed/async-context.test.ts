@@ -28,6 +28,7 @@ const hooks = defineStateMachine({
 });
 const machines = { counter, hooks };
 const log = (): void => void note('log');
+const validate = (): boolean => !note('validate');
 const LONE = { id: 'a', listen: '127.0.0.1:0', settings: SETTINGS };
 
 function onAbort(name: string, { signal }: { readonly signal: AbortSignal }): void {
@@ -55,7 +56,6 @@ async function listen(node: HoldfastNode): Promise<void> {
   void (async () => {
     for await (const _ of watch) note('watch');
   })().catch(() => undefined);
-  const validate = (): boolean => !note('validate');
   onAbort(
     'map.signal',
     await registry.map('map', { validate, onInvalid: () => note('onInvalid') }),

@@ -30,7 +30,7 @@ export const JOB_LIMITS = {
 export type JobState = 'waiting' | 'running' | 'dead';
 export type JobOverlap = 'skip' | 'wait' | 'allow';
 
-export interface JobRule extends ScheduleRule {
+export interface JobRule extends Omit<ScheduleRule, 'overlap'> {
   readonly missed: MissedRuns;
   readonly overlap: JobOverlap;
 }
