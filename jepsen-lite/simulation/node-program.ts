@@ -3,6 +3,7 @@ import { embeddedRegistry } from '../../src/client/embedded.ts';
 import { registrySettings } from '../../src/client/values/settings.ts';
 import type { LocalDefinition, LocalMachine } from '../../src/embed/index.ts';
 import type { LeadershipFeed } from '../../src/embed/leadership-feed.ts';
+import type { RaftNode } from '../../src/node/index.ts';
 import { RegistryStateMachine } from '../../src/registry/index.ts';
 import type { TimerSource } from '../../src/system/index.ts';
 import { CLUSTER_NAME, type Application, type OpenClientChannel } from './application.ts';
@@ -19,6 +20,7 @@ export interface ProgramNode {
 export type NodeProgram = (node: ProgramNode) => void;
 
 interface Host {
+  readonly raft: Pick<RaftNode, 'status'>;
   readonly id: string;
   readonly incarnation: SimulatedProcess;
   readonly application: Application;
@@ -27,7 +29,7 @@ interface Host {
 
 export function runProgram(
   program: NodeProgram,
-  { id, incarnation, application: { stateMachine }, openChannel }: Host,
+  { id, raft, incarnation, application: { stateMachine }, openChannel }: Host,
   terms: LeadershipFeed,
   world: World,
 ): void {
@@ -50,6 +52,7 @@ export function runProgram(
     tls: undefined,
   });
   const local = (name: string): LocalMachine => ({
+    status: () => raft.status(),
     guest: () => stateMachine.view.machineOf(name),
     leaderships: (options) => terms.read(options),
     // The hook is never called: simulated nodes crash, and never stop gracefully.

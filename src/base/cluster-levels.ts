@@ -115,6 +115,8 @@ const FEATURES = {
   jobs: 5,
   /** Schedules have the option `overlap`. */
   scheduleOverlap: 5,
+  /** The log counts each call of an effect's handler before it begins. */
+  countedCalls: 5,
 } as const;
 
 export type Feature = keyof typeof FEATURES;

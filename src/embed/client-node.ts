@@ -78,7 +78,7 @@ export abstract class ClientNode implements HoldfastNode {
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
-    return this.client.machine(this.#parts.machines.withLocal(definition));
+    return this.client.machine(this.#parts.machines.withLocal(definition, () => this.status()));
   }
 
   members(): readonly MemberStatus[] {

@@ -3,6 +3,7 @@ import { once } from 'node:events';
 import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { NamedMachine, RawMachine } from '../client/index.ts';
+import type { NodeStatus } from '../node/index.ts';
 import { MAX_TIMER_MS, systemTimers, type TimerSource } from '../system/index.ts';
 import type { LeadershipOptions, Leaderships, NodeLeadership } from './leaderships.ts';
 
@@ -14,6 +15,7 @@ export interface LocalMachine {
   readonly guest: () => unknown;
   /** False while the node does not serve the machine, since its results differ from the log's. */
   readonly isServed: () => boolean;
+  readonly status: () => NodeStatus;
   /** Yields the terms that the node leads, until the node is stopped. */
   readonly leaderships: (options: LeadershipOptions) => AsyncIterable<NodeLeadership>;
   /**
@@ -111,14 +113,17 @@ export class LocalMachines {
   }
 
   /** Converts the definition for a client, adding the calls that only this node can serve. */
-  withLocal<Calls>({ name, callsOn }: LocalDefinition<Calls>): NamedMachine<Calls> {
+  withLocal<Calls>(
+    { name, callsOn }: LocalDefinition<Calls>,
+    status: () => NodeStatus,
+  ): NamedMachine<Calls> {
     if (typeof callsOn !== 'function') {
       throw new HoldfastError(
         'invalid-argument',
         '`machine` takes what defineStateMachine returned',
       );
     }
-    return { name, callsOver: (machine) => callsOn(machine, this.#find(name ?? '')) };
+    return { name, callsOver: (machine) => callsOn(machine, this.#find(name ?? '', status)) };
   }
 
   /**
@@ -139,11 +144,12 @@ export class LocalMachines {
     this.#stopping.abort();
   }
 
-  #find(name: string): LocalMachine {
+  #find(name: string, status: () => NodeStatus): LocalMachine {
     const known = this.#machines.get(name);
     if (known !== undefined) return known;
     const machine: LocalMachine = {
       guest: () => this.#registry().machineOf(name),
+      status,
       isServed: () => this.#registry().serves(name),
       leaderships: ({ signal }) => {
         const { signal: stopping } = this.#stopping;

@@ -245,7 +245,7 @@ class RegistryNode extends NodeControls implements HoldfastNode {
   }
 
   machine<Calls>(definition: LocalDefinition<Calls>): Calls {
-    return this.#parts.registry.machine(this.#machines.withLocal(definition));
+    return this.#parts.registry.machine(this.#machines.withLocal(definition, () => this.status()));
   }
 
   backup(options?: BackupOptions): AsyncIterable<Uint8Array> {

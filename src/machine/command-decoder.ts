@@ -2,7 +2,12 @@
 import { HoldfastError, levelFor, supports } from '../base/index.ts';
 import { readsJson } from '../client/values/codecs.ts';
 import { unawaited } from '../system/index.ts';
-import { MAX_BATCH, MAX_ERROR_CHARS, type EffectFailure } from './effects/effect.ts';
+import {
+  MAX_BATCH,
+  MAX_ERROR_CHARS,
+  type CallCount,
+  type EffectFailure,
+} from './effects/effect.ts';
 import { checkJsonLimits, MAX_VALUE_DEPTH } from './state/json-limits.ts';
 import { decodeMessage, checkIsJson, type CommandCodec } from './messages.ts';
 import { MAX_DEPTH } from './state/json.ts';
@@ -52,6 +57,12 @@ export class CommandDecoder<C> {
     throw new HoldfastError('invalid-value', `expected at most ${MAX_BATCH} failures of effects`);
   }
 
+  calls(bytes: Uint8Array): readonly CallCount[] {
+    const list = this.#json(bytes, levelFor('jsonLimits'));
+    if (Array.isArray(list) && list.every(isCallCount)) return list;
+    throw new HoldfastError('invalid-value', 'expected the counts of calls of effects');
+  }
+
   #json(bytes: Uint8Array, level: number): unknown {
     if (!supports(level, 'jsonLimits')) return decodeMessage(bytes);
     this.#check(bytes, MAX_DEPTH);
@@ -75,6 +86,10 @@ function isFailure(value: Partial<EffectFailure> | null): value is EffectFailure
   const isError = typeof error === 'string' && error.length <= MAX_ERROR_CHARS;
   const isCount = Number.isSafeInteger(attempts) && attempts! >= 1;
   return typeof id === 'string' && isCount && isError && typeof isLast === 'boolean';
+}
+
+function isCallCount(value: unknown): value is CallCount {
+  return Array.isArray(value) && typeof value[0] === 'string' && Number.isSafeInteger(value[1]);
 }
 
 function isListOfText(value: unknown): value is string[] {

@@ -199,6 +199,9 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
       if (kind === CommandKind.failures) {
         return this.stored.fail(this.#decoder.failures(command), context);
       }
+      if (kind === CommandKind.calls && supports(level, 'countedCalls')) {
+        return this.stored.count(this.#decoder.calls(command), context);
+      }
       if (kind === CommandKind.retry || kind === CommandKind.discard) {
         return this.#settle(this.#decoder.ids(command), kind === CommandKind.retry, context);
       }

@@ -5,7 +5,7 @@ import type { MessagePort } from 'node:worker_threads';
 import { HoldfastError } from '../base/index.ts';
 import type { RawMachine } from '../client/index.ts';
 import type { EffectLimits, LocalMachine } from '../embed/index.ts';
-import type { EffectFailure, ListedEffect } from './effects/effect.ts';
+import type { ListedEffect } from './effects/effect.ts';
 import { handleForThread, remoteHandling, type Handling } from './effects/handler-thread.ts';
 import { handleOnce, MANY_EFFECTS, type EffectCalls } from './effects/node-effects.ts';
 import { handlingOf, type EffectHandler, type EffectOptions } from './effects/options.ts';
@@ -50,8 +50,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
   }
 
   async acknowledge(ids: readonly string[]): Promise<void> {
-    const body = encodeMessage(CommandKind.acknowledgement, ids);
-    await this.#machine.propose({ body, needs: MIN_VERSION });
+    await this.#report(CommandKind.acknowledgement, ids);
   }
 
   async effects(handler: EffectHandler<E>, options: EffectOptions<E> = {}): Promise<void> {
@@ -71,7 +70,7 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
 
   async #handle(handling: Handling<E>): Promise<void> {
     this.#hosted();
-    const { leaderships, beforeStop, warn, isServed, timers } = this.#local;
+    const { leaderships, beforeStop, warn, isServed, timers, status } = this.#local;
     await handleOnce(this.#local, {
       leaderships,
       beforeStop,
@@ -81,13 +80,13 @@ export class NodeMachineCalls<S extends object, I, C, R, Q, A, E, V>
       ...handling,
       source: () => this.#hosted().stored,
       acknowledge: (ids) => this.acknowledge(ids),
-      reportFailures: (failures) => this.#reportFailures(failures),
+      reportFailures: (failures) => this.#report(CommandKind.failures, failures),
+      cluster: { status, count: (counts) => this.#report(CommandKind.calls, counts) },
     });
   }
 
-  async #reportFailures(failures: readonly EffectFailure[]): Promise<void> {
-    const body = encodeMessage(CommandKind.failures, failures);
-    await this.#machine.propose({ body, needs: MIN_VERSION });
+  async #report(kind: number, items: readonly unknown[]): Promise<void> {
+    await this.#machine.propose({ body: encodeMessage(kind, items), needs: MIN_VERSION });
   }
 
   #hosted(): DefinedHostedMachine<S, I, C, R, Q, A, E, V> {

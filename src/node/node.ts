@@ -285,6 +285,7 @@ class HoldfastNode implements RaftNode {
     return {
       id,
       ...(missing === undefined ? {} : { missing }),
+      ...(role === 'leader' ? { presentVoters: engine.missingMembers.presentVoters } : {}),
       ...(fault?.code === 'removed-node' ? { removed: true } : {}),
       ready: isCurrent && engine.repair.admits(engine.autopilot !== undefined),
       address,

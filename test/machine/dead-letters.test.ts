@@ -106,6 +106,24 @@ test('[SM-206] an effect keeps its attempts in snapshots, and its id as a dead l
   assert.deepEqual([countsOf(rig), rig.machine.view.machineSizes[0]!.bytes], [[0, 0, 0], 0]);
 });
 
+test('[SM-902] a refund undoes only the last call, and counts leave nothing behind', () => {
+  const rig = calendarRig(START);
+  run(rig, { effect: 'mail' });
+  const id = `${rig.index}/0`;
+  const bytes = (): number => rig.machine.view.machineSizes[0]!.bytes;
+  const before = bytes();
+  const isCounted = [1, -1, -1, 2, 1, -1, -2, -1].map((call) => {
+    send(rig, CommandKind.calls, [
+      [id, call],
+      ['unknown', 1],
+    ]);
+    return bytes() > before;
+  });
+  assert.deepEqual(isCounted, [true, false, false, true, true, true, true, false]);
+  const body = encodeMessage(CommandKind.calls, [[id, 'one']]);
+  rejected(rig.do({ type: 'machine', machine: 'm', needs: 1, body }), 'invalid-command');
+});
+
 test('[SM-206] a low maxTxnOps does not block batches of failures, retries and discards', () => {
   const rig = calendarRig(START);
   rig.do({ type: 'changeLimits', limits: { maxTxnOps: 2 } });

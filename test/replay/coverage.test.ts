@@ -88,6 +88,7 @@ const MACHINE_KINDS: Readonly<Record<keyof typeof CommandKind, number>> = {
   failures: 4,
   retry: 4,
   discard: 4,
+  calls: 5,
 };
 
 /** Names everything that the log of a level must contain. */

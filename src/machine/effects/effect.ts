@@ -21,7 +21,7 @@ export interface PendingEffect<E> {
  * A pending effect as queries list it. From cluster level 4 it includes its date and failed
  * attempts.
  */
-export type ListedEffect<E> = PendingEffect<E> & Partial<EffectNote>;
+export type ListedEffect<E> = PendingEffect<E> & Partial<Omit<EffectNote, 'calls'>>;
 
 /** The metadata that the state stores for an effect, from cluster level 4. */
 export interface EffectNote {
@@ -32,7 +32,12 @@ export interface EffectNote {
   /** The number of failed handler calls. The field `error` describes the last failure. */
   readonly attempts?: number;
   readonly error?: string;
+  /** The number of calls that began. Those beyond `attempts` still run, or were lost. */
+  readonly calls?: number;
 }
+
+/** An effect's id with the number of a call that begins, or the negated number to refund it. */
+export type CallCount = readonly [id: string, call: number];
 
 /** The leader's report of a failed handler call. */
 export interface EffectFailure {
@@ -43,9 +48,31 @@ export interface EffectFailure {
   readonly isLast: boolean;
 }
 
+/** Access to the pending effects in this node's copy of a state machine. */
+export interface EffectSource<E> {
+  /**
+   * Returns the currently unacknowledged effects, and passes later ones to `listener` until
+   * `unfollow` is called. `onDropped` is called if the machine is dropped, along with its effects.
+   */
+  follow(
+    listener: (made: readonly PendingEffect<E>[]) => void,
+    onDropped: () => void,
+  ): Iterator<PendingEffect<E>>;
+  unfollow(): void;
+  has(id: string): boolean;
+  noteOf(id: string): EffectNote | undefined;
+  /** The ids of the effects with a call that began, and has no outcome. */
+  unfinished(): readonly string[];
+}
+
 export { MAX_BATCH } from '../../registry/index.ts';
 /** `apply` rejects a report of a failure with a longer text, so changing this needs a new level. */
 export const MAX_ERROR_CHARS = 500;
+
+/** The number of calls since the last recorded failure that have no outcome. */
+export function unfinishedCalls(note: EffectNote | undefined): number {
+  return (note?.calls ?? 0) - (note?.attempts ?? 0);
+}
 
 /** `origin` is the index of the command, or what `originOf` returns. */
 export function effectId(origin: number | string, number: number): string {

@@ -8,7 +8,8 @@ import {
   systemTimers,
   type TimerSource,
 } from '../../system/index.ts';
-import { MAX_BATCH, type EffectFailure, type EffectNote, type PendingEffect } from './effect.ts';
+import { CallCounter, type CountingCluster } from './call-counter.ts';
+import { MAX_BATCH, type EffectFailure, type EffectSource } from './effect.ts';
 import type { EffectHandler, EffectOptions, EffectSettings } from './options.ts';
 import { Reports } from './reports.ts';
 import { EffectRunner } from './runner.ts';
@@ -25,21 +26,6 @@ const REMEDIES: Partial<Record<HoldfastError['code'], string>> = {
 
 type ReportFailures = (failures: readonly EffectFailure[]) => Promise<unknown>;
 
-/** Access to the pending effects in this node's copy of a state machine. */
-export interface EffectSource<E> {
-  /**
-   * Returns the currently unacknowledged effects, and passes later ones to `listener` until
-   * `unfollow` is called. `onDropped` is called if the machine is dropped, along with its effects.
-   */
-  follow(
-    listener: (made: readonly PendingEffect<E>[]) => void,
-    onDropped: () => void,
-  ): Iterator<PendingEffect<E>>;
-  unfollow(): void;
-  has(id: string): boolean;
-  noteOf(id: string): EffectNote | undefined;
-}
-
 export interface HandlingParts<E> {
   /** Yields each period of this node's leadership, until the signal aborts. */
   readonly leaderships: (options: {
@@ -55,6 +41,7 @@ export interface HandlingParts<E> {
    * registry stores the dead letters.
    */
   readonly reportFailures?: ReportFailures;
+  readonly cluster?: CountingCluster;
   readonly warn: (text: string) => void;
   /**
    * Whether this node serves the machine. While it returns false, as after a divergence, no effect
@@ -79,17 +66,11 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
   const done = new Reports(parts.acknowledge, ACKNOWLEDGE_BATCH, timers);
   const failed =
     reportFailures && new Reports(warningIfRejected(reportFailures, warn), MAX_BATCH, timers);
-  const shared = {
-    handler,
-    onError: options.onError,
-    settings,
-    done,
-    failed,
-    warn,
-    timers,
-    isServed,
-  };
-  const close = (): Promise<unknown> => Promise.all([done.close(), failed?.close()]);
+  const counter = parts.cluster && new CallCounter(parts.cluster, timers);
+  const { onError } = options;
+  const shared = { handler, onError, settings, done, failed, counter, warn, timers, isServed };
+  const close = (): Promise<unknown> =>
+    Promise.all([done.close(), failed?.close(), counter?.reports.close()]);
   const runners = new Set<EffectRunner<E>>();
   let isFinishing = false;
   const stop = sharedController();
@@ -113,6 +94,7 @@ export async function handleEffects<E>(parts: HandlingParts<E>): Promise<void> {
     runners.add(runner);
     signal.addEventListener('abort', () => {
       source.unfollow();
+      runner.refund();
       void runner.ended().then(() => runners.delete(runner));
     });
     runner.start();

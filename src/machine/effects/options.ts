@@ -14,7 +14,7 @@ import type { PendingEffect } from './effect.ts';
 
 /** The context of one handler call. */
 export interface EffectCall<E> extends PendingEffect<E> {
-  /** The number of this attempt, from 1. It includes failures that earlier leaders recorded. */
+  /** The number of this attempt, from 1. It includes the attempts of earlier leaders. */
   readonly attempt: number;
   /** Aborts at the `timeout`, and when this node loses its leadership. */
   readonly signal: AbortSignal;
@@ -37,8 +37,8 @@ export interface EffectOptions<E> {
    */
   readonly timeout?: Duration;
   /**
-   * Number of failed calls after which an effect becomes a dead letter. By default it is retried
-   * until it succeeds. Requires the registry and cluster level 4.
+   * Number of failed or lost calls after which an effect becomes a dead letter. By default it is
+   * retried until it succeeds. Requires the registry and cluster level 4.
    */
   readonly attempts?: number;
   /**

@@ -27,7 +27,7 @@ export function listedEffect(
   id: string,
   effect: unknown,
 ): ListedEffect<unknown> {
-  const note = tables.effectNotes.get(id) as EffectNote | undefined;
+  const { calls: _calls, ...note } = (tables.effectNotes.get(id) ?? {}) as Partial<EffectNote>;
   return { ...pendingEffect(id, effect), ...note };
 }
 

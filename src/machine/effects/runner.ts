@@ -1,7 +1,8 @@
 import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { callGuarded, type TimerSource } from '../../system/index.ts';
-import { MAX_ERROR_CHARS, type EffectFailure, type EffectNote } from './effect.ts';
-import type { PendingEffect } from './effect.ts';
+import { COUNTS_PER_COMMAND, type CallCounter } from './call-counter.ts';
+import { MAX_ERROR_CHARS, unfinishedCalls, type EffectFailure } from './effect.ts';
+import type { EffectSource, PendingEffect } from './effect.ts';
 import { handlerCalled, handlerEnded } from './events.ts';
 import { Fifo } from './fifo.ts';
 import type { EffectCall, EffectHandler, EffectOptions, EffectSettings } from './options.ts';
@@ -26,14 +27,19 @@ const WARN_AGAIN_MS = 600_000;
  */
 const REPORT_AGAIN_MS = 5_000;
 const UNSERVED_MS = 1_000;
+/** How long effects wait for missing voters after a lost call. Each further loss doubles it. */
+const HOLD_MS = 60_000;
+const HOLD_POLL_MS = 500;
+const LOST = 'the node ended or was cut off during the call, so its outcome is unknown';
 
 export interface RunnerParts<E> {
   readonly handler: EffectHandler<E>;
   readonly onError: EffectOptions<E>['onError'];
   readonly settings: EffectSettings;
-  readonly source: { has(id: string): boolean; noteOf(id: string): EffectNote | undefined };
+  readonly source: EffectSource<E>;
   readonly done: Reports<string>;
   readonly failed: Reports<EffectFailure> | undefined;
+  readonly counter: CallCounter | undefined;
   readonly warn: (text: string) => void;
   readonly isServed: () => boolean;
   readonly timers: TimerSource;
@@ -62,6 +68,11 @@ export class EffectRunner<E> {
    * is restored from a dead letter and starts again with no attempts.
    */
   readonly #failing = new Map<string, Job<E>>();
+  /** New effects whose first call is counted in advance. */
+  readonly #ahead = new Fifo<Job<E>>();
+  /** The counted calls without an outcome. `begin` ends the wait for the count's commit. */
+  readonly #counted = new Map<Job<E>, { recorded: Promise<void>; begin: () => void }>();
+  #isHeld = false;
   #retriesGoFirst = false;
   #running = 0;
   #callsInIteration = 0;
@@ -77,6 +88,47 @@ export class EffectRunner<E> {
   constructor(parts: RunnerParts<E>, open: Iterator<PendingEffect<E>>) {
     this.#parts = parts;
     this.#open = open;
+    this.#hold(parts.source.unfinished(), 0);
+  }
+
+  /**
+   * Holds all effects back if the last leader left calls unfinished. If it still runs, it soon
+   * acknowledges or refunds them. Otherwise one of them may have ended its process, and may end
+   * this one too: so they wait until the cluster can bear that.
+   */
+  #hold(ids: readonly string[], heldMs: number): void {
+    const { source, counter, warn } = this.#parts;
+    const losses = ids.reduce((most, id) => Math.max(most, unfinishedCalls(source.noteOf(id))), 0);
+    const limitMs = HOLD_MS * 2 ** (losses - 1);
+    this.#isHeld = losses > 0 && (heldMs === 0 || (heldMs < limitMs && !counter?.canLoseLeader));
+    if (!this.#isHeld) return this.start();
+    if (heldMs === HOLD_POLL_MS) {
+      const why = `an earlier leader was lost while it handled effects, such as ${ids[0]}`;
+      warn(`${why}. Effects wait until the voters are complete, for ${limitMs / 1000} s at most`);
+    }
+    this.#later(HOLD_POLL_MS, () => this.#hold(ids, heldMs + HOLD_POLL_MS));
+  }
+
+  /** Refunds the calls that this node gives up, so that they use up no attempt. */
+  refund(): void {
+    for (const {
+      pending: { id },
+      attempts,
+    } of this.#counted.keys()) {
+      this.#parts.counter!.reports.add(id, { count: [id, -(attempts + 1)] });
+    }
+  }
+
+  /** Resolves once the job's next call is counted in the log, or delivery has stopped. */
+  #count(job: Job<E>): Promise<void> | undefined {
+    const { counter } = this.#parts;
+    if (!this.#counted.has(job) && !this.#isOver && counter?.isSupported === true) {
+      const { id } = job.pending;
+      let begin!: () => void;
+      this.#counted.set(job, { recorded: new Promise((resolve) => (begin = resolve)), begin });
+      counter.reports.add(id, { count: [id, job.attempts + 1], recorded: begin });
+    }
+    return this.#counted.get(job)?.recorded;
   }
 
   add(effects: readonly PendingEffect<E>[]): void {
@@ -90,6 +142,7 @@ export class EffectRunner<E> {
   /** Resolves when no handler is running. Call it only after delivery has stopped. */
   ended(): Promise<void> {
     for (const cancel of this.#pauses) cancel();
+    for (const { begin } of this.#counted.values()) begin();
     if (this.#running === 0) return Promise.resolve();
     return new Promise((resolve) => this.#idle.push(resolve));
   }
@@ -110,6 +163,7 @@ export class EffectRunner<E> {
     while (
       this.#running < concurrency &&
       this.#callsInIteration < CALLS_PER_ITERATION &&
+      !this.#isHeld &&
       !this.#isOver
     ) {
       // New effects and retries alternate, so that neither can starve the other.
@@ -129,14 +183,29 @@ export class EffectRunner<E> {
     this.start();
   }
 
+  /**
+   * Without a limit of attempts, a count that no call follows does no harm. So a backlog is counted
+   * in batches, and does not wait for a commit before each call.
+   */
   #nextNew(): Job<E> | undefined {
-    const open = this.#open.next();
-    const pending = open.done === true ? this.#made.shift() : open.value;
-    if (pending === undefined) return undefined;
-    const { attempts = 0, error = '' } = this.#parts.source.noteOf(pending.id) ?? {};
-    const job = { pending, attempts, error };
-    if (attempts > 0) this.#failing.set(pending.id, job);
-    return job;
+    const { source, settings } = this.#parts;
+    const next = this.#ahead.shift();
+    if (next !== undefined) return next;
+    const countsAhead = settings.attempts === Infinity;
+    for (let left = countsAhead ? COUNTS_PER_COMMAND : 1; left > 0; left--) {
+      const open = this.#open.next();
+      const pending = open.done === true ? this.#made.shift() : open.value;
+      if (pending === undefined) break;
+      const { attempts = 0, calls = 0, error = '' } = source.noteOf(pending.id) ?? {};
+      const job = {
+        pending,
+        ...(calls > attempts ? { attempts: calls, error: LOST } : { attempts, error }),
+      };
+      if (job.attempts > 0) this.#failing.set(pending.id, job);
+      if (countsAhead) void this.#count(job);
+      this.#ahead.push(job);
+    }
+    return this.#ahead.shift();
   }
 
   async #run(job: Job<E>): Promise<void> {
@@ -144,7 +213,10 @@ export class EffectRunner<E> {
     await Promise.resolve();
     const { id } = job.pending;
     const isCurrent = job.attempts === 0 || this.#failing.get(id) === job;
-    if (!this.#parts.source.has(id)) this.#failing.delete(id);
+    if (!this.#parts.source.has(id)) {
+      this.#failing.delete(id);
+      this.#counted.delete(job);
+    }
     // Postpone delivery: a diverged machine may hold effects that no client's command requested.
     else if (!this.#parts.isServed()) this.#queueLater(job, UNSERVED_MS);
     else if (isCurrent && this.#hasAttemptsLeft(job)) await this.#call(job);
@@ -162,6 +234,9 @@ export class EffectRunner<E> {
   async #call(job: Job<E>): Promise<void> {
     const { settings, timers, signal: lost, onError = warnOfRepeatedFailure } = this.#parts;
     const { pending } = job;
+    const counted = this.#count(job);
+    if (counted !== undefined) await counted;
+    if (this.#isOver) return;
     const timeout = settings.timeoutMs === undefined ? undefined : new AbortController();
     const signal = timeout?.signal ?? lost;
     const abort = (): void => timeout?.abort(lost.reason);
@@ -181,6 +256,7 @@ export class EffectRunner<E> {
       if (!lost.aborted) this.#failed(job, error);
       callGuarded('`onError` of `effects`', () => onError(error, call));
     } finally {
+      this.#counted.delete(job);
       cancelDeadline?.();
       lost.removeEventListener('abort', abort);
     }

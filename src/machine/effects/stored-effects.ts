@@ -9,11 +9,13 @@ import {
   effectId,
   pendingEffect,
   storedEffect,
+  unfinishedCalls,
+  type CallCount,
   type EffectFailure,
   type EffectNote,
+  type EffectSource,
   type PendingEffect,
 } from './effect.ts';
-import type { EffectSource } from './handling.ts';
 import { openEffects } from './pending.ts';
 
 type Listener<E> = (made: readonly PendingEffect<E>[]) => void;
@@ -95,6 +97,23 @@ export class StoredEffects<E> implements EffectSource<E> {
       if (isLast && call.addDeadLetter(id, { header, body: this.#jsonOf(id) })) this.remove(id);
       else this.#note(id, { ...this.noteOf(id), date: due, attempts, error });
     }
+  }
+
+  /** Counts calls. A refund is ignored if a later call has begun. */
+  count(counts: readonly CallCount[], { date }: MachineCall): void {
+    for (const [id, call] of counts) {
+      const { calls: before = 0, ...note } = this.noteOf(id) ?? { date };
+      const calls = call === -before ? before - 1 : Math.max(before, call);
+      if (this.has(id)) this.#note(id, calls > 0 ? { ...note, calls } : note);
+    }
+  }
+
+  unfinished(): readonly string[] {
+    const ids: string[] = [];
+    for (const [id, note] of this.#tables.effectNotes.entries()) {
+      if (unfinishedCalls(note as EffectNote) > 0) ids.push(String(id));
+    }
+    return ids;
   }
 
   #jsonOf(id: string): Uint8Array {

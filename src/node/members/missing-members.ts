@@ -68,6 +68,15 @@ export class MissingMembers {
     return texts.length === 0 ? undefined : texts.join(', ');
   }
 
+  /** See `NodeStatus.presentVoters`. */
+  get presentVoters(): number {
+    const { progress } = this.#raft.status();
+    const follows = (id: NodeId): boolean =>
+      progress[id]?.recentlyActive === true && progress[id].state === 'replicate';
+    return this.#raft.membership.voters.filter((id) => id === this.#runtime.id || follows(id))
+      .length;
+  }
+
   #silence(id: NodeId, silentMs: number): string {
     const address = memberOf(this.#raft.membership, id)?.address;
     return `${memberAt(id, address)} has not answered for ${Math.round(silentMs / 1000)} s`;

@@ -282,6 +282,8 @@ export interface NodeStatus {
    * this node. Absent when neither is the case.
    */
   readonly missing?: string;
+  /** On the leader: how many voters respond and follow its log, including itself. */
+  readonly presentVoters?: number;
   /** This node was removed from the cluster, and knows it. */
   readonly removed?: true;
   readonly address: string;

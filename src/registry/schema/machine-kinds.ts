@@ -13,6 +13,8 @@ export const CommandKind = {
   /** From level 4 on: `retry` reruns dead letters and `discard` deletes them, by id. */
   retry: 0x72,
   discard: 0x64,
+  /** From level 5 on: counts calls of effect handlers that are about to begin, or refunds them. */
+  calls: 0x62,
 } as const;
 
 export const QueryKind = {

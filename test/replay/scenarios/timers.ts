@@ -1,4 +1,5 @@
 /** Timers, schedules, failed effects and dead letters of hosted machines. */
+import { supports } from '../../../src/base/index.ts';
 import { CommandKind, deadLetterKey } from '../../../src/registry/index.ts';
 import { activate, call, DATE, lock, message, put, range, text, times, txn } from '../commands.ts';
 import { toText } from '../log-file.ts';
@@ -165,6 +166,10 @@ function failures(log: Recorder): void {
   log.time += 10;
   log.each([500, 501].map((length) => report(failure(0, false, text(length)))));
   log.each([100, 101].map((count) => report(...times(count, () => failure(9, true)))));
+  if (supports(log.level, 'countedCalls')) {
+    for (const count of [2, 1, -1, -2, 0.5])
+      log.send(message(CommandKind.calls, [[`${index}/2`, count]]));
+  }
   log.send(report(failure(0, true), failure(1, true)));
   log.send(call(['context.after', 5, FRAGILE], ['context.after', 6, FRAGILE]));
   log.limits({ maxMachineTimers: 3 });
