@@ -251,6 +251,30 @@ groups:
             Its handler fails, hangs, is too slow, or is missing on the leader. `holdfast machine effects {{ $labels.machine }}`
             shows the attempts and the last error.
 
+      - alert: HoldfastScheduleOverdue
+        # A run may take an hour by default. `min` ignores a node that only lags.
+        expr: min by (job, queue) (holdfast_schedule_overdue_seconds) > 3600
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastscheduleoverdue
+          summary: 'Schedule {{ or $labels.queue "(name hidden)" }} has been due for {{ $value | humanizeDuration }} without a success'
+          description: >-
+            Its handler fails or hangs, or no process declares it. `holdfast jobs` shows its workers and last success, and
+            `holdfast jobs list` the errors.
+
+      - alert: HoldfastBacklogOld
+        expr: min by (job, queue) (holdfast_job_oldest_due_seconds) > 900
+        for: 1m
+        labels:
+          severity: warning
+        annotations:
+          runbook: docs/runbooks.md#holdfastbacklogold
+          summary: 'A job of queue {{ or $labels.queue "(name hidden)" }} has been due for {{ $value | humanizeDuration }}'
+          description: >-
+            The queue has no worker, or its workers are too slow. `holdfast jobs` shows the workers and the backlog.
+
       - alert: HoldfastMachineDiverged
         expr: holdfast_machine_diverged == 1
         labels:

@@ -27,6 +27,15 @@ export interface ListLayout<Item> {
   readonly rows: (item: Item) => readonly Row[];
 }
 
+/** The layout of a list whose simple format has the same fields as its table. */
+export function layoutOf<Item>(
+  columns: readonly string[],
+  row: (item: Item) => Row,
+): ListLayout<Item> {
+  const rows = (item: Item): readonly Row[] => [row(item)];
+  return { json: (item) => item, lines: rows, columns, rows };
+}
+
 /** Prints each item as soon as the reader has consumed the previous ones. */
 export async function printList<Item>(
   format: Format,

@@ -10,6 +10,7 @@ import { addDebugCommand } from './commands/debug.ts';
 import { addDevCommand } from './commands/dev.ts';
 import { addExportCommand } from './commands/export.ts';
 import { addImportCommand } from './commands/import.ts';
+import { addJobCommands } from './commands/jobs.ts';
 import { addKeyCommands } from './commands/keys.ts';
 import { addElectCommand } from './commands/elect.ts';
 import { addLevelCommands } from './commands/level.ts';
@@ -62,6 +63,7 @@ Start with:
   addLockCommands(program);
   addLockListCommands(program);
   addElectCommand(program);
+  addJobCommands(program);
   addTableCommands(program);
   addMapCommands(program);
   addMachineCommands(program);

@@ -29,6 +29,10 @@ export function registryView(
     },
     registryOf: (user) => pages.of(user),
     throughLeader: (user) => pages.throughLeader(user),
+    queuesOf: ({ login }) => {
+      const { view } = server.registry;
+      return view.jobs?.queues().filter(({ name }) => view.mayReadQueue(login, name)) ?? [];
+    },
     close: () => pages.close(),
   };
 }

@@ -374,7 +374,7 @@ function* namedEntries(
   all: readonly (readonly [ByteString, Iterable<StateEntry>])[],
 ): Generator<StateEntry, undefined> {
   for (const [name, entries] of all) {
-    const machine = byteStringToUtf8(name);
-    for (const entry of entries) yield { ...entry, property: `${machine}.${entry.property}` };
+    const prefix = name === JOBS ? 'jobs: ' : `${byteStringToUtf8(name)}.`;
+    for (const entry of entries) yield { ...entry, property: prefix + entry.property };
   }
 }

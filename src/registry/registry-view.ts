@@ -1,4 +1,5 @@
 import type { HostedJobs } from './hosted-jobs.ts';
+import { queuePermission } from './commands/jobs.ts';
 import { checkNotDiverged } from './commands/machines.ts';
 import type { CurrentState } from './entry-applier.ts';
 import type { HostedMachine, HostedVersions, MachineSize } from './hosted-machines.ts';
@@ -94,6 +95,10 @@ export class RegistryView {
   get jobs(): Pick<HostedJobs, 'queues'> | undefined {
     const { jobs } = this.#current.state.machines;
     return jobs?.isUsed === true ? jobs : undefined;
+  }
+
+  mayReadQueue(login: number, name: string): boolean {
+    return queuePermission(this.#current.state, login)('read', name) === undefined;
   }
 
   /** The sizes of the hosted state machines. */

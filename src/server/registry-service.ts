@@ -38,6 +38,7 @@ import {
 import { PacedWrites } from './connections/paced-writes.ts';
 import type { MachineActivity } from './monitoring/machine-activity.ts';
 import type { UnhandledEffects } from './monitoring/unhandled-effects.ts';
+import { jobMetrics } from './monitoring/job-metrics.ts';
 import { registryMetrics } from './monitoring/registry-metrics.ts';
 import { RequestLog } from './monitoring/request-log.ts';
 import { SocketClient, type MemberRequest } from './connections/socket-client.ts';
@@ -333,10 +334,11 @@ export class RegistryService {
       watches: this.#context.hub.size,
       lastBackupAt: this.#context.backups.lastAt,
     });
-    const { activity, audit, registry } = this.#options;
+    const { activity, audit, registry, environment } = this.#options;
     const ofMachines = activity?.metrics(registry.view.machineSizes) ?? [];
     const near = nearLimitsMetric(nearLimits(registry.view, this.#shares));
-    return [...served, near, this.#rejections.metric, ...(audit?.metrics ?? []), ...ofMachines];
+    const own = [...served, near, this.#rejections.metric, ...(audit?.metrics ?? [])];
+    return [...own, ...ofMachines, ...jobMetrics(registry.view, environment.date?.())];
   }
 
   /**

@@ -8,7 +8,7 @@ import { readFileSync } from 'node:fs';
 import { watchCluster } from './live.mjs';
 
 const RULES = 'deploy/prometheus/holdfast.rules.yml';
-const CASES = 'test/alerts/rules.test.yml';
+const CASES = ['test/alerts/rules.test.yml', 'test/alerts/jobs.test.yml'];
 
 function run(command, ...options) {
   const { status, error } = spawnSync(command, options, { stdio: 'inherit' });
@@ -28,16 +28,16 @@ function install() {
 /** Each alert has a case whose name begins with the alert's. */
 function demandCases() {
   const alerts = readFileSync(RULES, 'utf8').matchAll(/^ +- alert: (\w+)$/gm);
-  const cases = readFileSync(CASES, 'utf8');
+  const cases = CASES.map((file) => readFileSync(file, 'utf8')).join('');
   const missing = [...alerts].filter(([, name]) => !new RegExp(`- name: ${name}\\b`).test(cases));
   if (missing.length > 0) {
-    throw new Error(`${CASES} lacks ${missing.map(([, name]) => name).join(', ')}`);
+    throw new Error(`test/alerts lacks ${missing.map(([, name]) => name).join(', ')}`);
   }
 }
 
 install();
 demandCases();
 run('promtool', 'check', 'config', 'deploy/prometheus/prometheus.yml');
-run('promtool', 'test', 'rules', CASES);
+run('promtool', 'test', 'rules', ...CASES);
 await watchCluster();
 console.log('all alerts fire when they should');

@@ -1,4 +1,4 @@
-/** The tab of state machines on the live page of a real node, in a real browser. */
+/** The tabs of state machines and jobs on the live page of a real node, in a real browser. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { NEWEST_LEVEL } from '../../src/base/index.ts';
@@ -62,4 +62,48 @@ test('[SM-226] the page shows what a machine holds, and settles its dead letters
   await press('Delete');
   await shows(page, '#details', /is discarded\. There are none\./);
   assert.deepEqual(sent, ['north']);
+});
+
+test('[JOB-42] the page shows queues and schedules, and settles their dead letters', async () => {
+  const options = { id: 'a', listen: '127.0.0.1:0', store: new MemoryLogStore(), http: true };
+  await using node = await Holdfast.start({ ...options, log: () => undefined });
+  await using page = await browser.newPage({ viewport: { width: 1400, height: 900 } });
+  page.setDefaultTimeout(20_000);
+  const press = (name: string): Promise<void> => page.getByRole('button', { name }).click();
+  const [tab, items] = [page.getByRole('tab', { name: 'Jobs' }), page.locator('#details li')];
+  await page.goto(`http://${node.address}/`);
+  await shows(page, '#nodes', 'a');
+  await tab.waitFor({ state: 'hidden' });
+
+  const [failed, sent] = [new Set<string>(), [] as string[]];
+  const queue = node.jobs.queue<string>('mails');
+  const send = (to: string): void => {
+    if (failed.has(to)) return void sent.push(to);
+    failed.add(to);
+    throw new Error(`${to} does not respond`);
+  };
+  queue.work(send, { attempts: 1, onError: () => undefined });
+  node.jobs.cron('report', '0 2 1 1 *', () => undefined);
+  for (const to of ['north', MARKUP]) await queue.add(to);
+  for (let i = 0; i < 60; i++) await queue.add(`later ${i}`, { delay: '1h' });
+  await node.jobs.runNow('report');
+  await tab.click();
+  await shows(page, '#rows', /report\s*0 2 1 1 \*\s*in \d.*(?:ago|now)/s);
+  await shows(page, '#rows', /mails\s*60\s*0\s*2/);
+  await page.locator('.row').filter({ hasText: 'mails' }).click();
+  await shows(page, '#details li', `${MARKUP} does not respond`);
+  assert.equal(await page.locator('img').count(), 0);
+  await items.filter({ hasText: 'north' }).getByRole('button', { name: 'Retry' }).click();
+  await items.filter({ hasText: 'north' }).waitFor({ state: 'detached' });
+  await press('Discard …');
+  await press('Delete');
+  await shows(page, '#details', /is discarded\. There are none\./);
+  assert.deepEqual(sent, ['north']);
+
+  await press('Waiting');
+  await shows(page, '#details li', 'later 49');
+  assert.equal(await items.count(), 50);
+  await page.locator('#details').getByRole('button', { name: 'Next' }).click();
+  await shows(page, '#details li', 'later 59');
+  assert.equal(await items.count(), 10);
 });

@@ -138,6 +138,7 @@ const NEEDS: Readonly<Record<string, readonly [number, number, number]>> = {
   'GET /ui/keys': [401, 403, 200],
   'GET /ui/key': [401, 403, 200],
   'GET /ui/machine': [401, 403, 403],
+  'GET /ui/queue': [401, 403, 403],
   'PUT /ui/dead-letter': [401, 403, 403],
   'PUT /ui/key': [401, 403, 200],
   'DELETE /ui/key': [401, 403, 200],
@@ -150,7 +151,8 @@ test('[HTTP-31] each route takes its rights once guests have none', async () => 
   const found: Record<string, readonly number[]> = {};
   for (const route of Object.keys(NEEDS)) {
     const ofKey = route.endsWith('/key') && !route.startsWith('PUT') ? '?key=jobs/new' : '';
-    const query = route.endsWith('/machine') ? '?machine=jobs&part=timers' : ofKey;
+    const ofWork = route.endsWith('/queue') ? '?queue=jobs' : '?machine=jobs&part=timers';
+    const query = /\/(?:machine|queue)$/.test(route) ? ofWork : ofKey;
     const letter = { machine: 'jobs', id: '1/0', action: 'retry' };
     const body = route.startsWith('PUT') ? { key: 'jobs/new', value: '1', ...letter } : {};
     const more = /^(?:GET|DELETE)/.test(route) ? {} : { body };

@@ -106,6 +106,8 @@ test('[METRIC-7] metrics.md lists each metric of a node as the node describes it
   const audit = join(directory, 'audit');
   await using node = await Holdfast.start({ ...ALONE, store: new MemoryLogStore(), audit });
   await node.registry.put('x', '1');
+  node.jobs.cron('report', '0 2 1 1 *', () => undefined);
+  await until('a schedule', async () => (await node.jobs.schedules()).length > 0);
   rmSync(directory, { recursive: true });
   const replica = { zone: '', waitsFor: '', otherCluster: '', wantedVoters: 3, replicas: [] };
   const present = [...node.metrics(), ...replicaMetrics({ ...replica, role: 'voter' }, true)];

@@ -21,6 +21,7 @@ const PAGE: Readonly<Record<string, readonly string[] | 'totals'>> = {
   'GET /ui/pulse': 'totals',
   'GET /ui/timeline': [''],
   'GET /ui/machine': ['machine=pay'],
+  'GET /ui/queue': ['queue=pay', 'queue=pay&part=waiting'],
   'GET /ui/changes': ['', 'limit=1'],
   'GET /ui/locks': ['', 'search=pay', 'name=own/lock', 'name=pay/lock'],
   'GET /ui/sessions': ['', 'search=pay'],
@@ -91,6 +92,7 @@ test('[SM-155] the page and the API of etcd respond alike whatever is hidden', a
   await other.registry.put('pay/key', SECRET, { session, ephemeral: true });
   await other.registry.lock('pay/lock', { session });
   await other.registry.openSession({ label: SECRET });
+  for (const name of ['pay', SECRET]) await other.jobs.queue(name).add(SECRET);
   await access.addRole('hidden');
   await access.addUser(`${SECRET}-2`);
   await sleep(SHARED_MS);

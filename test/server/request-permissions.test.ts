@@ -103,6 +103,7 @@ const HTTP: Readonly<Record<string, Right>> = {
   'GET /ui/keys': 'view',
   'GET /ui/key': 'view',
   'GET /ui/machine': 'view',
+  'GET /ui/queue': 'view',
   'PUT /ui/dead-letter': 'change',
   'PUT /ui/key': 'change',
   'DELETE /ui/key': 'change',

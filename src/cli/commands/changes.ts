@@ -30,17 +30,13 @@ interface Flags {
 
 function changeJson(change: RegistryChange): Record<string, unknown> {
   const { type, cause, key, record, session, token, reason } = change;
-  const { map, table: inTable, eventsOf, timerOf, droppedMachine, skippedEntry } = change;
+  const { map, table, eventsOf, timerOf, droppedMachine, skippedEntry } = change;
+  const owners = { map, table, eventsOf, timerOf, droppedMachine, skippedEntry };
   return {
     type,
     cause,
     key,
-    ...(map === undefined ? {} : { map }),
-    ...(inTable === undefined ? {} : { table: inTable }),
-    ...(eventsOf === undefined ? {} : { eventsOf }),
-    ...(timerOf === undefined ? {} : { timerOf }),
-    ...(droppedMachine === undefined ? {} : { droppedMachine }),
-    ...(skippedEntry === undefined ? {} : { skippedEntry }),
+    ...owners,
     ...(record === undefined ? {} : { record: recordJson(record) }),
     session: session?.id ?? null,
     ...clientJson(session),

@@ -12,21 +12,14 @@ import type { MachineInspector } from '../../client/machines/inspector.ts';
 import { numberOption } from '../context.ts';
 import { examples } from '../help.ts';
 import { itemsOf, jsonText, withConsistency, withMachine } from '../machine-context.ts';
-import type { Row } from '../output.ts';
-import { printList, type ListLayout } from '../print-list.ts';
+import { layoutOf, printList, type ListLayout } from '../print-list.ts';
 
-interface ListFlags {
+export interface ListFlags {
   readonly limit?: string;
 }
 
-/** The layout of a list whose simple format has the same fields as its table. */
-function layoutOf<Item>(columns: readonly string[], row: (item: Item) => Row): ListLayout<Item> {
-  const rows = (item: Item): readonly Row[] => [row(item)];
-  return { json: (item) => item, lines: rows, columns, rows };
-}
-
 /** Formats a time in ISO 8601, or as a number if a timer was set beyond the range of `Date`. */
-function dateText(ms: number | undefined): string | undefined {
+export function isoText(ms: number | undefined): string | undefined {
   return ms === undefined ? undefined : (new Date(ms).toJSON() ?? String(ms));
 }
 
@@ -45,19 +38,15 @@ const TIMERS = layoutOf<MachineTimer<unknown>>(
   ['id', 'next', 'rule', 'command', 'attempts', 'error'],
   ({ id, next, cron, timeZone, command, attempts, error }) => {
     const rule = cron === undefined ? undefined : `${cron} ${timeZone}`;
-    return [id, dateText(next), rule, jsonText(command), attempts, error];
+    return [id, isoText(next), rule, jsonText(command), attempts, error];
   },
 );
 
 const EFFECTS = layoutOf<EffectItem>(
   ['id', 'since', 'effect', 'attempts', 'error'],
-  ({ id, date, effect, attempts = 0, error }) => [
-    id,
-    dateText(date),
-    jsonText(effect),
-    attempts,
-    error,
-  ],
+  ({ id, date, effect, attempts = 0, error }) => {
+    return [id, isoText(date), jsonText(effect), attempts, error];
+  },
 );
 
 const DEAD_LETTERS = layoutOf<DeadLetter<unknown, unknown>>(
@@ -65,16 +54,16 @@ const DEAD_LETTERS = layoutOf<DeadLetter<unknown, unknown>>(
   (letter) => {
     const { id, type, failedAt, attempts, error } = letter;
     const content = letter.type === 'effect' ? letter.effect : letter.command;
-    return [id, type, dateText(failedAt), jsonText(content), attempts, error];
+    return [id, type, isoText(failedAt), jsonText(content), attempts, error];
   },
 );
 
-function listCommand(machine: Command, usage: string, description: string): Command {
-  const command = machine.command(usage).description(description);
+export function listCommand(parent: Command, usage: string, description: string): Command {
+  const command = parent.command(usage).description(description);
   return withConsistency(command.option('--limit <count>', 'print at most this many'));
 }
 
-function limitOf({ limit }: ListFlags): number {
+export function limitOf({ limit }: ListFlags): number {
   return limit === undefined ? Infinity : numberOption('--limit', limit);
 }
 

@@ -12,7 +12,8 @@ const RIGHTS = `
 RIGHT is
   read, write, lock, readwrite           on names that begin with PREFIX; '' stands for all names
   sessions, operate, backup, admin       on the cluster, without a prefix
-write includes lock. Deleting a key also requires read, since the response has the old value.`;
+write includes lock. Deleting a key also requires read, since the response has the old value.
+On queues and schedules, write changes jobs, read lists them, and a worker requires both.`;
 
 function addRights(role: Command): void {
   const changes = [
@@ -25,7 +26,7 @@ function addRights(role: Command): void {
       .description(description)
       .option(
         '--kind <kind>',
-        'the kind of resource that PREFIX names: keys, maps, tables or machines',
+        'the kind of resource that PREFIX names: keys, maps, tables, machines or queues',
       )
       .option('--key', 'treat PREFIX as an exact name')
       .addHelpText(
@@ -34,6 +35,7 @@ function addRights(role: Command): void {
 ${examples(
   `holdfast role ${name} billing readwrite billing/`,
   `holdfast role ${name} billing read prices --kind maps --key`,
+  `holdfast role ${name} billing write mails --kind queues --key`,
   `holdfast role ${name} ops operate`,
 )}`,
       )

@@ -7,7 +7,7 @@ import { rejected, usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { AT, dateText, findPointInTime, noteUnknown, type PointInTime } from '../point-in-time.ts';
 import { metadataJson, printJson, printResult, type Row } from '../output.ts';
-import { printList, type ListLayout } from '../print-list.ts';
+import { layoutOf, printList, type ListLayout } from '../print-list.ts';
 import { withUsers, type OfUser } from '../session-users.ts';
 
 type Shown = SessionDetails & OfUser;
@@ -113,6 +113,8 @@ ${examples('holdfast session list -w table', 'holdfast session list --at 03:12')
     });
 }
 
+const FIELDS = layoutOf(['field', 'value'], (row: Row) => row);
+
 /** The fields of a session, and then its keys. */
 function rowsOf(session: SessionWithKeys): Row[] {
   const [client, host, pid] = programOf(session);
@@ -142,12 +144,7 @@ function addShow(session: Command): void {
         const found = await client.registry.session(wanted);
         if (found === undefined) throw rejected('session-expired', `session ${id} is not open`);
         if (format === 'json') return printJson(sessionJson(found));
-        await printList(format, rowsOf(found), {
-          json: (row) => row,
-          lines: (row) => [row],
-          columns: ['field', 'value'],
-          rows: (row) => [row],
-        });
+        await printList(format, rowsOf(found), FIELDS);
       });
     });
 }

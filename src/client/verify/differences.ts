@@ -6,6 +6,7 @@ import {
   NUMBER_DIGITS,
   parseQueueKey,
   entryOfEdge,
+  queueOfEvents,
   reservedKind,
   TREE_SESSIONS,
 } from '../../registry/schema/index.ts';
@@ -71,6 +72,7 @@ function describeKey(key: ByteString): string {
     case 'opener':
       return `map ${name}: opened by ${sessionName(rest)}`;
     case 'events':
+      if (queueOfEvents(key)) return `queue ${queueOfEvents(key)}: the wake-up of its workers`;
       return `machine ${name}: events${rest === '' ? '' : ` under ${textOf(rest)}`}`;
     case 'timer':
       return `machine ${name}: timer ${rest}`;

@@ -1,6 +1,7 @@
 /** The interface that the HTTP server needs from its node. */
 import type { Socket } from 'node:net';
 import type { NamedMachine, Registry } from '../../client/index.ts';
+import type { Jobs, QueueDetails } from '../../client/api/jobs.ts';
 import type { Metric } from '../../metrics/index.ts';
 import type { StatusReport } from '../../protocol/index.ts';
 
@@ -88,8 +89,9 @@ export interface HttpLogins {
   accessOf(login: number): LoginAccess | undefined;
 }
 
-/** The registry's API, plus access to users' state machines. */
+/** The registry's API, plus access to jobs and users' state machines. */
 export interface PageRegistry extends Registry {
+  readonly jobs: Jobs;
   machine<Calls>(definition: NamedMachine<Calls>): Calls;
 }
 
@@ -127,6 +129,8 @@ export interface HttpNode {
    * Like `registryOf`, but reads from the leader, which alone knows the sessions' remaining TTLs.
    */
   throughLeader?(user: PageUser): Registry;
+  /** The queues and schedules that this user may read. */
+  queuesOf?(user: PageUser): readonly QueueDetails[];
   /** Closes the registry clients that `registryOf` and `throughLeader` have opened. */
   close?(): void;
 }

@@ -189,6 +189,7 @@ function targetOf({ url = '/', method }: HttpRequest): {
 
 const STATUS: Readonly<Partial<Record<HoldfastError['code'], number>>> = {
   'invalid-argument': 400,
+  'invalid-command': 400,
   'invalid-key': 400,
   'too-large': 413,
   'no-such-machine': 404,

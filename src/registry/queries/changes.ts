@@ -11,6 +11,7 @@ import {
   reservedKind,
   type ReservedKind,
 } from '../schema/reserved-keys.ts';
+import { queueOfEvents } from '../schema/job-types.ts';
 import type { RegistryState } from '../state.ts';
 import { type KeyVersion, sessionOf } from '../store/key-version.ts';
 import type { PastChange, PastQuery, PastRevision, PastSession } from '../schema/past-types.ts';
@@ -143,7 +144,8 @@ class ChangeReader {
 
   #wants(key: ByteString): boolean {
     if (!isReserved(key)) return this.#isWithin(key);
-    const kind = reservedKind(key);
+    // The events of a queue only wake its workers, and most changes of jobs have none.
+    const kind = queueOfEvents(key) === undefined ? reservedKind(key) : undefined;
     return this.#isWhole && kind !== undefined && SHOWN.has(kind);
   }
 

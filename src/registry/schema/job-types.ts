@@ -4,6 +4,7 @@
  */
 import { prefixEnd } from '../../base/index.ts';
 import type { ByteString } from './basics.ts';
+import { machineOfEvents } from './reserved-keys.ts';
 import type { Grant } from './rights-types.ts';
 import type { MissedRuns, ScheduleRule } from './timer-record.ts';
 import type { RegistryError } from './types.ts';
@@ -186,6 +187,12 @@ export interface QueueDetails {
   /** Jobs that may have ended a process wait until the cluster has all its voters. */
   readonly isWithheld: boolean;
   readonly schedule?: ScheduleDetails | undefined;
+}
+
+/** Returns the queue whose wake-up events a key holds; undefined for other keys. */
+export function queueOfEvents(key: ByteString): string | undefined {
+  const name = machineOfEvents(key);
+  return name?.startsWith(QUEUE_PREFIX) === true ? name.slice(QUEUE_PREFIX.length) : undefined;
 }
 
 type Names = Pick<Grant, 'start' | 'end'>;

@@ -104,7 +104,7 @@ export class AuditLog implements LoginAudit {
     const names = query === undefined ? '' : readNames(query);
     // Skip queries that name no key or other data: they only read cluster statistics and lists.
     if (query !== undefined && names !== '') {
-      this.#write(client, query.type, names, resultOf(response));
+      this.#write(client, requestName(query), names, resultOf(response));
     }
   }
 

@@ -2,6 +2,7 @@
  * Formats the names that a command changes as fields of an audit line. Values are never included.
  */
 import { byteStringToBytes, printableJson } from '../../base/index.ts';
+import { JOBS, queueOfEvents } from '../../registry/index.ts';
 import type {
   ByteString,
   KeyRange,
@@ -13,7 +14,7 @@ import type {
   TxnOp,
   TxnOpResult,
 } from '../../registry/index.ts';
-import { subjectOf, type Subject } from '../requests/command-subject.ts';
+import { jobRequestOf, subjectOf, type Subject } from '../requests/command-subject.ts';
 
 /** The maximum number of names in one line. Further names are only counted. */
 const MAX_NAMES = 100;
@@ -47,15 +48,15 @@ export function changedNames(
   if (isOfKey && result?.type === 'key' && result.view.record === undefined) return undefined;
   if (type === 'mapRemove' && result?.type === 'map' && !result.existed) return undefined;
   if (result?.type === 'session') return `,"session":${result.session}`;
-  return namedFields(subjectOf(command));
+  return namedFields(jobRequestOf(command) ?? subjectOf(command));
 }
 
 /**
  * Returns a command's name in the audit log. A transaction without compares that deletes ranges,
  * and at most also reads ranges, is logged as `delete`, since operators search for that.
  */
-export function requestName(command: RegistryCommand): string {
-  if (command.type !== 'txn') return command.type;
+export function requestName(command: RegistryCommand | RegistryQuery): string {
+  if (command.type !== 'txn') return jobRequestOf(command)?.type ?? command.type;
   const { compares, success, failure } = command;
   const deletes = success.some(({ type }) => type === 'deleteRange');
   const isOnly = success.every(({ type }) => type === 'deleteRange' || type === 'range');
@@ -64,7 +65,9 @@ export function requestName(command: RegistryCommand): string {
 
 /** The names that a query or a watch reads; '' if it names none. */
 export function readNames(read: RegistryQuery | ({ readonly type: 'watch' } & KeyRange)): string {
-  return 'start' in read ? list('ranges', [rangeJson(read)]) : namedFields(read);
+  if (!('start' in read)) return namedFields(jobRequestOf(read) ?? read);
+  const queue = queueOfEvents(read.start);
+  return queue ? list('queues', [nameJson(queue)]) : list('ranges', [rangeJson(read)]);
 }
 
 function namedFields(named: Subject | RegistryQuery): string {
@@ -72,6 +75,8 @@ function namedFields(named: Subject | RegistryQuery): string {
   if ('map' in named) json += `,"maps":[${nameJson(named.map)}]`;
   if ('table' in named) json += `,"tables":[${nameJson(named.table)}]`;
   if ('machine' in named) json += `,"machines":[${nameJson(named.machine)}]`;
+  if ('queue' in named) json += `,"queues":[${textJson(named.queue)}]`;
+  if ('job' in named) json += `,"job":${textJson(named.job)}`;
   if ('key' in named) json += `,"keys":[${nameJson(named.key)}]`;
   // `name` is a lock's name. It is logged as a key, since a lock is named after the key it
   // protects.
@@ -97,6 +102,7 @@ function txnNames(
 class TxnNames {
   readonly #keys = new Set<ByteString>();
   readonly #machines = new Set<ByteString>();
+  readonly #queues = new Set<string>();
   readonly #ranges: KeyRange[] = [];
   readonly #withReads: boolean;
   #more = 0;
@@ -122,12 +128,13 @@ class TxnNames {
       list('keys', [...this.#keys].map(nameJson)) +
       list('ranges', this.#ranges.map(rangeJson)) +
       list('machines', [...this.#machines].map(nameJson)) +
+      list('queues', [...this.#queues].map(textJson)) +
       (this.#more === 0 ? '' : `,"more":${this.#more}`)
     );
   }
 
   get #size(): number {
-    return this.#keys.size + this.#machines.size + this.#ranges.length;
+    return this.#keys.size + this.#machines.size + this.#queues.size + this.#ranges.length;
   }
 
   #add(op: TxnOp, result: TxnOpResult | undefined): void {
@@ -137,8 +144,9 @@ class TxnNames {
     if (op.type === 'txn') this.addBranch(op, result?.type === 'txn' ? result : undefined);
     else if (this.#size >= MAX_NAMES) this.#more += 1;
     else if (op.type === 'deleteRange' || op.type === 'range') this.#addRange(op);
-    else if (op.type === 'machine') this.#machines.add(op.machine);
-    else this.#keys.add(op.key);
+    else if (op.type !== 'machine') this.#keys.add(op.key);
+    else if (op.machine === JOBS) this.#queues.add(jobRequestOf(op)?.queue ?? '*');
+    else this.#machines.add(op.machine);
   }
 
   #addRange(range: KeyRange): void {

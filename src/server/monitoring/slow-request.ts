@@ -2,7 +2,7 @@
 import type { CallTiming } from '../../node/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import type { ByteString, RegistryCommand, RegistryQuery } from '../../registry/index.ts';
-import { subjectOf } from '../requests/command-subject.ts';
+import { jobRequestOf, subjectOf } from '../requests/command-subject.ts';
 import type { OpenCall } from '../requests/open-request.ts';
 import { readCommand, readQuery } from '../requests/read-command.ts';
 import { shownBytes } from '../requests/log-text.ts';
@@ -28,18 +28,20 @@ function describeQuery(query: RegistryQuery | undefined): string {
 
 /** A transaction is described by its first compare or operation. */
 function describeCommand(command: RegistryCommand): string {
-  if (command.type !== 'txn') return describe(command.type, subjectOf(command));
+  const { type } = command;
+  if (type !== 'txn') return describe(type, type === 'machine' ? command : subjectOf(command));
   return describe('txn', command.compares[0] ?? command.success[0] ?? command.failure[0] ?? {});
 }
 
 function describe(type: string, subject: object): string {
-  const name = namedBy(subject);
-  return name === undefined ? type : `${type} ${shownBytes(name)}`;
+  const job = jobRequestOf(subject);
+  const [what, name] = [type === 'machine' ? (job?.type ?? type) : type, namedBy(job ?? subject)];
+  return name === undefined ? what : `${what} ${shownBytes(name)}`;
 }
 
-/** The key, lock, table, map or machine that an object names, or the first key of its range. */
+/** The key, lock, table, map, machine or queue that an object names, or the start of its range. */
 function namedBy(asked: object): ByteString | undefined {
-  for (const field of ['key', 'name', 'table', 'map', 'machine', 'start']) {
+  for (const field of ['key', 'name', 'table', 'map', 'machine', 'queue', 'start']) {
     const value: unknown = (asked as Readonly<Record<string, unknown>>)[field];
     if (typeof value === 'string') return value;
   }

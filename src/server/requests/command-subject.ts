@@ -1,14 +1,37 @@
 /** Finds the data that a command is about, for the log and the audit file. */
 import { unreachable } from '../../base/index.ts';
-import type { ByteString, RegistryCommand, SessionId } from '../../registry/index.ts';
+import { oneOf, parse, text } from '../../jobs/input.ts';
+import { JOBS, type ByteString, type MachineRequest } from '../../registry/index.ts';
+import type { RegistryCommand, SessionId } from '../../registry/index.ts';
 
 export interface Subject {
   readonly map?: ByteString;
   readonly table?: ByteString;
   readonly machine?: ByteString;
+  /** `*` for a list of all queues. */
+  readonly queue?: string;
+  readonly job?: string;
   /** A key, or the name of a lock: a lock is named after the key that it protects. */
   readonly key?: ByteString;
   readonly session?: SessionId;
+}
+
+const JOB_REQUESTS = ['add', 'retry', 'discard', 'runNow', 'sync', 'list', 'queues'] as const;
+
+/** Describes a command or query of jobs, with a type such as `jobs.add`; undefined for others. */
+export function jobRequestOf(request: object): (Subject & { type: string }) | undefined {
+  const { type: kind, machine, body } = request as Partial<MachineRequest>;
+  if (kind !== 'machine' || machine !== JOBS) return undefined;
+  try {
+    const { type: given, queue = '*', id } = parse(body!);
+    const type = `jobs.${oneOf(given, 'type', JOB_REQUESTS)}`;
+    if (given === 'sync' || given === 'queues') return { type };
+    if (given !== 'retry' && given !== 'discard') return { type, queue: text(queue, 'queue') };
+    const job = text(id, 'id');
+    return { type, queue: job.split(':', 1)[0]!, job };
+  } catch {
+    return { type: 'jobs' };
+  }
 }
 
 /** Returns what a command names. Transactions and batches name nothing but through their parts. */

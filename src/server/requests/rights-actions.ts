@@ -1,8 +1,8 @@
 /** Describes permission changes for the log. */
 import { prefixEnd, unreachable } from '../../base/index.ts';
 import {
+  grantedQueues,
   ROOT,
-  type ByteString,
   type Grant,
   type LoginMethod,
   type Rights,
@@ -100,11 +100,13 @@ function allowed({ powers, grants }: Role): string {
   return [...grants.map(grantText), ...powers.map((power) => `use the right ${power}`)].join(', ');
 }
 
-function grantText({ verbs, kind, start, end }: Grant): string {
-  return `${verbs.join(' and ')} ${rangeText(kind, start, end)}`;
+function grantText(grant: Grant): string {
+  const queues = grantedQueues(grant);
+  const names = queues ? rangeText('queues', queues) : rangeText(grant.kind, grant);
+  return `${grant.verbs.join(' and ')} ${names}`;
 }
 
-function rangeText(kind: Grant['kind'], start: ByteString, end: ByteString | undefined): string {
+function rangeText(kind: string, { start, end }: Pick<Grant, 'start' | 'end'>): string {
   const first = shownBytes(start);
   if (end === `${start}\0`) return `${kind.slice(0, -1)} ${first}`;
   if (end === prefixEnd(start))

@@ -1,7 +1,7 @@
 /** Keeps the view in the URL fragment, so that a link shows the same view. */
 import type { Text } from './data.ts';
 
-export const TABS = ['locks', 'sessions', 'keys', 'changes', 'machines'] as const;
+export const TABS = ['locks', 'sessions', 'keys', 'changes', 'machines', 'jobs'] as const;
 export type Tab = (typeof TABS)[number];
 
 export interface Route {
@@ -13,7 +13,7 @@ export interface Route {
   readonly prefix: Text;
   /** Whether the list shows only locks that have waiters. */
   readonly isWaited: boolean;
-  /** The lock, session, key, revision or machine whose details are open. */
+  /** The lock, session, key, revision, machine or queue whose details are open. */
   readonly chosen: Text | undefined;
 }
 

@@ -38,6 +38,8 @@ export interface ClusterView {
   readonly user?: UserView;
   /** The users' state machines that run alongside the registry; absent if there are none. */
   readonly machines?: readonly MachineView[];
+  /** The queues and schedules that the user may read; absent if there are none. */
+  readonly queues?: readonly QueueView[];
   /** The nodes run a custom state machine instead of the registry: no keys, locks or sessions. */
   readonly hasOwnMachine?: true;
   /** Present in a cluster of identical replicas. */
@@ -376,4 +378,12 @@ export interface ChangeView {
    * of that revision.
    */
   readonly omitted?: number;
+}
+
+/** The parts of `QueueDetails` that the page shows. */
+interface QueueView extends Readonly<Record<'waiting' | 'running' | 'dead' | 'workers', number>> {
+  readonly name: string;
+  readonly lastSuccess?: number | undefined;
+  readonly isWithheld: boolean;
+  readonly schedule?: { readonly cron: string; readonly next?: number | undefined } | undefined;
 }

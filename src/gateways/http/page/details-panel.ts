@@ -1,5 +1,5 @@
 /** The panel beside the list: the details of the chosen entry, or the last changes. */
-import { addressOfEntry, isSame } from './address.ts';
+import { addressOfEntry, isSame, type Tab } from './address.ts';
 import { ChangeDetails, LockDetails, SessionDetails, type Details } from './entry-details.ts';
 import { KeyDetails } from './key-details.ts';
 import { changeId, changeText, subjectOf } from './lists.ts';
@@ -8,6 +8,12 @@ import type { Model } from './model.ts';
 import { NoResponse, Rejection } from './server.ts';
 import { lineText, pointInTimeText } from './text.ts';
 import { button, draw, find, h, type Child } from './tree.ts';
+
+const HINTS: Partial<Record<Tab, string>> = {
+  changes: 'Choose a change to see the value before and after it.',
+  machines: 'Choose a machine to see its state and its work.',
+  jobs: 'Choose a queue or schedule to see its jobs and dead letters.',
+};
 
 export class DetailsPanel {
   readonly #model: Model;
@@ -35,7 +41,8 @@ export class DetailsPanel {
     if (tab === 'locks') return new LockDetails(this.#model, chosen);
     if (tab === 'sessions') return new SessionDetails(this.#model, chosen);
     if (tab === 'keys') return new KeyDetails(this.#model, chosen);
-    if (tab === 'machines') return new MachineDetails(this.#model, chosen);
+    if (tab === 'machines') return new MachineDetails(this.#model, 'machine', chosen);
+    if (tab === 'jobs') return new MachineDetails(this.#model, 'queue', chosen);
     return new ChangeDetails(this.#model, chosen);
   }
 
@@ -81,12 +88,7 @@ function recentChanges({ changes, deniedChanges, route, now }: Model): Child[] {
       h('span', { class: 'more' }, `${changeText(change)}${by}`),
     );
   });
-  if (route.tab === 'changes') {
-    return [h('p', { class: 'more' }, 'Choose a change to see the value before and after it.')];
-  }
-  if (route.tab === 'machines') {
-    return [h('p', { class: 'more' }, 'Choose a machine to see its state and its work.')];
-  }
+  if (HINTS[route.tab]) return [h('p', { class: 'more' }, HINTS[route.tab]!)];
   const title =
     route.at === undefined ? 'Last changes' : `Changes until ${pointInTimeText(route.at, now)}`;
   const none = h('p', { class: 'more' }, deniedChanges || 'None yet.');

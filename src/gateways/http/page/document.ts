@@ -13,7 +13,7 @@ const SVG = `<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 16 16">${SHAPE
 const ICON = `data:image/svg+xml,${encodeURIComponent(SVG)}`;
 
 const SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
-  ['1 2 3 4 5', 'locks, sessions, keys, changes, machines'],
+  ['1 2 3 4 5 6', 'locks, sessions, keys, changes, machines, jobs'],
   ['/', 'search'],
   ['l', 'go to the list; then ↑ ↓ Page Up, Page Down, Home, End, and Enter to open'],
   ['Esc', 'leave a field, close the details'],
@@ -23,7 +23,7 @@ const SHORTCUTS: readonly (readonly [keys: string, what: string])[] = [
   ['?', 'this help'],
 ];
 
-const tabs = ['Locks', 'Sessions', 'Keys', 'Changes', 'Machines']
+const tabs = ['Locks', 'Sessions', 'Keys', 'Changes', 'Machines', 'Jobs']
   .map((name) => {
     const attributes = `role="tab" id="tab-${name.toLowerCase()}" aria-controls="list"`;
     return `<button type="button" ${attributes}>${name}</button>`;

@@ -79,6 +79,14 @@ export const LISTS: Readonly<Record<Tab, List>> = {
     load: loadMachines,
     emptyText: () => 'This cluster has no state machines.',
   },
+  jobs: {
+    label: 'Jobs',
+    columns: ['Name', 'Rule', 'Next run', 'Last success', 'Waiting', 'Running', 'Dead'],
+    placeholder: '',
+    isFeed: false,
+    load: loadQueues,
+    emptyText: () => 'There is no queue or schedule that you may read.',
+  },
   keys: {
     label: 'Keys',
     columns: ['Key', 'Value', 'Size', 'Changed', 'By'],
@@ -265,5 +273,20 @@ async function loadMachines(): Promise<ListPage<Entry>> {
       const isWell = deadLetters === 0 && divergedAt === undefined;
       return { id: name, tone: isWell ? '' : 'failing', cells: () => cells };
     });
+  return { items, next: undefined, count: items.length };
+}
+
+async function loadQueues(): Promise<ListPage<Entry>> {
+  const { queues = [], now } = await ask<ClusterView>('cluster');
+  const items = queues.map((queue): Entry => {
+    const { name, schedule, lastSuccess, waiting, running, dead, workers } = queue;
+    const idle = schedule === undefined ? 'no worker' : 'dormant';
+    const note = queue.isWithheld ? 'withheld' : workers === 0 ? idle : '';
+    const next = schedule?.next === undefined ? '' : `in ${durationText(schedule.next - now)}`;
+    const last = lastSuccess === undefined ? '' : agoText(lastSuccess, now);
+    const counts = [waiting, running, dead].map(countText);
+    const cells = [name, lineText(schedule?.cron ?? ''), note || next, last, ...counts];
+    return { id: name, tone: dead > 0 || queue.isWithheld ? 'failing' : '', cells: () => cells };
+  });
   return { items, next: undefined, count: items.length };
 }

@@ -1,14 +1,12 @@
-/** The requests and responses of the routes about state machines. `data.ts` has the conventions. */
+/** The requests and responses of the routes about machines and jobs. See also `data.ts`. */
 
-export type MachinePart = 'state' | 'timers' | 'effects' | 'dead-letters';
-
-/** `GET /ui/machine?machine&part&property&after&limit`, from the node that responds. */
+/** `GET /ui/machine?machine&part&property&after&limit`, and `GET /ui/queue?queue&part&...`. */
 export interface MachineItemsView {
   readonly items: readonly MachineItem[];
   readonly next?: string;
 }
 
-/** A property of the state, an entry of a map, a timer, an effect or a dead letter. */
+/** A property of the state, an entry of a map, a timer, an effect, a dead letter or a job. */
 export interface MachineItem {
   readonly id: string;
   /** The beginning of the value, command or effect, as JSON. */
@@ -24,9 +22,9 @@ export interface MachineItem {
   readonly entries?: number | undefined;
 }
 
-/** The body of `PUT /ui/dead-letter`. */
+/** The body of `PUT /ui/dead-letter`. Without `machine`, `id` is that of a job. */
 export interface Settlement {
-  readonly machine: string;
+  readonly machine?: string;
   readonly id: string;
   readonly action: 'retry' | 'discard';
 }

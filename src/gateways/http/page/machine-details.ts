@@ -1,14 +1,8 @@
-/** The details of a machine: its state, timers, effects and dead letters, a page at a time. */
+/** The details of a machine or a queue: its state, work and dead letters, a page at a time. */
 import type { Text } from './data.ts';
 import { confirmDeletion } from './dialogs.ts';
 import type { Details } from './entry-details.ts';
-import type {
-  MachineItem,
-  MachineItemsView,
-  MachinePart,
-  SettledView,
-  Settlement,
-} from './machine-data.ts';
+import type { MachineItem, MachineItemsView, SettledView, Settlement } from './machine-data.ts';
 import type { Model } from './model.ts';
 import { ask, DENIED_MS, NoResponse, Rejection, send } from './server.ts';
 import { bytesText, lineText, pointInTimeText, nameText, plural } from './text.ts';
@@ -17,19 +11,24 @@ import { button, h, type Child } from './tree.ts';
 const PAGE = 50;
 
 /** The tabs of the panel. `when` is the label before an item's date. */
-const PARTS: readonly {
-  readonly part: MachinePart;
-  readonly label: string;
-  readonly when: string;
-}[] = [
-  { part: 'state', label: 'State', when: '' },
-  { part: 'timers', label: 'Timers', when: 'fires' },
-  { part: 'effects', label: 'Effects', when: 'since' },
-  { part: 'dead-letters', label: 'Dead letters', when: 'failed' },
-];
+const PARTS = {
+  machine: [
+    { part: 'state', label: 'State', when: '' },
+    { part: 'timers', label: 'Timers', when: 'fires' },
+    { part: 'effects', label: 'Effects', when: 'since' },
+    { part: 'dead-letters', label: 'Dead letters', when: 'failed' },
+  ],
+  queue: [
+    { part: 'dead', label: 'Dead letters', when: 'failed' },
+    { part: 'waiting', label: 'Waiting', when: 'due' },
+    { part: 'running', label: 'Running', when: 'due' },
+  ],
+} as const;
+
+type Kind = keyof typeof PARTS;
 
 interface Choice {
-  readonly part: MachinePart;
+  readonly part: (typeof PARTS)[Kind][number]['part'];
   readonly property?: string;
   /** The `after` cursors that led to the current page, for going back. Empty on the first page. */
   readonly cursors: readonly string[];
@@ -38,7 +37,8 @@ interface Choice {
 export class MachineDetails implements Details {
   readonly #model: Model;
   readonly #name: string;
-  #choice: Choice = { part: 'state', cursors: [] };
+  readonly #kind: Kind;
+  #choice: Choice;
   #view: MachineItemsView | undefined;
   /** The error message that is shown instead of the list; '' if there is none. */
   #problem = '';
@@ -47,7 +47,9 @@ export class MachineDetails implements Details {
   /** After a denial, requests pause until this time, since the node logs each denied request. */
   #pausedUntil = 0;
 
-  constructor(model: Model, name: Text) {
+  constructor(model: Model, kind: Kind, name: Text) {
+    this.#kind = kind;
+    this.#choice = { part: PARTS[kind][0].part, cursors: [] };
     this.#model = model;
     this.#name = typeof name === 'string' ? name : nameText(name);
   }
@@ -56,9 +58,9 @@ export class MachineDetails implements Details {
     if (Date.now() < this.#pausedUntil) return;
     const choice = this.#choice;
     const { part, property, cursors } = choice;
-    const fields = { machine: this.#name, part, property, after: cursors.at(-1), limit: PAGE };
+    const fields = { [this.#kind]: this.#name, part, property, after: cursors.at(-1), limit: PAGE };
     try {
-      const view = await ask<MachineItemsView>('machine', fields);
+      const view = await ask<MachineItemsView>(this.#kind, fields);
       if (choice === this.#choice) [this.#view, this.#problem] = [view, ''];
     } catch (error) {
       if (error instanceof NoResponse) return;
@@ -71,14 +73,14 @@ export class MachineDetails implements Details {
 
   content(): Child[] {
     const { part, property } = this.#choice;
-    const parts = PARTS.map((one) =>
+    const parts = PARTS[this.#kind].map((one) =>
       button(one.label, () => void this.#choose({ part: one.part, cursors: [] }), {
         'aria-pressed': String(one.part === part),
       }),
     );
     const items = this.#view?.items.map((item) => this.#item(item));
     const notes = [
-      this.#model.route.at === undefined ? '' : 'Machines have no history: this is the present.',
+      this.#model.route.at === undefined ? '' : `A ${this.#kind} has no history: this is now.`,
       property === undefined ? '' : `state.${lineText(property)}`,
       this.#outcome,
       items?.length === 0 ? 'There are none.' : '',
@@ -95,7 +97,7 @@ export class MachineDetails implements Details {
 
   #item({ id, text, at, note, attempts = 0, error, bytes, entries }: MachineItem): Child {
     const { part } = this.#choice;
-    const { when } = PARTS.find((one) => one.part === part)!;
+    const { when } = PARTS[this.#kind].find((one) => one.part === part)!;
     const facts = [
       note === undefined ? '' : lineText(note),
       entries === undefined ? '' : plural(entries, 'entry', 'entries'),
@@ -116,7 +118,7 @@ export class MachineDetails implements Details {
     return h(
       'li',
       {},
-      h('span', { class: 'buttons' }, ...(part === 'dead-letters' ? actions : [])),
+      h('span', { class: 'buttons' }, ...(part.startsWith('dead') ? actions : [])),
       bytes === undefined
         ? h('b', {}, lineText(id))
         : button(lineText(id), open, { class: 'link' }),
@@ -147,11 +149,17 @@ export class MachineDetails implements Details {
   }
 
   async #settle(id: string, action: Settlement['action']): Promise<void> {
-    const body: Settlement = { machine: this.#name, id, action };
+    const body: Settlement = {
+      ...(this.#kind === 'machine' && { machine: this.#name }),
+      id,
+      action,
+    };
     try {
       const { found } = await send<SettledView>('PUT', 'dead-letter', {}, body);
       const done = action === 'retry' ? 'runs again' : 'is discarded';
-      this.#outcome = `${lineText(id)} ${found === 0 ? 'is no dead letter any more' : done}.`;
+      const hasKey = this.#kind === 'queue' && action === 'retry';
+      const failed = `is no dead letter any more${hasKey ? ', or another job has its key' : ''}`;
+      this.#outcome = `${lineText(id)} ${found === 0 ? failed : done}.`;
     } catch (error) {
       if (error instanceof Rejection) this.#outcome = error.message;
       else if (error instanceof NoResponse) this.#outcome = 'The node did not respond.';

@@ -45,7 +45,7 @@ repeat(async () => {
   document.body.classList.toggle('no-registry', !hasRegistry());
   document.body.classList.toggle('spare', model.cluster?.isSpare === true);
   drawOverview(model);
-  drawMachinesTab();
+  drawOptionalTabs();
   login.draw(model);
   time.draw();
 }, pause(EACH_SECOND_MS));
@@ -99,9 +99,9 @@ function drawTools(): void {
   }
   find('list').setAttribute('aria-labelledby', `tab-${tab}`);
   search.placeholder = LISTS[tab].placeholder;
-  drawMachinesTab();
+  drawOptionalTabs();
   document.body.classList.toggle('at-machines', tab === 'machines');
-  search.hidden = tab === 'changes' || tab === 'machines';
+  search.hidden = search.placeholder === '';
   if (search.value !== model.route.search) search.value = model.route.search;
   find('waited').hidden = tab !== 'locks';
   find('waited').setAttribute('aria-pressed', String(isWaited));
@@ -109,10 +109,11 @@ function drawTools(): void {
   draw(find('folders'), ...(tab === 'keys' ? foldersOf(prefix) : []));
 }
 
-/** Hides the Machines tab if the cluster has no state machines, as most do not. */
-function drawMachinesTab(): void {
-  const hasMachines = (model.cluster?.machines?.length ?? 0) > 0;
-  find('tab-machines').hidden = !hasMachines && model.route.tab !== 'machines';
+/** Hides the tabs of state machines and of jobs while they have nothing to show. */
+function drawOptionalTabs(): void {
+  const { cluster, route } = model;
+  find('tab-machines').hidden = !cluster?.machines?.length && route.tab !== 'machines';
+  find('tab-jobs').hidden = cluster?.queues === undefined && route.tab !== 'jobs';
 }
 
 /** Breadcrumb buttons for the folder that is shown. */

@@ -252,7 +252,7 @@ kbd {
   .sessions .row > :nth-child(4),
   .keys .row > :nth-child(2),
   .keys .row > :nth-child(4),
-  .changes .row > :nth-child(-n + 3) {
+  :is(.changes, .jobs) .row > :nth-child(-n + 3) {
     display: block !important;
   }
   .grid .row > :nth-child(2) {

@@ -232,6 +232,11 @@ export const LIST_STYLES = `
 .machines .row {
   grid-template-columns: minmax(0, 1fr) 56px 56px 76px;
 }
+.jobs > * > .columns,
+.jobs .row {
+  grid-template-columns: minmax(72px, 1.2fr) repeat(3, minmax(0, 1fr)) 52px 52px 44px;
+}
+.jobs :is(.row, .columns) > :nth-last-child(-n + 3),
 .machines .row > :not(:first-child),
 .machines .columns > :not(:first-child),
 .locks .row > :last-child,

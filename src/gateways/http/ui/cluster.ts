@@ -38,6 +38,7 @@ export class ClusterWatch {
       use === undefined || principal.seesSessions ? use : { open: use.open, limit: use.limit };
     // Take learners from the membership, since a learner reports its own Raft role as follower.
     const learners = new Set(own.members.flatMap(({ id, role }) => (role === 'learner' ? id : [])));
+    const queues = this.#node.queuesOf?.(principal) ?? [];
     return {
       now: Date.now(),
       node: own.id,
@@ -54,6 +55,7 @@ export class ClusterWatch {
         ? {}
         : { nearLimits: own.nearLimits }),
       ...this.#machines(own),
+      ...(queues.length > 0 && { queues }),
       nodes: reports.map((report) => ({
         ...this.#viewOf(report),
         ...(learners.has(report.id) ? { role: 'learner' as const } : {}),

@@ -1,4 +1,5 @@
-/** Shows what one state machine holds, and retries or discards its dead letters. */
+/** Shows what one state machine or queue holds, and retries or discards its dead letters. */
+import type { JobState } from '../../../client/api/jobs.ts';
 import type { Page, PageRequest } from '../../../client/machines/inspection.ts';
 import { inspectorOf, type MachineInspector } from '../../../client/machines/inspector.ts';
 import type { PageRegistry } from '../http-node.ts';
@@ -63,12 +64,28 @@ async function stateView(
   );
 }
 
+export async function queueView(
+  { jobs }: PageRegistry,
+  query: URLSearchParams,
+): Promise<MachineItemsView> {
+  const [queue, after] = [query.get('queue') ?? '', query.get('after') ?? undefined];
+  const [state, limit] = [(query.get('part') ?? 'dead') as JobState, limitIn(query)];
+  const found = [...(await jobs.list({ ...LOCAL, queue, state, after, limit: limit + 1 }))];
+  const more = found.splice(limit).length > 0 && { next: found.at(-1)!.cursor };
+  return viewOf({ items: found, ...more }, ({ id, data, due, worker, attempt, error }) => {
+    const attempts = state === 'running' ? attempt - 1 : attempt;
+    return { id, text: textOf(data), at: due, note: worker, attempts, error };
+  });
+}
+
 /** Retries or discards a dead letter. `body` is an unvalidated `Settlement`. */
 export async function settle(registry: PageRegistry, body: unknown): Promise<SettledView> {
   const { machine, id, action } = Object(body) as Record<string, unknown>;
   if (typeof id !== 'string' || (action !== 'retry' && action !== 'discard')) {
     throw new HttpError(400, 'id is that of a dead letter, and action is retry or discard');
   }
+  if (machine === undefined)
+    return { found: Number(await registry.jobs[action](id, { timeout: TIMEOUT })) };
   const { backlog } = inspectorFor(registry, machine);
   return { found: await backlog[action](id, { timeout: TIMEOUT }) };
 }

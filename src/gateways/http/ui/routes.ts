@@ -8,7 +8,7 @@ import { deleteKey, keyResponse, putKey } from './key.ts';
 import { keysView } from './keys.ts';
 import type { LiveData } from './live-data.ts';
 import { locksView } from './locks.ts';
-import { machineView, settle } from './machines.ts';
+import { machineView, queueView, settle } from './machines.ts';
 import { pointInTimeIn } from './point-in-time.ts';
 import { numberIn } from './parameters.ts';
 import { sessionsView } from './sessions.ts';
@@ -63,6 +63,7 @@ export const UI_ROUTES: readonly (readonly [string, Route])[] = [
     'GET /ui/machine',
     view((data, { query, principal }) => machineView(data.registryOf(principal), query)),
   ],
+  ['GET /ui/queue', view((data, call) => queueView(data.registryOf(call.principal), call.query))],
   [
     'PUT /ui/dead-letter',
     change(async (data, call) => settle(data.registryOf(call.principal), await call.body.json())),
