@@ -114,6 +114,13 @@ export interface ClientPauseFault extends Timed {
  */
 export interface HolderPauseFault extends Timed {
   readonly type: 'holderPause';
+  /**
+   * Whether the pause begins at one of the holder's next awaits, each with the same probability.
+   * Otherwise it begins at a random time, which favours the longest await.
+   */
+  readonly atAwait?: boolean | undefined;
+  /** Whether the client goes on earlier, during one of the first awaits of the next holder. */
+  readonly overlaps?: boolean | undefined;
 }
 
 /** A client's connections break, or receive nothing for `forMs`. */

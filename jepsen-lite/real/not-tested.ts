@@ -13,14 +13,19 @@ const NOT_TESTED: string[] = [
 export const NOT_FOR_STORE_MODULES =
   'torn ends and the loss of a journal (it is not known which file of your store is one)';
 
+/** The faults that a run of a user's workload on the registry omits. */
+export const NOT_FOR_HOLDERS =
+  'pauses of lock holders, so a pass says nothing about lost locks (use simulate or run for that)';
+
 /** @param noDiskFaults why disk faults cannot be injected, if they cannot */
 export function notTested(
-  { machine, store }: RealOptions,
+  { machine, besides, store }: RealOptions,
   noDiskFaults: string | undefined,
 ): string[] {
   return [
     ...NOT_TESTED,
     ...(machine === undefined ? [] : NOT_FOR_MACHINES),
+    ...(besides === undefined ? [] : [NOT_FOR_HOLDERS]),
     ...(isStoreModule(store) ? [NOT_FOR_STORE_MODULES] : []),
     ...(noDiskFaults === undefined
       ? []

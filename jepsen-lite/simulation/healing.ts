@@ -8,6 +8,7 @@ import type { SimulatedCluster } from './cluster.ts';
 import type { SimulatedHost } from './host.ts';
 import { NodeCalls } from './node-calls.ts';
 import type { Operator } from './operator.ts';
+import { UNFINISHED_REMEDY, type OwnPauses } from './own-pauses.ts';
 import { RandomSource, randomFor } from './random.ts';
 import { levelDifference } from './release-operator.ts';
 
@@ -21,6 +22,7 @@ const CONVERGENCE_TIMEOUTS = 300;
  * a restart.
  */
 const RESTARTS = 0.5;
+const UNFINISHED = 'a client has not finished';
 const PROGRESS_KEY = 'jepsen-lite/progress';
 
 export class Healing {
@@ -146,7 +148,7 @@ export class Healing {
   }
 
   /** Heals everything, and requires that all nodes reach the same state. */
-  async healAll(clientsDone: () => boolean): Promise<void> {
+  async healAll(clientsDone: () => boolean, ownPauses?: OwnPauses): Promise<void> {
     const { network, hosts, world, violations } = this.#cluster;
     network.healAll();
     this.#operator.helpAllAgain();
@@ -159,18 +161,23 @@ export class Healing {
     // Each node is probed separately: clients would fail over, and hide a node that does not serve.
     const serving = initialMembers.map(({ id }) => ({ id, serves: this.#progressOf([id]) }));
     const pauseMs = this.#clients.holderPauses?.limitPause() ?? 0;
-    const deadline = world.now + pauseMs + CONVERGENCE_TIMEOUTS * this.#timeoutMs;
+    const [healedAtMs, limitMs] = [world.now, CONVERGENCE_TIMEOUTS * this.#timeoutMs];
+    let deadline = healedAtMs + pauseMs + limitMs;
     let difference: string | undefined = '';
     while (world.now < deadline && difference !== undefined && !this.#isOver()) {
       await world.runUntil(world.now + this.#timeoutMs / 2, this.#isOver);
       this.#operator.helpRevertedNodes();
       difference = await this.#difference(clientsDone);
+      if (difference === UNFINISHED && ownPauses !== undefined) {
+        deadline = Math.max(deadline, Math.min(world.now, ownPauses.endMs(healedAtMs)) + limitMs);
+      }
       const idle = serving.find(({ serves }) => !serves());
       if (idle !== undefined) difference ??= `${idle.id} has not served a client`;
     }
     if (difference === undefined) return;
     const text = `healed for ${CONVERGENCE_TIMEOUTS} election timeouts, but ${difference}`;
-    violations.report('convergence', text);
+    const hasRemedy = difference === UNFINISHED && ownPauses !== undefined;
+    violations.report('convergence', hasRemedy ? `${text}: ${UNFINISHED_REMEDY}` : text);
   }
 
   /** If a node's disk may have hidden damage, restarts the node so that it detects the damage. */
@@ -186,7 +193,7 @@ export class Healing {
    */
   async #difference(clientsDone: () => boolean): Promise<string | undefined> {
     if (!this.#operator.members.restore()) return 'the membership is not what it was';
-    if (!clientsDone()) return 'a client has not finished';
+    if (!clientsDone()) return UNFINISHED;
     if (!this.#operator.memory.isFree) return 'a client could not delete its keys, and write again';
     const level = levelDifference(this.#cluster);
     if (level !== undefined) return level;

@@ -17,6 +17,8 @@ export interface HolderEvents {
   granted(entry: QueueEntryRef): void;
   /** The client gives up those of its queue entries that `matches` accepts. */
   releasing(matches: (entry: QueueEntryRef) => boolean): void;
+  /** The client begins to wait: for a timer of `ms`, or with 0 for a response. */
+  awaits(ms: number): void;
 }
 
 export class HolderLink extends RetryingLink {
@@ -28,6 +30,7 @@ export class HolderLink extends RetryingLink {
   }
 
   override begin(call: LinkCall, outcome: CallOutcome): void {
+    if (call.request.type === 'query') this.#events.awaits(0);
     if (call.request.type !== 'propose') return super.begin(call, outcome);
     const sent = decodeCommand(call.request.command);
     const { command } = sent;
@@ -35,6 +38,8 @@ export class HolderLink extends RetryingLink {
       this.#events.releasing(({ token }) => token === command.token);
     } else if (command.type === 'closeSession') {
       this.#events.releasing(({ session }) => session === command.session);
+    } else {
+      this.#events.awaits(0);
     }
     super.begin(call, {
       onResponse: (result) => {

@@ -92,6 +92,8 @@ export interface ContextParts {
   readonly pace: number;
   /** Lets the client's machine fall asleep now, for this long. */
   readonly fallAsleep: (ms: number) => void;
+  /** Called when the workload begins a pause. */
+  readonly onPause: (ms: number) => void;
   readonly stopped: () => boolean;
   readonly actAs: (login: number) => void;
   readonly connections: NodeConnections;
@@ -141,6 +143,7 @@ export class RecordingContext implements LoginContext, ProgramContext {
   }
 
   pause(ms: number): Promise<void> {
+    this.#parts.onPause(ms * this.#parts.pace);
     return this.#pause(ms * this.#parts.pace);
   }
 

@@ -80,7 +80,12 @@ const fault: z.ZodType<Fault> = z.discriminatedUnion('type', [
   z.object({ type: z.literal('powerLoss'), ...timed }),
   z.object({ type: z.literal('pause'), ...onNode, asleep }),
   z.object({ type: z.literal('clientPause'), ...timed, client: z.int().min(0), asleep }),
-  z.object({ type: z.literal('holderPause'), ...timed }),
+  z.object({
+    type: z.literal('holderPause'),
+    ...timed,
+    atAwait: z.boolean().optional(),
+    overlaps: z.boolean().optional(),
+  }),
   z.object({
     type: z.literal('clientCut'),
     ...timed,

@@ -196,6 +196,8 @@ export interface RunRecord {
   readonly nodes: readonly NodeTimeline[];
   /** The holds of locks, sorted by `fromMs`; absent if the harness cannot see them. */
   readonly holds?: readonly LockHold[];
+  /** Set if a real timer or real I/O woke the holder of a lock in a simulation. */
+  readonly holderUsedRealTime?: boolean;
   readonly messages: MessageSample;
   /**
    * Coverage counters: how often each situation of interest occurred. A count of 0 shows what was

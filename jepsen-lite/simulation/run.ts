@@ -17,6 +17,7 @@ import { HolderPauses } from './holder-pauses.ts';
 import { Neighbour } from './neighbour.ts';
 import { NodeCalls } from './node-calls.ts';
 import { Operator } from './operator.ts';
+import { OwnPauses } from './own-pauses.ts';
 import { ProgramLauncher } from './programs/launcher.ts';
 import { randomByTime } from './random.ts';
 import { RestartTrial } from './restart-trial.ts';
@@ -88,6 +89,8 @@ class SimulationRun {
   readonly #afterWorkload: ClusterParts['afterWorkload'];
   readonly #phases: Phase[] = [];
   readonly #contexts: WorkloadContext[] = [];
+  /** Absent for the built-in workloads, whose pauses are short. */
+  readonly #ownPauses: OwnPauses | undefined;
   #clientsDone = 0;
   #stopped = false;
 
@@ -97,6 +100,7 @@ class SimulationRun {
     const create = options.workload ?? simulatedWorkloads[configuration.workload];
     if (create === undefined) throw new RangeError(`no workload ${configuration.workload}`);
     this.#workload = create();
+    this.#ownPauses = configuration.workload in simulatedWorkloads ? undefined : new OwnPauses();
     this.#schedule = {
       seed,
       configuration,
@@ -160,7 +164,7 @@ class SimulationRun {
       this.#injector.healed();
       this.#neighbour?.heal();
       const isDone = (): boolean => this.#neighbour?.isDone !== false;
-      await healing.healAll(() => this.#clientsDone === clients && isDone());
+      await healing.healAll(() => this.#clientsDone === clients && isDone(), this.#ownPauses);
     });
     await this.#phase('finish', async () => {
       await this.#finish();
@@ -262,6 +266,10 @@ class SimulationRun {
       initialMembers: names,
       timeoutMs: 4 * this.#timeoutMs,
       fallAsleep: (ms) => this.#clients.pause(number, this.#cluster.world.now + ms, true),
+      onPause: (ms) => {
+        this.#clients.holderPauses?.eventsOf(incarnation).awaits(ms);
+        this.#ownPauses?.add(this.#cluster.world.now + ms, this.#stopped);
+      },
       stopped: () => this.#stopped && this.#clients.holderPauses?.isPausing !== true,
       actAs: (login) => {
         client.login = login;
@@ -349,6 +357,7 @@ class SimulationRun {
       history,
       nodes: [...hosts.values(), ...besides].map(({ timeline }) => timeline.toRecord()),
       holds: this.#cluster.holds.toRecord(world.now, (session) => this.#clients.userOf(session)),
+      ...(this.#clients.holderPauses?.sawRealTime === true && { holderUsedRealTime: true }),
       messages: messages.sample(),
       sometimes: { ...sometimes.counts(), ...this.#workload.situations?.(history) },
       results,

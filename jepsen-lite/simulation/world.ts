@@ -36,10 +36,19 @@ export class World {
   #woken: 'no' | 'some' | 'all' = 'no';
   readonly #held = new Set<Promise<unknown>>();
   #lastInOrder: Promise<unknown> = DONE;
+  #isIdle = false;
 
   constructor(seed = 1, options: WorldOptions = {}) {
     this.random = createRandom(seed);
     this.#wakesOnly = options.wakesOnly === true;
+  }
+
+  /**
+   * Whether the promise callbacks of the last event have all run, and the next event has not begun.
+   * Code that runs now was woken by a real timer or by real I/O.
+   */
+  get isIdle(): boolean {
+    return this.#isIdle;
   }
 
   count(): number {
@@ -143,8 +152,14 @@ export class World {
       this.#woken = 'no';
       if (this.#held.size > 0) await Promise.allSettled(this.#held);
       if (woken === 'some') for (let i = 0; i < STEPS_AFTER_WAKING; i++) await DONE;
-      else await World.settled();
+      else await this.#idle();
     }
+  }
+
+  /** Like `settled`. A tick that a promise callback queues runs after all other such callbacks. */
+  #idle(): Promise<void> {
+    process.nextTick(() => (this.#isIdle = true));
+    return World.settled().then(() => void (this.#isIdle = false));
   }
 
   /**

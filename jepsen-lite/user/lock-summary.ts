@@ -10,6 +10,7 @@ import type { WholeSchedule } from '../simulation/run.ts';
 export class LostLocks {
   #runs = 0;
   #runsWithLoss = 0;
+  #runsWithRealTime = 0;
   #lost: number | undefined = undefined;
   readonly #heldNames = new Set<string>();
   readonly #lostNames = new Set<string>();
@@ -20,10 +21,13 @@ export class LostLocks {
   }
 
   add(record: RunRecord): void {
-    const { holds = [] } = record;
+    const { holds = [], holderUsedRealTime = false } = record;
     this.#runs += 1;
     if (holds.length === 0) return;
-    const lost = holds.filter((hold) => isLost(hold) && wasTaken(hold, record));
+    if (holderUsedRealTime) this.#runsWithRealTime += 1;
+    const lost = holderUsedRealTime
+      ? []
+      : holds.filter((hold) => isLost(hold) && wasTaken(hold, record));
     for (const { lock } of holds) this.#heldNames.add(lock);
     for (const { lock } of lost) this.#lostNames.add(lock);
     this.#lost = (this.#lost ?? 0) + lost.length;
@@ -32,10 +36,11 @@ export class LostLocks {
 
   lines(): readonly string[] {
     if (this.#lost === undefined) return [];
-    if (this.#lost === 0) return [NO_LOSS];
+    const real = this.#runsWithRealTime === 0 ? [] : [realTimeLine(this.#runsWithRealTime)];
+    if (this.#lost === 0) return real.length > 0 ? real : [NO_LOSS];
     const runs = `${this.#runsWithLoss} of ${counted(this.#runs, 'run')}`;
     const line = `holders lost ${counted(this.#lost, 'lock')}, in ${runs}`;
-    return [line, ...neverLostLines(this.#heldNames, this.#lostNames)];
+    return [line, ...neverLostLines(this.#heldNames, this.#lostNames), ...real];
   }
 }
 
@@ -47,6 +52,13 @@ function wasTaken(hold: LockHold, { holds = [], faults }: RunRecord): boolean {
   return holds.some(
     (one) =>
       one.lock === lock && one.holder !== holder && one.fromMs >= toMs && one.fromMs <= untilMs,
+  );
+}
+
+function realTimeLine(runs: number): string {
+  return (
+    `not tested: in ${counted(runs, 'run')} a holder awaited a real timer or real I/O, which no ` +
+    "fault can pause, so locks lost there do not count. Use the client's pause(ms) instead"
   );
 }
 

@@ -4,6 +4,7 @@ import { explainRun, violationByRepetition, type RunEvidence } from '../explain/
 import type { Explanation, RunRecord, Violation } from '../simulation/run-record.ts';
 import { checkClusterTest, isClusterTest, withMachines } from './cluster-test.ts';
 import type { ClusterTest, RegistryTest } from './cluster-test.ts';
+import { FailedCalls } from './failed-calls.ts';
 import type { MachineTest } from './machine-test.ts';
 import { MachineWarnings } from './machine-warnings.ts';
 import { OWN_WORKLOAD } from './machine-workload.ts';
@@ -73,7 +74,9 @@ export async function simulate(
   const test = withMachines<MachineTest>(options);
   if (isClusterTest(test)) checkClusterTest(test);
   else mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);
-  const { run, explain, warnings } = new MachineRuns(test);
+  const calls = new FailedCalls();
+  const watched = isClusterTest(test) ? calls.watch(test) : calls.watch(test);
+  const { run, explain, warnings } = new MachineRuns(watched);
   const own = {
     hasRegistry: isClusterTest(test),
     hasSetup: test.setup !== undefined,
@@ -85,7 +88,8 @@ export async function simulate(
     own,
     explain,
   });
-  const { lines } = warnings;
+  // A run with a violation ends early, perhaps before a call's first success.
+  const lines = [...warnings.lines, ...(result.failure === undefined ? calls.lines : [])];
   if (lines.length === 0) return result;
   const summary = [result.summary, ...lines.map((line) => `warning: ${line}`)].join('\n');
   return { ...result, summary, warnings: lines };

@@ -65,9 +65,9 @@ test('[REAL-401] nodes are upgraded one after another, and those that join start
   assert.deepEqual([other.startsNewer('a', false), other.isDone], [true, true]);
 });
 
-test('[REAL-401] machines beside the registry begin with earlier, and are upgraded', async () => {
+test('[REAL-401] [KIT-653] machines beside the registry are upgraded from earlier', async () => {
   const file = fileURLToPath(new URL('./support/upgraded-test.js', import.meta.url));
-  const { violation, history, writes } = await runReal({
+  const { violation, history, writes, notTested } = await runReal({
     seed: 1,
     besides: { file, test: upgraded },
     workload: () => clusterWorkloadOf(upgraded),
@@ -81,6 +81,7 @@ test('[REAL-401] machines beside the registry begin with earlier, and are upgrad
   assert.equal(writes, history.filter(({ f, type }) => f === 'add' && type === 'ok').length);
   const outputs = history.filter(({ type }) => type === 'ok').map(({ output }) => output);
   assert.deepEqual([outputs[0], ...outputs.slice(-2)], ['earlier code', 'newer code', 2]);
+  assert.match(notTested.join(), /pauses of lock holders/);
 });
 
 test('[KIT-445] commands count without invoke, and reads while loading are named', async () => {

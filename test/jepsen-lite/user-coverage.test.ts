@@ -86,10 +86,11 @@ test('[KIT-697] errors, functions of the runtime and unfired timers are warnings
     context.cancel(context.after('1m', 'never'));
   });
   const { passed, warnings = [], summary } = await run(suspect, { harmless: ['Math.log()'] });
-  assert.deepEqual([passed, warnings.length], [true, 3], summary);
+  assert.deepEqual([passed, warnings.length], [true, 4], summary);
   assert.match(warnings[0]!, /machine bank threw.*TypeError: .*user-coverage\.test/);
   assert.match(warnings[1]!, /^apply calls Math\.pow\(\) at .*user-coverage\.test.*Node\.js$/);
   assert.match(warnings[2]!, /^no run fired any timer of machine bank/);
+  assert.match(warnings[3]!, /^'first' never succeeded, and failed 1 time with invalid-command/);
   for (const warning of warnings) assert.ok(summary.includes(`warning: ${warning}`));
 });
 

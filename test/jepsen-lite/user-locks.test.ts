@@ -4,6 +4,7 @@ import { mkdtempSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
 import { simulate } from '../../jepsen-lite/index.ts';
 import type { ClusterClient, Operation, RegistryTest } from '../../jepsen-lite/index.ts';
 import {
@@ -171,6 +172,56 @@ test('[KIT-652] a pause outlasts TTL, lock delay and the time of faults, and rep
   assert.equal(again.failure?.record.traceHash, failure.record.traceHash);
 });
 
+test('[KIT-652] a holder goes on between the read and the write of the next one', async () => {
+  const { failure, summary } = await simulate({
+    ...onlyHolders,
+    seeds: '1..12',
+    setup: () => ({ value: 0, token: 0, writes: 0 }),
+    async workload({ registry, invoke, pause, stopped }, row) {
+      const fencesOnlyItsWrite = async ({ token }: { token: number }): Promise<void> => {
+        await pause(5);
+        const { value } = row;
+        await pause(5);
+        if (token < row.token) return;
+        Object.assign(row, { token, value: value + 1, writes: row.writes + 1 });
+      };
+      const increment = () => registry.withLock('job', { ttl: '1s' }, fencesOnlyItsWrite);
+      for (; !stopped(); await pause(100)) await invoke('increment', {}, increment);
+    },
+    check: (_, { value, writes }) => (value < writes ? 'an update was lost' : undefined),
+  });
+  assert.equal(failure?.violation.message, 'an update was lost', summary);
+});
+
+const idling: UnderLock = (client, work) =>
+  withLock({ ttl: '1s' })(client, () => work().then(() => client.pause(200)));
+
+test('[KIT-652] a holder that is idle nearly all the time is paused in its work', async () => {
+  const options = { ...counterTest(idling), ...onlyHolders, seeds: '1..8' };
+  const { failure, summary } = await simulate(options);
+  assert.equal(failure?.violation.message, 'an update was lost', summary);
+});
+
+/** One long job for each client, under a lock. */
+function slowJobs(job: (client: ClusterClient) => Promise<void>) {
+  return simulate({
+    ...onlyHolders,
+    workload: (client) => client.registry.withLock('job', { ttl: '1h' }, () => job(client)),
+  });
+}
+
+test('[KIT-651] holders have time to finish long jobs', async () => {
+  const { failure, summary } = await slowJobs(({ pause }) => pause(40_000));
+  assert.equal(failure, undefined, summary);
+});
+
+test('[KIT-651] a workload that never returns is a violation with a remedy', async () => {
+  const { failure } = await slowJobs(async ({ pause }) => {
+    for (;;) await pause(5);
+  });
+  assert.match(failure?.violation.message ?? '', /not finished: a workload must return once stop/);
+});
+
 test('[KIT-652] a pause ends although another client renews the session', async () => {
   const { passed, lostLocks, summary } = await simulate({
     ...onlyHolders,
@@ -200,6 +251,25 @@ test('[KIT-653] the summary says whether holders lost their locks', async () => 
   const kept = await simulate({ ...unchecked('1h'), ...onlyHolders });
   assert.equal(kept.lostLocks, 0);
   assert.match(kept.summary, /\nnot tested: no holder ever lost its lock\. .* 120 s at most/);
+});
+
+const sleeping: UnderLock = (client, work) =>
+  withLock({ ttl: '1s' })(client, () => work().then(() => sleep(0)));
+
+test('[KIT-653] lost locks do not count if a holder awaits a real timer', async () => {
+  const options = { ...counterTest(sleeping), ...onlyHolders, check: () => undefined };
+  const { lostLocks, summary } = await simulate({ ...options, time: '5s' });
+  assert.equal(lostLocks, 0);
+  assert.match(summary, /\nnot tested: in 1 run a holder awaited a real timer/);
+});
+
+test('[KIT-653] a call that never succeeds is named with its error', async () => {
+  const { warnings } = await simulate({ ...unchecked('5 sec'), ...onlyHolders });
+  assert.match(
+    warnings?.join() ?? '',
+    /^'increment' never succeeded, and failed \d+ times with invalid-argument: .*5 sec/,
+  );
+  assert.equal((await simulate({ ...unchecked('1s'), ...onlyHolders })).warnings, undefined);
 });
 
 test('[KIT-653] a lock that is held all the time does not hide another', async () => {

@@ -12,7 +12,7 @@ import { ALL_GROUPS, MACHINE_GROUPS, type FaultGroup } from '../../real/fault-gr
 import { stagesOfAll, type Stage } from '../../real/stages.ts';
 import type { RealOptions } from '../../real/options.ts';
 import { NOT_FOR_MACHINES } from '../../real/own-machine/own-machine.ts';
-import { NOT_FOR_STORE_MODULES } from '../../real/not-tested.ts';
+import { NOT_FOR_HOLDERS, NOT_FOR_STORE_MODULES } from '../../real/not-tested.ts';
 import { isStoreModule } from '../../real/store-module.ts';
 import { runReal } from '../../real/run-real.ts';
 import type { RunRecord } from '../../simulation/run-record.ts';
@@ -166,7 +166,7 @@ function printMachineNote(record: RunRecord, test: MachineTest | ClusterTest): v
   const isUpgraded = test.earlier !== undefined && outcomeOf(record) === 'passed';
   if (isUpgraded)
     printText('  all nodes were upgraded under faults, and the newer version came into force');
-  if (!isClusterTest(test)) printText(`  left out: ${NOT_FOR_MACHINES.join('; ')}`);
+  printText(`  left out: ${isClusterTest(test) ? NOT_FOR_HOLDERS : NOT_FOR_MACHINES.join('; ')}`);
 }
 
 type OwnTest = MachineTest | ClusterTest | undefined;
