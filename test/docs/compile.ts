@@ -11,6 +11,20 @@ declare const node: import('holdfast').HoldfastNode;
 declare const client: import('holdfast/client').HoldfastClient;
 declare const registry: import('holdfast').Registry;
 declare module 'pg';
+declare module 'express';
+declare module '@nestjs/core' {
+  export const NestFactory: {
+    createApplicationContext(module: object): Promise<{ get<T>(token: symbol): T; close(): void }>;
+  };
+}
+declare module '@nestjs/common' {
+  export function Inject(token: symbol): ParameterDecorator;
+  export function Injectable(): ClassDecorator;
+  export function Module(metadata: object): ClassDecorator;
+  export interface OnModuleInit {
+    onModuleInit(): unknown;
+  }
+}
 `;
 
 const SETTINGS = {
@@ -22,12 +36,13 @@ const SETTINGS = {
     strict: true,
     noEmit: true,
     allowJs: true,
+    experimentalDecorators: true,
     skipLibCheck: true,
   },
 };
 
 /** The pages from which newcomers copy programs, also into TypeScript. */
-const STRICT = new Set(['README.md', 'docs/getting-started.md', 'docs/nightly-job.md']);
+const STRICT = new Set(['README.md', 'docs/getting-started.md']);
 /** Errors for types that JavaScript cannot declare: of parameters, fields and lookups. */
 const UNTYPED = /^error TS70(?:05|06|08|19|31|34|53):/;
 

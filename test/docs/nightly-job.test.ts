@@ -1,4 +1,4 @@
-/** The program of the page "A nightly job" runs on schedule, also after its leader was killed. */
+/** The nightly job of release 0.4.0 runs on schedule, also after its leader was killed. */
 import assert from 'node:assert/strict';
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -12,7 +12,7 @@ import { blocksOf } from './pages.ts';
 
 /** The page's program on free ports, and in less time. */
 async function programText(): Promise<string> {
-  const block = blocksOf('docs/nightly-job.md').find(({ text }) => text.startsWith('// nightly'));
+  const [block] = blocksOf('test/docs/earlier/listings.md');
   const ports = await freePorts(3);
   const replacements: readonly [string, string][] = [
     ...ports.map((port, i): [string, string] => [`127.0.0.1:751${i + 1}`, `127.0.0.1:${port}`]),

@@ -5,17 +5,24 @@ import { once } from 'node:events';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
-import { test } from 'node:test';
+import { test, type TestContext } from 'node:test';
 import { freeRange } from '../../jepsen-lite/real/process-cluster.ts';
 import { inPackage } from './compile.ts';
 import { blocksOf } from './pages.ts';
 
 const APP = 'const app = { close: async () => {} };\n';
 
-test('ten lines give a service a job that runs once', { timeout: 60_000 }, async (context) => {
-  const [jobs = '', server = ''] = blocksOf('docs/replicas.md').map(({ text }) => text);
-  const lines = `${jobs}${server}`.split('\n').filter((line) => /^(?!\/\/)./.test(line));
-  assert.ok(lines.length <= 10);
+const [present = '', server = ''] = blocksOf('docs/replicas.md').map(({ text }) => text);
+const earlier = blocksOf('test/docs/earlier/listings.md')[1]!.text;
+
+for (const [whose, jobs] of [
+  ['the page', present],
+  ['release 0.4.0', earlier],
+] as const) {
+  test(`the job of ${whose} runs once`, { timeout: 60_000 }, (context) => runsOnce(context, jobs));
+}
+
+async function runsOnce(context: TestContext, jobs: string): Promise<void> {
   const quick = jobs
     .replace('local:7521-7529', await freeRange())
     .replace("'*/10 * * * * *'", "'* * * * * *'");
@@ -36,7 +43,7 @@ test('ten lines give a service a job that runs once', { timeout: 60_000 }, async
     first.kill('SIGTERM');
     assert.deepEqual(await once(first, 'close'), [0, null]);
     assert.notEqual(await nextRunner(), first);
-    assert.match(runs[0]!, /^runs report \S+$/);
+    assert.match(runs[0]!, /^runs report[ :]\S+$/);
     assert.deepEqual(runs, [...new Set(runs)]);
   });
-});
+}

@@ -91,14 +91,20 @@ export class Scenario {
     writeFileSync(join(this.directory, name), text);
   }
 
-  /** Writes jobs.mjs and server.mjs of the page "Replicas", and returns their `discover`. */
-  async writeJobs() {
+  /**
+   * Writes jobs.mjs and server.mjs of the page "Replicas", and returns their `discover`.
+   * `declarations` are further lines of jobs.mjs.
+   */
+  async writeJobs(declarations = '') {
     let discover;
     do discover = await freeRange();
     while (takenRanges.has(discover));
     takenRanges.add(discover);
     const page = 'docs/replicas.md';
-    this.write('jobs.mjs', listing(page, '// jobs.mjs', { 'local:7521-7529': discover }));
+    this.write(
+      'jobs.mjs',
+      listing(page, '// jobs.mjs', { 'local:7521-7529': discover }) + declarations,
+    );
     this.write('server.mjs', SERVICE + listing(page, "from './jobs.mjs'"));
     return discover;
   }
@@ -122,17 +128,13 @@ export class Scenario {
     return started;
   }
 
-  /**
-   * Starts server.mjs, and resolves once it listens. On an overloaded machine the first proposal of
-   * jobs.mjs may time out, which ends the process. It is then started again, as by a supervisor.
-   */
-  async startService() {
-    const service = this.start(['server.mjs']);
+  /** Starts server.mjs, and resolves once it listens. */
+  async startService(variables) {
+    const service = this.start(['server.mjs'], variables);
     const port = () => /listens at (\d+)/.exec(service.output)?.[1];
     await until('a service listens', () => port() ?? service.hasEnded);
-    if (!service.hasEnded) return Object.assign(service, { port: port() });
-    assert.match(service.output, /not served within[^]*propose[^]*jobs\.mjs/);
-    return this.startService();
+    assert.ok(!service.hasEnded, service.output);
+    return Object.assign(service, { port: port() });
   }
 
   /**

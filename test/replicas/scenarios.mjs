@@ -8,6 +8,7 @@ import { inPackage } from '../../dist/test/docs/compile.js';
 import { freeAddresses } from '../../dist/test/embed/support/cluster.js';
 import { shared } from './common.mjs';
 import { startDns } from './dns.mjs';
+import { deployJobs, killDuringJob, poisonJob } from './jobs.mjs';
 import { listing, request, responder, Scenario, until } from './listings.mjs';
 import { pm2For } from './pm2.mjs';
 
@@ -143,6 +144,9 @@ export async function runScenarios({ isLong, word, pm2, logs }) {
     'pods are deleted while they start': (one) => deleteWhileStarting(one, isLong),
     'pm2 reloads one instance': (one) => reloadUnderPm2(one, isLong, pm2, 1),
     'pm2 reloads three instances': (one) => reloadUnderPm2(one, isLong, pm2, 3),
+    'jobs through deploys and a rollback': (one) => deployJobs(one, isLong),
+    'jobs: a replica is killed during a run': killDuringJob,
+    'jobs: one ends its process': poisonJob,
     'one of two replicas is killed repeatedly': (one) => killOneOfTwo(one, isLong),
   };
   const results = await inPackage((directory) => {

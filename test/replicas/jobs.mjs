@@ -1,0 +1,109 @@
+/** Jobs with default options in real replicas. Their handlers ignore `signal`, as many do. */
+import assert from 'node:assert/strict';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { connect } from '../../dist/src/index.js';
+import { until } from './listings.mjs';
+
+const ADD_EVERY_MS = 100;
+/** What the page "Jobs" promises for the repeat after a kill. */
+const REPEAT_WITHIN_MS = 60_000;
+
+/** Version 0 has no queue. Each later one has another rule. */
+const DECLARATIONS = `
+const version = Number(process.env.VERSION);
+const work = async (ms, { id, attempt }) => {
+  console.log(\`begins \${id} \${attempt} \${Date.now()}\`);
+  if (ms === 'poison') process.exit(3);
+  await new Promise((resolve) => setTimeout(resolve, attempt === 1 ? ms : 0));
+  console.log(\`ends \${id}\`);
+};
+if (version > 0) {
+  node.jobs.queue('work').work(work);
+  const cron = \`*/\${1 + (version % 2)} * * * * *\`;
+  node.jobs.cron('tick', cron, (run) => work(1_500, run));
+}
+`;
+
+async function begin(scenario, version) {
+  const discover = await scenario.writeJobs(DECLARATIONS);
+  const start = (VERSION) => scenario.startService({ VERSION });
+  const services = await Promise.all([1, 2, 3].map(() => start(version)));
+  const client = await connect({ discover });
+  scenario.defer(() => client.close());
+  return { start, services, jobs: client.jobs };
+}
+
+/** The runs that have begun, in all processes. */
+function runsOf(scenario) {
+  const lines = scenario.log.join('').matchAll(/begins (\S+) (\d+) (\d+)/g);
+  return Array.from(lines, ([, id, attempt, at]) => ({ id, attempt: +attempt, at: +at }));
+}
+
+/** The first deploy brings the jobs into a running service, and the last one is a rollback. */
+export async function deployJobs(scenario, isLong) {
+  const { start, services, jobs } = await begin(scenario, 0);
+  const added = [];
+  const stopping = new AbortController();
+  scenario.defer(() => stopping.abort());
+  const adding = (async () => {
+    for (let i = 0; !stopping.signal.aborted; i++) {
+      const add = jobs.queue('work').add(i % 20 === 0 ? 5_000 : (i * 37) % 300);
+      await add.then(({ id }) => added.push(id)).catch((error) => scenario.log.push(`${error}\n`));
+      await sleep(ADD_EVERY_MS);
+    }
+  })();
+  const last = isLong ? 10 : 2;
+  for (const version of [...Array.from({ length: last }, (_, i) => i + 1), last - 1]) {
+    for (const [i, old] of services.entries()) {
+      services[i] = await start(version);
+      assert.equal(await old.kill('SIGTERM'), 0);
+    }
+  }
+  stopping.abort();
+  await adding;
+  await until('all jobs are done', async () => !(await jobs.list({ queue: 'work' })).length);
+  const { cron } = (await jobs.schedules()).find(({ name }) => name === 'tick');
+  assert.equal(cron, '*/2 * * * * *');
+  const ids = runsOf(scenario).map(({ id }) => id);
+  assert.deepEqual(
+    ids.filter((id, i) => ids.indexOf(id) !== i),
+    [],
+    'jobs were repeated',
+  );
+  const log = scenario.log.join('');
+  assert.deepEqual(
+    added.filter((id) => !log.includes(`ends ${id}\n`)),
+    [],
+    'jobs were lost',
+  );
+  assert.ok(ids.some((id) => id.startsWith('tick:')));
+  return added.length;
+}
+
+export async function killDuringJob(scenario) {
+  const { start, services, jobs } = await begin(scenario, 1);
+  const { id } = await jobs.queue('work').add(600_000);
+  const runner = await until('the job runs', () => services.find((one) => one.output.includes(id)));
+  const killedAt = Date.now();
+  await runner.kill('SIGKILL');
+  await start(1);
+  const repeat = () => runsOf(scenario).find((run) => run.id === id && run.attempt === 2);
+  const afterMs = (await until('the job is repeated', repeat)).at - killedAt;
+  console.log(`a job was repeated ${(afterMs / 1000).toFixed(1)} s after the kill`);
+  assert.ok(afterMs <= REPEAT_WITHIN_MS);
+  return 1;
+}
+
+/** The replica that the job has ended is replaced only after the job is due again. */
+export async function poisonJob(scenario) {
+  const { start, services, jobs } = await begin(scenario, 1);
+  const { id } = await jobs.queue('work').add('poison');
+  const find = async () => (await jobs.list({ queue: 'work' }).catch(() => []))[0];
+  const lost = await until('its run is lost', async () => (await find())?.error && find());
+  await sleep(lost.due + 2_000 - Date.now());
+  assert.equal(services.filter(({ hasEnded }) => hasEnded).length, 1);
+  void start(1).catch(() => undefined);
+  await until('it is a dead letter', async () => (await find())?.state === 'dead');
+  assert.equal(runsOf(scenario).filter((run) => run.id === id).length, 2);
+  return 1;
+}
