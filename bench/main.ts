@@ -34,7 +34,7 @@ function createProgram(): Command {
     .option('--time <duration>', 'measured time for every point, like 500ms (default: 3s)')
     .option('--store <list>', 'durable stores to measure: sqlite, level, file (default: all)')
     .option('--in-flight <list>', 'calls in flight to measure, like 1,100,1000')
-    .option('--compare <peer>', 'also measure another system in the same turns: etcd')
+    .option('--compare <peer>', 'also measure another system in the same turns: etcd, bullmq')
     .option(
       '--etcd <path>',
       'compare with this program or folder (default: the newest that installs)',

@@ -18,6 +18,8 @@ export interface BenchOptions {
   readonly inFlight: readonly number[] | undefined;
   /** Whether to measure etcd in the same rounds. */
   readonly etcd: boolean;
+  /** Whether to measure BullMQ beside jobs. */
+  readonly bullMq: boolean;
   /** The program of etcd or its folder. By default the newest etcd is installed. */
   readonly etcdPath: string | undefined;
   /** Measures only what the table of comparisons with etcd shows. */
@@ -67,8 +69,8 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   const summary = raw.summary === true;
   const usual = quick ? QUICK : summary ? SUMMARY : USUAL;
   const measureMs = time(raw.time ?? usual.time);
-  if (raw.compare !== undefined && raw.compare !== 'etcd') {
-    throw usageError(`--compare ${raw.compare}: etcd is the only peer there is`);
+  if (raw.compare !== undefined && raw.compare !== 'etcd' && raw.compare !== 'bullmq') {
+    throw usageError(`--compare ${raw.compare}: the peers are etcd and bullmq`);
   }
   return {
     rows: listOf('--rows', raw.rows ?? (summary ? SUMMARY_ROWS : undefined), families),
@@ -77,7 +79,8 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
     measureMs,
     stores: listOf('--store', raw.store ?? (summary ? 'file' : undefined), STORES),
     inFlight: raw.inFlight === undefined ? undefined : inFlight(raw.inFlight),
-    etcd: (raw.compare ?? raw.etcd) !== undefined || summary,
+    etcd: raw.compare === 'etcd' || raw.etcd !== undefined || summary,
+    bullMq: raw.compare === 'bullmq',
     etcdPath: raw.etcd,
     summary,
     quick,

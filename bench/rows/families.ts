@@ -7,6 +7,7 @@ import { failover } from './failover.ts';
 import type { Family } from './family.ts';
 import { idle } from './idle.ts';
 import { inProcess, stateMachines } from './in-process.ts';
+import { jobs } from './jobs.ts';
 import { apply, keys, memory } from './keys.ts';
 import { kubernetes } from './kubernetes.ts';
 import { large } from './large.ts';
@@ -31,6 +32,7 @@ export const FAMILIES: readonly Family[] = [
   kubernetes,
   inProcess,
   stateMachines,
+  jobs,
   keys,
   recovery,
   failover,

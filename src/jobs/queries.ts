@@ -3,7 +3,7 @@ import { MIB } from '../base/index.ts';
 import { JOB_LIMITS, RejectedCall } from '../registry/index.ts';
 import type { JobDetails, QueueDetails, QueuePermission } from '../registry/index.ts';
 import { malformed, oneOf, queueName, text, whole, type Fields } from './input.ts';
-import { declarers, firstIn, idOf, Lane, STATE_OF_LANE } from './state.ts';
+import { declarers, firstIn, idOf, Lane, sparesVoters, STATE_OF_LANE } from './state.ts';
 import type { JobsState, Queue } from './state.ts';
 
 /** A page of jobs ends once it has this much data. */
@@ -71,9 +71,11 @@ function detailsOf(state: JobsState, name: string, queue: Queue): QueueDetails {
   const workers = declarers(state, name).map(([worker]) => worker);
   const [lost, fresh] = [firstIn(state, name, Lane.lost), firstIn(state, name, Lane.waiting)];
   const firstDue = (lost ?? fresh) && Math.min(lost?.due ?? Infinity, fresh?.due ?? Infinity);
+  const { needed, missing } = state.voters;
   const isWithheld =
-    (lost !== undefined || suspectAt !== undefined) &&
-    workers.some(({ node }) => state.voters.needed.includes(node));
+    (suspectAt !== undefined || (lost !== undefined && sparesVoters(state, name))) &&
+    workers.some(({ node }) => needed.includes(node)) &&
+    workers.every(({ node }) => [...needed, ...missing].includes(node));
   const details = { name, ...counts, firstDue, workers: workers.length, isWithheld };
   const schedule = state.schedules.get(name);
   if (schedule === undefined) return details;

@@ -121,3 +121,13 @@ export function declarers(state: JobsState, queue: string): readonly [Worker, Jo
     .map(([[, session], policy]): [Worker, JobPolicy] => [state.workers.get(session)!, policy])
     .filter(([worker]) => worker.isLeaving !== true);
 }
+
+/**
+ * Whether the voters that the majority needs leave the lost jobs of a queue alone. They take them
+ * only in a cluster of one or two that has lost no voter, and has no other worker for them.
+ */
+export function sparesVoters(state: JobsState, queue: string): boolean {
+  const { missing, needed } = state.voters;
+  if (missing.length > 0 || state.queues.get(queue)!.suspectAt !== undefined) return true;
+  return declarers(state, queue).some(([{ node }]) => !needed.includes(node));
+}

@@ -8,7 +8,7 @@ import { fields, LAST_DATE, list, malformed, oneOf, queueName, text, whole } fro
 import type { Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { dateRequest, fire, nextDate, plan } from './schedules.ts';
-import { firstIn, idOf, jobsIn, Lane, type Job } from './state.ts';
+import { firstIn, idOf, jobsIn, Lane, sparesVoters, type Job } from './state.ts';
 import { declare, leave, workerOf } from './workers.ts';
 
 /** A command claims no further job once its result has this much data. */
@@ -20,8 +20,7 @@ const RESULT_CHARS = MIB / 2;
 const TRIAL_MS = 5_000;
 /**
  * How long the needed voters leave a suspect queue alone. Its other jobs are probably harmless, so
- * the wait is bounded. All runs of a schedule are alike, and wait for as long as a voter is
- * missing.
+ * the wait is bounded. All runs of a schedule are alike, and wait while the voters are needed.
  */
 const SUSPECT_MS = 300_000;
 
@@ -160,8 +159,8 @@ function nextJob(
   if (waiting === 0 || (isSuspect && state.schedules.has(name))) return undefined;
   const job = firstIn(state, name, Lane.waiting);
   const fresh = job && { job, at: Math.max(job.at, isSuspect ? suspectAt + SUSPECT_MS : 0) };
-  const lost = isNeeded ? undefined : firstIn(state, name, Lane.lost);
-  if (lost === undefined) return fresh;
+  const lost = firstIn(state, name, Lane.lost);
+  if (lost === undefined || (isNeeded && sparesVoters(state, name))) return fresh;
   const at = Math.max(lost.at, state.trial.until);
   return fresh !== undefined && fresh.at < at ? fresh : { job: lost, at };
 }

@@ -81,7 +81,7 @@ function noteVoters(queues: Queues, voters: VoterView): void {
     }
   }
   for (const [name, { suspectAt }] of Array.from(state.queues)) {
-    const isCleared = suspectAt !== undefined && voters.missing.length === 0;
+    const isCleared = suspectAt !== undefined && voters.missing.length + voters.needed.length === 0;
     if (isCleared) queues.change(name, () => ({ suspectAt: undefined }));
     if (before.needed.length > 0) queues.wake(name);
   }

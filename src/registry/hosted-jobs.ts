@@ -7,7 +7,7 @@ import type { RegistryError } from './schema/types.ts';
 export interface VoterView {
   /** The voters that do not respond, or have lost their data. */
   readonly missing: readonly string[];
-  /** While some are missing: the others, if the loss of one more would cost the majority. */
+  /** The others, if the loss of one more would cost the majority. */
   readonly needed: readonly string[];
 }
 

@@ -28,7 +28,7 @@ test('an invalid option is rejected with its name and the valid values', () => {
     [{ time: '3' }, /--time 3: from 100ms to 10m/],
     [{ time: '99ms' }, /--time 99ms/],
     [{ time: '11m' }, /--time 11m/],
-    [{ compare: 'consul' }, /--compare consul: etcd is the only peer/],
+    [{ compare: 'consul' }, /--compare consul: the peers are etcd and bullmq/],
   ];
   for (const [raw, message] of cases) {
     assert.throws(() => parseOptions(raw, FAMILIES), message, JSON.stringify(raw));

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import { mkdtempSync, rmSync } from 'node:fs';
+import { Server } from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
@@ -176,3 +177,18 @@ cases.set('[REPLICA-75] the smallest member stays when the state exceeds its lim
 void describe('few replicas', { concurrency: true, timeout: 120_000 }, () => {
   for (const [name, run] of cases) void test(name, run);
 });
+
+test('[REPLICA-76] a replica starts although another one tried its port just then', async (t) => {
+  const discover = await freeRange();
+  const listen = t.mock.method(Server.prototype, 'listen');
+  // The first call tries the port, and the second one takes it.
+  listen.mock.mockImplementationOnce(failToListen, 1);
+  await using node = await start(discover);
+  assert.equal(Number(node.address.split(':')[1]), Number(/\d+/.exec(discover)![0]) + 1);
+});
+
+function failToListen(this: Server): Server {
+    const error = Object.assign(new Error('in use'), { code: 'EADDRINUSE' });
+    process.nextTick(() => this.emit('error', error));
+    return this;
+}

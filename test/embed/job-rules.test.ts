@@ -137,6 +137,19 @@ test('[JOB-13] needed voters leave a lost job alone, and its queue for five minu
   assert.deepEqual(rig.claim(rig.woken[0]!), [poison]);
 });
 
+test('[JOB-13] an only voter takes a lost job only if no other process can', () => {
+  const rig = new Rig();
+  const id = rig.add();
+  rig.claim(1);
+  rig.claim(3, { count: 0 });
+  rig.closed.add(1);
+  rig.sweep({ missing: [], needed: ['n2'] });
+  rig.date += 30_000;
+  assert.deepEqual([rig.claim(2), rig.queue.isWithheld], [[], false]);
+  rig.sync(3, {}, { isLeaving: true });
+  assert.deepEqual(rig.claim(2), [id]);
+});
+
 test('[JOB-13] a schedule that a missing voter ran waits for it, except on other processes', () => {
   const rig = new Rig();
   assert.equal(rig.tick(1).runs.length, 1);

@@ -5,6 +5,7 @@
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
+import { checkJobs, JOB_PACKAGES } from './jobs.mjs';
 
 const FILES = fileURLToPath(new URL('projects', import.meta.url));
 const PRINTS = 'v 200';
@@ -27,7 +28,7 @@ export async function checkProjects(run, directory, tarball) {
   mkdirSync(project);
   cpSync(FILES, project, { recursive: true });
   writeFileSync(join(project, 'package.json'), '{ "private": true }\n');
-  await run(project, 'npm', 'install', tarball, ...TOOLS);
+  await run(project, 'npm', 'install', tarball, ...TOOLS, ...JOB_PACKAGES);
 
   const prints = async (what, ...command) => {
     const said = (await run(project, ...command)).trim();
@@ -57,6 +58,7 @@ export async function checkProjects(run, directory, tarball) {
   const jest = ['node_modules/jest/bin/jest.js', '--testMatch', '**/*.test.mjs'];
   await run(project, 'node', '--experimental-vm-modules', ...jest);
   console.log('projects: works with Jest');
+  await checkJobs(run, project);
 }
 
 /** Rollup and webpack split a program at each `import()`, unless the package prevents it. */

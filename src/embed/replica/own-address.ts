@@ -100,8 +100,8 @@ async function openWhenListed<T>(
         return await open({ listen: listen ?? local, advertise: address });
       } catch (error) {
         const isTaken = error instanceof HoldfastError && error.code === 'address-in-use';
-        if (listen !== undefined || !isTaken || (await tryListening(local)) === undefined)
-          throw error;
+        // The port may be free again by now: another replica may only have tried it.
+        if (listen !== undefined || !isTaken) throw error;
       }
     }
     http.starting(() => `${NO_ADDRESS}: ${why}`);

@@ -152,8 +152,7 @@ export class Peers {
       (!this.#connected.has(id) || this.isSilent(id) || this.hasLostStore(id));
     const missing = voters.filter(isMissing);
     const present = voters.filter((id) => !missing.includes(id));
-    const isTight = missing.length > 0 && present.length <= majority(voters.length);
-    return { missing, needed: isTight ? present : [] };
+    return { missing, needed: present.length <= majority(voters.length) ? present : [] };
   }
 
   /** The time since the last message of a peer. */

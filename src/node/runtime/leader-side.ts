@@ -21,7 +21,7 @@ export interface ClusterView {
   readonly machines?: ReadonlyMap<string, number>;
   /**
    * `missing` has the voters that do not respond, or have lost their data. `needed` has the others,
-   * if some are missing and the loss of one more would cost the majority.
+   * if the loss of one more would cost the majority.
    */
   readonly voters?: { readonly missing: readonly string[]; readonly needed: readonly string[] };
 }

@@ -184,7 +184,7 @@ export interface QueueDetails {
   readonly firstDue?: number | undefined;
   /** The number of processes that have a handler for it. */
   readonly workers: number;
-  /** Jobs that may have ended a process wait until the cluster has all its voters. */
+  /** Jobs that may have ended a process wait, since the majority needs all its workers. */
   readonly isWithheld: boolean;
   readonly schedule?: ScheduleDetails | undefined;
 }

@@ -1,0 +1,17 @@
+/** What the row of jobs sends to its processes. Each responds with the number of its runs. */
+
+export interface JobsSpec {
+  /** `no jobs` is Holdfast without any declaration. */
+  readonly system: 'holdfast' | 'no jobs' | 'bullmq';
+  /** Of the replicas. Redis listens at the first. */
+  readonly addresses: readonly string[];
+  readonly number: number;
+  /** It has the stores, or the installed BullMQ. */
+  readonly directory: string;
+}
+
+export interface JobsRequest {
+  readonly count: number;
+  /** Such jobs stay in the queue. */
+  readonly isDelayed: boolean;
+}
