@@ -314,3 +314,13 @@ test('[LEVEL-48] a client sends ordered commands only from level 5 on', async ()
     assert.equal(cluster.applied.at(-1)!.header.after !== undefined, level === 5);
   }
 });
+
+test('[API-970] a client that has lost its connection still knows the level', async () => {
+  const { time, cluster, link } = harness();
+  cluster.raise();
+  const call = { repeatable: true, timeoutMs: 1_000, signal: undefined };
+  await time.until(link.call({ ...call, request: { type: 'status' } }));
+  for (const node of cluster.nodes.values()) node.goDown();
+  await time.advance(100);
+  assert.equal(link.level, 5);
+});

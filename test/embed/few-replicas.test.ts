@@ -188,7 +188,7 @@ test('[REPLICA-76] a replica starts although another one tried its port just the
 });
 
 function failToListen(this: Server): Server {
-    const error = Object.assign(new Error('in use'), { code: 'EADDRINUSE' });
-    process.nextTick(() => this.emit('error', error));
-    return this;
+  const error = Object.assign(new Error('in use'), { code: 'EADDRINUSE' });
+  process.nextTick(() => this.emit('error', error));
+  return this;
 }

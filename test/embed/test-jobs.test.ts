@@ -162,9 +162,16 @@ test('[JOB-9] a handler does not see the context of the call that added its job'
   const tenant = new AsyncLocalStorage<string>();
   const seen: unknown[] = [];
   const queue = jobs.queue('q');
-  tenant.run('start', () => queue.work(() => seen.push(tenant.getStore())));
-  await tenant.run('request', () => queue.add(1).then(() => jobs.advance()));
-  assert.deepEqual(seen, ['start']);
+  const handler = (): void => {
+    seen.push(tenant.getStore());
+    tenant.enterWith('an earlier job');
+  };
+  tenant.run('start', () => queue.work(handler));
+  await tenant.run('request', async () => {
+    await Promise.all([queue.add(1), queue.add(2)]);
+    await jobs.advance();
+  });
+  assert.deepEqual(seen, ['start', 'start']);
 });
 
 test('[JOB-18] a subscriber passes its trace context from the add to the run', async (t) => {

@@ -130,8 +130,9 @@ export class SimulatedProgram implements Program {
   #connect(thread: ProgramThread): NodeBoundClient {
     const { registry, link, disconnect } = this.#parts.client.connect(thread, OPTIONS);
     this.#atEnd.push(disconnect);
-    const client: Pick<NodeBoundClient, 'registry' | 'close' | 'nodeFailed'> = {
+    const client: Pick<NodeBoundClient, 'registry' | 'jobs' | 'close' | 'nodeFailed'> = {
       registry,
+      jobs: registry.jobs,
       close: () => registry.close(),
       nodeFailed: (why) => link.giveUp(`its node stopped: ${why}`),
     };

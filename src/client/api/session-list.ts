@@ -4,7 +4,7 @@ import type { SessionDetails } from './sessions.ts';
 
 /** Options of `sessions`. */
 export interface SessionsOptions extends GetOptions {
-  /** Maximum number of sessions to return; by default all. */
+  /** Maximum number of sessions to return; 0, the default, returns all. */
   readonly limit?: number;
   /** Only sessions with a higher id: pass the last id of the previous page. */
   readonly after?: number;
@@ -12,7 +12,7 @@ export interface SessionsOptions extends GetOptions {
 
 /** Options of `session`. */
 export interface SessionKeysOptions extends ReadOptions {
-  /** Maximum number of key names to return; by default all. */
+  /** Maximum number of key names to return; 0, the default, returns all. */
   readonly limit?: number;
   /** Only names after this one: pass the last name of the previous page. */
   readonly after?: Key;

@@ -1,12 +1,11 @@
 /** Validates the arguments of jobs at the caller, and fills in the defaults. */
-import { AsyncLocalStorage } from 'node:async_hooks';
 import { backoffMs, checkKnownOptions, HoldfastError, optionNames } from '../../base/index.ts';
 import { isPromise, messageOf, oneLine } from '../../base/index.ts';
 import { issuesText, valueIssues } from '../../base/standard-schema.ts';
 import type { StandardSchema, Validation } from '../../base/standard-schema.ts';
 import { JOB_LIMITS, QUEUE_NAME } from '../../registry/schema/index.ts';
 import type { AddJobCommand, JobPolicy, JobRule } from '../../registry/schema/index.ts';
-import { callGuarded } from '../../system/index.ts';
+import { bindContext, callGuarded } from '../../system/index.ts';
 import type { Duration } from '../api/common.ts';
 import type { CronOptions, JobOptions, JobRun, WorkOptions } from '../api/jobs.ts';
 import { checkSchedule } from '../schedules/schedules.ts';
@@ -86,7 +85,7 @@ export function workSettings(
     name,
     handler,
     onError,
-    inContext: AsyncLocalStorage.snapshot(),
+    inContext: bindContext(<T>(call: () => T): T => call()),
     policy: {
       limit: limit === undefined ? undefined : count(limit, 'limit'),
       attempts: count(attempts, 'attempts'),

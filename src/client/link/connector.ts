@@ -98,6 +98,8 @@ export class Connector {
   #failedRounds = 0;
   #cancelBackoff: (() => void) | undefined = undefined;
   #leader = '';
+  /** The highest level that any connection has reported. */
+  level = 0;
   /**
    * The time since which the main connection has reported no leader; Infinity while one is known.
    */
@@ -338,7 +340,10 @@ export class Connector {
       this.#adopt(connection);
     },
     closed: (connection, reason, code) => this.#lost(connection, { reason, code }),
-    leader: (address, connection) => this.#leaderNamed(address, connection),
+    leader: (address, connection) => {
+      this.level = Math.max(this.level, connection.level);
+      this.#leaderNamed(address, connection);
+    },
     members: (addresses, connection) => {
       const isUsed = this.#options.followLeader && this.#main === connection;
       if (isUsed) this.#options.endpoints.learn(addresses, connection.address);

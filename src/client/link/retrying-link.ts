@@ -85,7 +85,6 @@ export class RetryingLink implements Link {
   readonly #watches = new Set<ResumableWatch>();
   #check: () => void = () => {};
   readonly #restoreListeners: (() => void)[] = [];
-  #level = 0;
   #closed = false;
   #closedReason = 'finish all calls before close() of the client, or stop() of the node';
 
@@ -117,8 +116,7 @@ export class RetryingLink implements Link {
 
   /** The highest reported level, which also holds between connections and on a node that lags. */
   get level(): number {
-    this.#level = Math.max(this.#level, this.#connector.current?.level ?? 0);
-    return this.#level;
+    return Math.max(this.#connector.level, this.#connector.current?.level ?? 0);
   }
 
   get localAddress(): string | undefined {
@@ -290,7 +288,7 @@ export class RetryingLink implements Link {
    * cluster's history, so it ends them with `compacted`.
    */
   #restored(clusterId: string): void {
-    this.#level = 0;
+    this.#connector.level = 0;
     const news = `the cluster was restored from a backup, as ${clusterId}`;
     const error = new HoldfastError(
       'connection-lost',
@@ -322,7 +320,7 @@ export class RetryingLink implements Link {
     rejected: (connection, error) => {
       if (error.leader !== undefined) this.#connector.leaderAt(error.leader);
       // An embedded node may have been installed again, in a cluster of a lower level.
-      if (error.code === 'invalid-command') this.#level = 0;
+      if (error.code === 'invalid-command') this.#connector.level = 0;
       if (TRANSIENT_CODES.has(error.code)) this.#countFailure(connection);
     },
     onNoResponse: (connection, forMs) => {

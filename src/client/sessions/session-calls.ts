@@ -6,7 +6,6 @@ import type { ReadOptions } from '../api/keys.ts';
 import type { SessionsOptions } from '../api/session-list.ts';
 import type { SessionDetails } from '../api/sessions.ts';
 import { NO_SESSION } from '../calls/acting-session.ts';
-import { queryLimit } from '../calls/reads.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { reader, revisionIn } from '../history/past-reads.ts';
@@ -30,9 +29,8 @@ export async function listSessions(
 ): Promise<readonly SessionDetails[]> {
   const deadline = calls.deadline(options, 'sessions');
   const revision = revisionIn(options);
-  const { after = 0, limit } = options;
-  const range = { after: wholeNumber(after, 'after'), limit: queryLimit(limit) };
-  if (limit === 0) return [];
+  const { after = 0, limit = 0 } = options;
+  const range = { after: wholeNumber(after, 'after'), limit: wholeNumber(limit, 'limit') };
   if (revision !== 0) return sessionsAt(calls, revision, range, options, deadline);
   const found = await openSessions(calls, range, consistencyOf(options), deadline);
   return found.map(sessionDetails);

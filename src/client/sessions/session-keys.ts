@@ -2,7 +2,6 @@
 import { HoldfastError } from '../../base/index.ts';
 import { NO_LEASE, type ByteString, type SessionId } from '../../registry/schema/index.ts';
 import type { SessionKeysOptions, SessionWithKeys } from '../api/session-list.ts';
-import { queryLimit } from '../calls/reads.ts';
 import { resultOf } from '../calls/results.ts';
 import type { RegistryCalls } from '../calls/registry-calls.ts';
 import { consistencyOf, wholeNumber } from '../values/arguments.ts';
@@ -18,7 +17,7 @@ export async function sessionWithKeys(
 ): Promise<SessionWithKeys | undefined> {
   const deadline = calls.deadline(options, 'sessionKeys');
   const session = wholeNumber(id, 'session') as SessionId;
-  const limit = queryLimit(options.limit);
+  const limit = wholeNumber(options.limit ?? 0, 'limit');
   const consistency = consistencyOf(options);
   const names: ByteString[] = [];
   let after = options.after === undefined ? '' : encodeKey(options.after, 'after');
@@ -33,8 +32,7 @@ export async function sessionWithKeys(
       if (page.more && (limit === 0 || names.length < limit)) continue;
       const time = await timeLeft(calls, session, deadline);
       if (time === undefined) return undefined;
-      const keyNames = options.limit === 0 ? [] : names.map(textOf);
-      return { ...sessionDetails(page.session), ...time, keyNames };
+      return { ...sessionDetails(page.session), ...time, keyNames: names.map(textOf) };
     }
   } catch (error) {
     const isGone = error instanceof HoldfastError && error.code === 'session-expired';
