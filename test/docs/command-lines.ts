@@ -57,7 +57,9 @@ function disarm(command: Command, complain: (text: string) => void): void {
     writeErr: () => undefined,
     outputError: complain,
   });
-  if (command.commands.length === 0) command.action(() => undefined);
+  // A group may have an action of its own. Commander has no public way to ask for that.
+  const hasAction = Boolean(Reflect.get(command, '_actionHandler'));
+  if (command.commands.length === 0 || hasAction) command.action(() => undefined);
   for (const child of command.commands) disarm(child, complain);
 }
 
