@@ -168,8 +168,10 @@ export class Queues {
       else keys.delete(`${name}:${key}`);
     }
     // Idle workers know when the first job of each lane is due, so only a new first one wakes them.
+    // The turn of a schedule's run does not follow from its lane.
     if (after === undefined || after.lane > Lane.waiting || !this.state.idle.has(name)) return;
-    if (firstIn(this.state, name, after.lane)?.number === number) this.wake(name);
+    if (job.isScheduled || firstIn(this.state, name, after.lane)?.number === number)
+      this.wake(name);
   }
 }
 

@@ -8,7 +8,7 @@ import { fields, LAST_DATE, list, malformed, oneOf, queueName, text, whole } fro
 import type { Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { dateRequest, fire, nextDate, plan } from './schedules.ts';
-import { firstIn, idOf, jobsIn, Lane, sparesVoters, type Job } from './state.ts';
+import { firstIn, idOf, jobsIn, Lane, sparesVoters, type Job, type JobsState } from './state.ts';
 import { declare, leave, workerOf } from './workers.ts';
 
 /** A command claims no further job once its result has this much data. */
@@ -157,10 +157,20 @@ function nextJob(
   const { waiting, suspectAt } = state.queues.get(name)!;
   const isSuspect = isNeeded && suspectAt !== undefined;
   if (waiting === 0 || (isSuspect && state.schedules.has(name))) return undefined;
-  const job = firstIn(state, name, Lane.waiting);
+  const job = firstInTurn(state, name, Lane.waiting);
   const fresh = job && { job, at: Math.max(job.at, isSuspect ? suspectAt + SUSPECT_MS : 0) };
-  const lost = firstIn(state, name, Lane.lost);
+  const lost = firstInTurn(state, name, Lane.lost);
   if (lost === undefined || (isNeeded && sparesVoters(state, name))) return fresh;
   const at = Math.max(lost.at, state.trial.until);
   return fresh !== undefined && fresh.at < at ? fresh : { job: lost, at };
+}
+
+const dateOf = ({ number }: Job): number => (number > LAST_DATE ? number / 1000 : number);
+
+/** With `overlap: 'wait'` it is the turn of the oldest run, even while that waits for a retry. */
+function firstInTurn(state: JobsState, name: string, lane: Lane): Job | undefined {
+  if (state.schedules.get(name)?.rule.overlap !== 'wait') return firstIn(state, name, lane);
+  const all = [...jobsIn(state, name, Lane.lost), ...jobsIn(state, name, Lane.waiting)];
+  const [oldest] = all.toSorted((a, b) => dateOf(a) - dateOf(b));
+  return oldest?.lane === lane ? oldest : undefined;
 }

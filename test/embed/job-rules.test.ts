@@ -158,6 +158,29 @@ test('[JOB-13] a schedule that a missing voter ran waits for it, except on other
   assert.equal(rig.tick(4).runs.length, 10);
 });
 
+test('[JOB-3] with overlap wait, a date also waits for the retries of an earlier one', () => {
+  const rig = new Rig();
+  const rule = { ...RULE, overlap: 'wait' };
+  const want = { policy: { ...POLICY, limit: 1, rule } };
+  const { dateRequest } = rig.sync(1, want);
+  const plan = [dateRequest!.serial, (rig.date += 1)];
+  const [[id, token] = assert.fail()] = rig.sync(1, { ...want, plan }).runs;
+  assert.deepEqual(rig.tick(1, rule).runs, []);
+  rig.sync(2, want);
+  rig.woken.length = 0;
+  rig.sync(1, want, { ended: [[id, token, 'failed', 1_000]], wants: [] });
+  assert.equal(rig.woken.length, 1);
+  const { runs, nextInMs } = rig.sync(2, want);
+  assert.deepEqual([runs, nextInMs], [[], 1_000]);
+  rig.date += 1_000;
+  assert.deepEqual(rig.claim(2, want), [id]);
+  rig.closed.add(2);
+  rig.sweep();
+  assert.deepEqual(rig.claim(1, want), []);
+  rig.date += 30_000;
+  assert.deepEqual(rig.claim(1, want), [id]);
+});
+
 test('[JOB-11] the newest worker sets the rule, and a rollback brings the old one back', () => {
   const rig = new Rig();
   const cron = () => rig.queue.schedule?.cron;
