@@ -4,6 +4,7 @@
 import { createHash } from 'node:crypto';
 import { invariant } from '../../src/base/index.ts';
 import type { EtcdNode } from '../../src/gateways/etcd/index.ts';
+import { JobsMachine } from '../../src/jobs/index.ts';
 import type { LogNoteKeeper, RaftNode, StateMachine } from '../../src/node/index.ts';
 import { ETCD_VERSION, type Channel, type ChannelEvents } from '../../src/protocol/index.ts';
 import {
@@ -162,6 +163,7 @@ export function registryApplication(
   const registry = new WatchedRegistry({
     limits,
     machines: hostedMachinesOf(checkMachines(machines)),
+    jobs: new JobsMachine(),
   });
   return {
     stateMachine: registry,

@@ -4,7 +4,6 @@
  */
 import { HoldfastError } from '../../../src/base/index.ts';
 import { embeddedRegistry } from '../../../src/client/embedded.ts';
-import type { Registry } from '../../../src/client/index.ts';
 import type { RegistrySettings } from '../../../src/client/values/settings.ts';
 import { ClientNode, type ClientNodeEnvironment } from '../../../src/embed/client-node.ts';
 import { Leaderships, type LeadingNode } from '../../../src/embed/leaderships.ts';
@@ -19,7 +18,7 @@ import type { ProgramThread } from './thread.ts';
 /** The members of a `HoldfastNode` that programs and the code of a Worker use. */
 export type HostedNode = Pick<
   HoldfastNode,
-  'id' | 'address' | 'registry' | 'stopped' | 'status' | 'leaderships' | 'stop'
+  'id' | 'address' | 'registry' | 'jobs' | 'stopped' | 'status' | 'leaderships' | 'stop'
 >;
 
 export interface HostedParts {
@@ -69,19 +68,20 @@ function waking(lease: LeaderLease, { world }: ProgramThread): LeaderLease {
 export function embeddedNode(parts: HostedParts): HostedNode & LeadingNode {
   const { node, thread, settings } = parts;
   const leaderships = leadershipsOf(parts);
-  const registry: Registry = embeddedRegistry({
+  const { registry } = embeddedRegistry({
     openChannel: channelsTo(parts),
     nodeId: node.id,
     clusterName: CLUSTER_NAME,
     environment: thread,
     settings,
     tls: undefined,
-  }).registry;
+  });
   let onStopped!: (why: undefined) => void;
   return {
     id: node.id,
     address: node.address,
     registry,
+    jobs: registry.jobs,
     stopped: new Promise((resolve) => (onStopped = resolve)),
     status: () => node.raft.status(),
     leading: leaderships,

@@ -1,7 +1,7 @@
 /** One process of a user: a client, or a program with a node in it. */
 import { unreachable } from '../../../src/base/index.ts';
 import type { NodeBoundClient } from '../../../src/client/connect.ts';
-import type { Registry } from '../../../src/client/index.ts';
+import type { Jobs, Registry } from '../../../src/client/index.ts';
 import { registrySettings } from '../../../src/client/values/settings.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
 import { hasWorker, type ProgramFault, type ProgramKind } from '../../checkers/callers/records.ts';
@@ -41,6 +41,7 @@ export class SimulatedProgram implements Program {
   readonly ended: Promise<void>;
   /** Set by `start`. */
   registry!: Registry;
+  jobs!: Jobs;
   failure: string | undefined = undefined;
   readonly #parts: ProgramParts;
   readonly #thread: ProgramThread;
@@ -70,13 +71,14 @@ export class SimulatedProgram implements Program {
   async start(): Promise<boolean> {
     const { node } = this.#parts;
     if (node === undefined) {
-      this.registry = this.#connect(this.#thread).registry;
+      ({ registry: this.registry, jobs: this.jobs } = this.#connect(this.#thread));
       return true;
     }
     const hosted = await Promise.race([this.#host(node), this.ended]);
     if (hosted === undefined) return false;
     this.#hosted = hosted;
     this.registry = hosted.registry;
+    this.jobs = hosted.jobs;
     void hosted.stopped.then((why) => (this.failure = why?.code));
     return true;
   }
@@ -141,6 +143,10 @@ export class SimulatedProgram implements Program {
 
   leaderships(): AsyncIterable<NodeLeadership> | undefined {
     return this.#hosted?.leaderships();
+  }
+
+  date(): number {
+    return Math.floor(this.#thread.date());
   }
 
   pause(ms: number): Promise<void> {

@@ -1,5 +1,5 @@
 /** The programs that a workload starts, stops and breaks. Only a simulation provides them. */
-import type { Registry } from '../../../src/client/index.ts';
+import type { Jobs, Registry } from '../../../src/client/index.ts';
 import type { NodeLeadership } from '../../../src/embed/leaderships.ts';
 import type { ProgramFault, ProgramKind } from '../../checkers/callers/records.ts';
 import type { WorkloadContext } from '../workload.ts';
@@ -14,6 +14,7 @@ export interface Program {
   /** The id of its node; undefined for a client. */
   readonly node: string | undefined;
   readonly registry: Registry;
+  readonly jobs: Jobs;
   /** Resolves when the process has ended. None of its timers fires after that. */
   readonly ended: Promise<void>;
   readonly isOver: boolean;
@@ -21,6 +22,8 @@ export interface Program {
   readonly failure: string | undefined;
   /** `node.leaderships()`; undefined for a client. */
   leaderships(): AsyncIterable<NodeLeadership> | undefined;
+  /** Its wall clock, in whole ms since 1970. */
+  date(): number;
   /** Waits on the program's own thread. */
   pause(ms: number): Promise<void>;
   /** `client.close()` or `node.stop()`. */
