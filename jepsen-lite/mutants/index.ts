@@ -9,6 +9,7 @@ import { holdMutants } from './hold-mutants.ts';
 import { jobMutants } from './job-mutants.ts';
 import { levelMutants } from './level-mutants.ts';
 import type { Mutant } from './mutant.ts';
+import { queueMutants } from './queue-mutants.ts';
 import { registryMutants } from './registry-mutants.ts';
 import { repeatMutants } from './repeat-mutants.ts';
 import { replicaMutants } from './replica-mutants.ts';
@@ -30,6 +31,7 @@ const numbered = [
   ...extremeMutants,
   ...jobMutants,
   ...holdMutants,
+  ...queueMutants,
   ...replicaMutants,
 ].toSorted((a, b) => a.id.localeCompare(b.id, 'en', { numeric: true }));
 

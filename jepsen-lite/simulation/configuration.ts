@@ -138,7 +138,7 @@ const EXTREMES = 'extremes';
  * Workloads that run only on request. Drawing them would change the workloads of existing seeds.
  * They never run with older nodes.
  */
-const ON_REQUEST = ['etcd-watch', 'holds'];
+const ON_REQUEST = ['etcd-watch', 'holds', 'jobs'];
 
 /**
  * A workload from the general draw. Its older nodes run the first release that has state machines.

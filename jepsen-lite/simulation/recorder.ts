@@ -15,7 +15,7 @@ import type { SimulatedProcess } from './process-clock.ts';
 import type { NodeCalls } from './node-calls.ts';
 import type { World } from './world.ts';
 
-const NS_PER_MS = 1e6;
+export const NS_PER_MS = 1e6;
 /**
  * In a replay, a client with no scheduled calls left waits this long at each call that it skips.
  */

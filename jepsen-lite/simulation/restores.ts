@@ -39,11 +39,19 @@ class RestoredStore extends MemoryLogStore {
   }
 }
 
+/** Works with a restored cluster, whose data was saved at `backupMs` of the simulated time. */
+export type UseRestored = (
+  cluster: SimulatedCluster,
+  name: string,
+  backupMs: number,
+) => Promise<void>;
+
 export class Restores {
   readonly #cluster: SimulatedCluster;
   #backup: Uint8Array | undefined = undefined;
   /** A summary of the users' permissions in the backup, from `ApplicationBackup.rights`. */
   #rights = '';
+  #takenAtMs = 0;
 
   constructor(cluster: SimulatedCluster) {
     this.#cluster = cluster;
@@ -72,12 +80,16 @@ export class Restores {
     if (host.node?.application.backup === undefined) return nothing(`${host.id} serves no clients`);
     if (!this.#cluster.hasSimulatedDisks) return nothing('the stores are real');
     this.#cluster.world.wakeFully();
+    this.#takenAtMs = this.#cluster.world.now;
     void this.#keep(host);
     return { targets: [host.id] };
   }
 
-  /** Restores the backup, if there is one, and takes some locks in each new cluster. */
-  async run(): Promise<void> {
+  /**
+   * Restores the backup, if there is one, and takes some locks in each new cluster. `use` gets the
+   * first and the third, so that it finds the data of the backup in both.
+   */
+  async run(use?: UseRestored): Promise<void> {
     if (this.#backup === undefined) return;
     const { violations, log } = this.#cluster;
     const revisions = this.#cluster.running().map(({ application }) => {
@@ -96,9 +108,8 @@ export class Restores {
         this.#compareRights(cluster, name);
         // The third cluster is restored from a backup of the second.
         const leader = cluster.leader();
-        if (name === NEW_CLUSTERS[1] && leader !== undefined) {
-          await this.#keep(cluster.at(leader.id));
-        }
+        if (name !== NEW_CLUSTERS[1]) await use?.(cluster, name, this.#takenAtMs);
+        else if (leader !== undefined) await this.#keep(cluster.at(leader.id));
         for (const id of cluster.hosts.keys()) cluster.end(id, false);
       }
     } finally {

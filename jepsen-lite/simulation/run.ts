@@ -6,7 +6,7 @@ import type { Fault } from '../faults/fault.ts';
 import { simulatedWorkloads } from '../workloads/index.ts';
 import { evaluate } from '../workloads/evaluate.ts';
 import type { CreateWorkload, Workload, WorkloadContext } from '../workloads/workload.ts';
-import { ClientNetwork } from './client-network.ts';
+import { ClientNetwork, type SimulatedClient } from './client-network.ts';
 import { nodeName, SimulatedCluster, type ClusterParts } from './cluster.ts';
 import { drawConfiguration, type Configuration, type RunOverrides } from './configuration.ts';
 import { tryEditedCode } from './edited-code-trial.ts';
@@ -21,7 +21,9 @@ import { OwnPauses } from './own-pauses.ts';
 import { ProgramLauncher } from './programs/launcher.ts';
 import { randomByTime } from './random.ts';
 import { RestartTrial } from './restart-trial.ts';
-import { Recorder, RecordingContext, type ScheduledOperation } from './recorder.ts';
+import { NS_PER_MS, Recorder, RecordingContext } from './recorder.ts';
+import type { ContextParts, ScheduledOperation } from './recorder.ts';
+import type { UseRestored } from './restores.ts';
 import { RUN_RECORD_VERSION } from './run-record.ts';
 import type { CheckResult, Phase, Restore, RunRecord } from './run-record.ts';
 import { trySlowRead } from './slow-read-trial.ts';
@@ -92,6 +94,7 @@ class SimulationRun {
   /** Absent for the built-in workloads, whose pauses are short. */
   readonly #ownPauses: OwnPauses | undefined;
   #clientsDone = 0;
+  #restored = 0;
   #stopped = false;
 
   constructor(options: SimulationOptions) {
@@ -171,7 +174,7 @@ class SimulationRun {
       await this.#afterWorkload?.(this.#cluster);
       await trySlowRead(this.#cluster);
       await new RestartTrial(this.#cluster, this.#clients).run();
-      await this.#operator.restores.run();
+      await this.#operator.restores.run(this.#useRestored);
       const { editedCode } = this.#workload;
       if (editedCode !== undefined) await tryEditedCode(this.#cluster, this.#clients, editedCode);
     });
@@ -247,22 +250,43 @@ class SimulationRun {
   }
 
   #newContext(pace = this.#schedule.configuration.pace): WorkloadContext {
-    const { configuration, seed } = this.#schedule;
+    const { configuration } = this.#schedule;
     const number = this.#clients.size;
     const names = Array.from({ length: configuration.nodes }, (_, i) => nodeName(i));
     const node = names[number % names.length]!;
     const isPinned = configuration.pinnedClients[number] === true;
     const client = this.#clients.add(isPinned ? [node] : names);
+    return new RecordingContext({ ...this.#contextParts(client, number, names), pace });
+  }
+
+  readonly #useRestored: UseRestored = async (cluster, name, backupMs) => {
+    if (this.#workload.restored === undefined) return;
+    const names = [...cluster.hosts.keys()];
+    const client = new ClientNetwork(cluster).add(names);
+    // No fault is active any more, so these programs never call the operator.
+    const programs = new ProgramLauncher(cluster, this.#operator, `${name}-p`).of(client);
+    const parts = this.#contextParts(client, this.#clients.size + this.#restored++, names);
+    const calls = new NodeCalls(cluster, client.incarnation);
+    const context = new RecordingContext({ ...parts, calls, programs, pace: 1 });
+    const doing = this.#workload.restored(context, Math.round(backupMs * NS_PER_MS));
+    await this.#carriedOut(`the work in the restored cluster ${name}`, doing);
+  };
+
+  #contextParts(
+    client: SimulatedClient,
+    number: number,
+    names: readonly string[],
+  ): Omit<ContextParts, 'pace'> {
+    const { seed } = this.#schedule;
     const { incarnation, registry } = client;
-    return new RecordingContext({
+    return {
       recorder: this.#recorder,
       registry,
       calls: new NodeCalls(this.#cluster, incarnation),
       incarnation,
       client: number,
-      node,
+      node: names[number % names.length]!,
       randomBy: (calls) => randomByTime(seed, `workload of client ${number}`, calls),
-      pace,
       initialMembers: names,
       timeoutMs: 4 * this.#timeoutMs,
       fallAsleep: (ms) => this.#clients.pause(number, this.#cluster.world.now + ms, true),
@@ -283,7 +307,7 @@ class SimulationRun {
         open: client.openTo,
         rollbacksOf: (id) => this.#operator.oldDisks.rollbacksOf(id),
       },
-    });
+    };
   }
 
   #begin(client: number): void {

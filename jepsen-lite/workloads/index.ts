@@ -9,6 +9,7 @@ import { levelsWorkload } from './levels.ts';
 import { etcdLockWorkload } from './etcd-lock.ts';
 import { etcdWatchWorkload } from './etcd-watch.ts';
 import { holdsWorkload } from './holds.ts';
+import { jobsWorkload } from './jobs.ts';
 import { lockWorkload, unfencedLockWorkload } from './lock.ts';
 import { machineBankWorkload } from './machine-bank.ts';
 import { machineCountersWorkload } from './machine-counters.ts';
@@ -64,4 +65,5 @@ export const simulatedWorkloads: Readonly<Record<string, CreateWorkload>> = {
   outcomes: outcomesWorkload,
   'machine-jobs': machineJobsWorkload,
   holds: holdsWorkload,
+  jobs: jobsWorkload,
 };

@@ -135,6 +135,11 @@ export interface Workload {
    * final reads. The clients' registries and contexts still exist.
    */
   finish?(context: WorkloadContext): Promise<void>;
+  /**
+   * Called after `finish` with a client of a cluster that was restored from the run's backup; in
+   * simulation only. `backupNs` is the time of that backup in the history.
+   */
+  restored?(context: WorkloadContext, backupNs: number): Promise<void>;
 }
 
 /**

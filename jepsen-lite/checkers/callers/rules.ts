@@ -12,11 +12,11 @@ function nameOf({ take, by, token }: CallerHold): string {
   return `${take.f} of caller ${by.caller} in ${by.program} (token ${token})`;
 }
 
-function msText(ns: number): string {
+export function msText(ns: number): string {
   return `${Math.round(ns / NS_PER_MS)} ms`;
 }
 
-function first<T>(
+export function first<T>(
   items: readonly T[],
   check: (item: T) => Contradiction | undefined,
 ): Contradiction | undefined {

@@ -7,7 +7,7 @@ import { hasOutput, outlastsStop, viewOf, type CallerHold, type HoldsView } from
 /** A situation in words, and its occurrences in a history. */
 type Situation = readonly [text: string, find: (view: HoldsView) => readonly unknown[]];
 
-const KIND_TEXTS: Readonly<Record<ProgramKind, string>> = {
+export const KIND_TEXTS: Readonly<Record<ProgramKind, string>> = {
   client: 'a client',
   embedded: 'an embedded node',
   replica: 'a replica',
@@ -47,30 +47,30 @@ function fenced(code: string, isOwn?: true): Situation[1] {
 
 const capital = (name: string): string => name[0]!.toUpperCase() + name.slice(1);
 
-function each<Name extends string>(
+export function each<Name extends string, Found>(
   prefix: string,
   names: readonly Name[],
-  situation: (name: Name) => Situation,
-): Record<string, Situation> {
+  situation: (name: Name) => Found,
+): Record<string, Found> {
   return Object.fromEntries(names.map((name) => [prefix + capital(name), situation(name)]));
 }
 
 const callText = (call: string): string => (call === 'putLock' ? 'a put with lock' : call);
 
 const SITUATIONS: Readonly<Record<string, Situation>> = {
-  ...each('heldBy', HOLD_CALLS, (call) => [
+  ...each('heldBy', HOLD_CALLS, (call): Situation => [
     `${callText(call)} took a lock`,
     holdsWith(({ take }) => take.f === call),
   ]),
   ...each(
     'nested',
     HOLD_CALLS.filter((call) => call !== 'acquire'),
-    (call) => [
+    (call): Situation => [
       `${callText(call)} took a lock that its caller held`,
       holdsWith(({ take, isNested }) => take.f === call && isNested),
     ],
   ),
-  ...each('heldOn', PROGRAM_KINDS, (kind) => [
+  ...each('heldOn', PROGRAM_KINDS, (kind): Situation => [
     `${KIND_TEXTS[kind]} held a lock`,
     (view) => {
       const starts = view.named('start').filter(({ output }) => output === kind);

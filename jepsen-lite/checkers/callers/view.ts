@@ -71,7 +71,7 @@ export function hasOutput({ type, output }: Operation): boolean {
   return type === 'ok' && output !== null;
 }
 
-function seenIn(history: readonly Operation[]): (hold: number) => Seen {
+export function seenIn(history: readonly Operation[]): (hold: number) => Seen {
   const all = new Map<number, Seen>();
   const of = (hold: number): Seen => all.get(hold) ?? all.set(hold, { looks: [] }).get(hold)!;
   for (const operation of history) {

@@ -17,9 +17,12 @@ export class ProgramLauncher implements NodeFaults {
   readonly #cluster: SimulatedCluster;
   readonly #operator: Operator;
   readonly #dice: RandomSource;
+  readonly #prefix: string;
   #started = 0;
 
-  constructor(cluster: SimulatedCluster, operator: Operator) {
+  /** @param prefix begins the names of the programs */
+  constructor(cluster: SimulatedCluster, operator: Operator, prefix = 'p') {
+    this.#prefix = prefix;
     this.#cluster = cluster;
     this.#operator = operator;
     this.#dice = new RandomSource(randomByTime(cluster.seed, 'programs', () => cluster.world.now));
@@ -43,7 +46,7 @@ export class ProgramLauncher implements NodeFaults {
     );
     if ((kind === 'client' ? ready : free).length === 0) return undefined;
     const node = kind === 'client' ? undefined : this.#dice.pick(free);
-    const name = `p${++this.#started}`;
+    const name = `${this.#prefix}${++this.#started}`;
     const program = new SimulatedProgram({ name, kind, cluster, faults: this, client, node });
     if (await program.start()) return program;
     program.exit();

@@ -1,0 +1,43 @@
+/** Checks queues and schedules by what their handlers and callers saw. */
+import { ruleChecker } from '../rules.ts';
+import type { Checker } from '../verdict.ts';
+import * as jobs from './job-rules.ts';
+import * as runs from './run-rules.ts';
+import * as schedules from './schedule-rules.ts';
+import { lossesIn, lossesUnderFaults, viewOf } from './view.ts';
+
+export const queuesChecker: Checker = ruleChecker({
+  name: 'queues',
+  promise:
+    'no acknowledged job is lost, no job has two runs at once, no date fires twice, ' +
+    'and attempts and limits are never exceeded',
+  view: viewOf,
+  rules: [
+    jobs.addsTakeEffectOnce,
+    schedules.datesFireOnce,
+    runs.oneRunAtATime,
+    ...runs.boundsAreKept,
+    runs.tokensRise,
+    runs.attemptsAreCounted,
+    runs.repeatsHaveReasons,
+    runs.drainsAreKept,
+    jobs.nothingRunsEarly,
+    jobs.keysAreUnique,
+    jobs.transactionsAreAtomic,
+    jobs.nothingIsLost,
+    jobs.queuesAreWorkedOff,
+    schedules.datesFollowRules,
+    schedules.datesKeepOrder,
+    schedules.missedDatesRunOnce,
+    schedules.noDateIsLeftOut,
+    schedules.schedulesResume,
+  ],
+  counts: (view) => ({
+    'acknowledged jobs': view.adds.filter(({ added }) => added?.added === true).length,
+    runs: view.runs.length,
+    'runs lost under faults': lossesUnderFaults(view).length,
+    restores: view.eras.length - 1,
+  }),
+  couldFail: ({ eras }) => eras.flatMap(lossesIn).length > 0,
+  takes: 'a run that was lost with its process or session, and repeated',
+});

@@ -1,0 +1,130 @@
+/** The rules for runs: which may overlap, and when a job is repeated. */
+import { first, msText } from '../callers/rules.ts';
+import type { Contradiction, Rule } from '../rules.ts';
+import { POLICY } from './records.ts';
+import { groupBy, mayBeDrained, nameOf, repeatsIn, type JobsView, type Run } from './view.ts';
+
+const NS_PER_MS = 1e6;
+/** The cluster's date may be off by 100 ms before the leader corrects it, and clocks drift. */
+export const DATE_ERROR_MS = 120;
+
+export function about(message: string, ...runs: readonly Run[]): Contradiction {
+  return { message, operations: runs.map(({ begin }) => begin) };
+}
+
+/** A pause is no excuse: the first look after it must show that the signal has aborted. */
+export const oneRunAtATime: Rule<JobsView> = ({ eras }) =>
+  first(eras, ({ runs, jobs }) =>
+    first(runs, (run) => {
+      const look = run.looks.at(-1);
+      if (look === undefined) return undefined;
+      const next = jobs.get(run.id)!.find((one) => {
+        return one.token > run.token && one.begin.call < look.call;
+      });
+      if (next === undefined) return undefined;
+      const late = `had not aborted ${msText(look.call - next.begin.call)} after ${nameOf(next)}`;
+      const message = `two runs of one job: the signal of ${nameOf(run)} ${late} began`;
+      return { message, operations: [run.begin, next.begin, look] };
+    }),
+  );
+
+/** Returns more than `most` runs whose signals were unaborted at one moment, if there are any. */
+function crowdIn(runs: readonly Run[], most: number): Run[] | undefined {
+  const live = runs.filter(({ looks }) => looks.length > 0);
+  let together: Run[] = [];
+  for (const run of live.toSorted((a, b) => a.begin.call - b.begin.call)) {
+    together = [...together.filter(({ looks }) => looks.at(-1)!.call > run.begin.call), run];
+    if (together.length > most) return together;
+  }
+  return undefined;
+}
+
+function bounded(option: string, groupOf: (run: Run) => string, mostOf: (run: Run) => number) {
+  return ({ runs }: JobsView): Contradiction | undefined =>
+    first([...groupBy(runs, groupOf)], ([group, ofGroup]) => {
+      const crowd = crowdIn(ofGroup, mostOf(ofGroup[0]!));
+      if (crowd === undefined) return undefined;
+      return about(`${group} had ${crowd.length} runs at once, despite its ${option}`, ...crowd);
+    });
+}
+
+export const boundsAreKept: readonly Rule<JobsView>[] = [
+  bounded(
+    'limit',
+    ({ queue }) => queue,
+    ({ declared }) => declared.limit ?? Infinity,
+  ),
+  bounded(
+    'concurrency',
+    ({ queue, program }) => `${queue} in ${program}`,
+    ({ declared }) => declared.concurrency,
+  ),
+  bounded(
+    'overlap',
+    ({ queue }) => queue,
+    ({ declared }) => ((declared.overlap ?? 'allow') === 'allow' ? Infinity : 1),
+  ),
+];
+
+/** Tokens are unique, and exceed those of all runs that began before the job was added. */
+export const tokensRise: Rule<JobsView> = ({ eras, runs, hasTrueDates }) =>
+  first(eras, (era) => {
+    const addedNs = new Map(era.adds.map(({ job, add }) => [job, add.call]));
+    const restoredNs = era.named('restored')[0]?.call ?? 0;
+    // The tokens of a restored cluster begin at its date.
+    const rivals = hasTrueDates ? runs : era.runs;
+    return first(era.runs, (run) => {
+      const sinceNs = addedNs.get(run.job ?? NaN) ?? restoredNs;
+      const other = rivals.find((one) => {
+        return one.token > run.token
+          ? one.begin.call < sinceNs
+          : one.token === run.token && one !== run;
+      });
+      if (other === undefined) return undefined;
+      return about(
+        `the token of ${nameOf(run)} does not exceed that of ${nameOf(other)}`,
+        run,
+        other,
+      );
+    });
+  });
+
+/** Every run is an attempt, unless it outlasts a drain. In a healed cluster, that one is none. */
+export const attemptsAreCounted: Rule<JobsView> = ({ eras, runs }) => {
+  const extra = runs.find(({ attempt }) => attempt < 1 || attempt > POLICY.attempts);
+  if (extra) return about(`${nameOf(extra)} began, of ${POLICY.attempts} attempts`, extra);
+  return first(eras.flatMap(repeatsIn), ([run, next]) => {
+    const least = run.attempt + (mayBeDrained(run, next) ? 0 : 1);
+    if (run.isCalm ? next.attempt === least : next.attempt >= least) return undefined;
+    return about(`${nameOf(next)} followed ${nameOf(run)}`, run, next);
+  });
+};
+
+/** A job is repeated after `retryDelay` if it failed, and otherwise only after a loss. */
+export const repeatsHaveReasons: Rule<JobsView> = ({ eras, hasTrueDates }) =>
+  first(eras.flatMap(repeatsIn), ([run, next]) => {
+    const { result, isCalm, looks, lost } = run;
+    if (isCalm && (result === 'returned' || result === 'permanent')) {
+      return about(`${nameOf(run)} ended its job in a healed cluster, but it ran again`, run, next);
+    }
+    const look = looks.at(-1);
+    if (!hasTrueDates || look === undefined || mayBeDrained(run, next)) return undefined;
+    const option = result === 'threw' || lost?.output === 'timeout' ? 'retryDelay' : 'lostDelay';
+    // A skipped date brings the retry of the earlier one forward.
+    if (run.declared.overlap === 'skip' && option === 'retryDelay') return undefined;
+    const waitedNs = next.begin.call - look.call;
+    if (waitedNs >= (POLICY[option] - 2 * DATE_ERROR_MS) * NS_PER_MS) return undefined;
+    const message = `${nameOf(next)} began ${msText(waitedNs)} after ${nameOf(run)}`;
+    const operations = [run.begin, lost ?? look, next.begin];
+    return { message: `${message}, despite a ${option} of ${POLICY[option]} ms`, operations };
+  });
+
+/** In a healed cluster a signal aborts only at the end of a drain. */
+export const drainsAreKept: Rule<JobsView> = ({ runs }) =>
+  first(runs, (run) => {
+    const { isCalm, lost, stop } = run;
+    const drainedNs = (stop?.call ?? Infinity) + (POLICY.drain - 1) * NS_PER_MS;
+    if (!isCalm || lost === undefined || lost.call >= drainedNs) return undefined;
+    const message = `${nameOf(run)} was aborted in a healed cluster, before the end of a drain`;
+    return { message, operations: [run.begin, lost] };
+  });

@@ -1,0 +1,52 @@
+/** Queues and schedules in simulated programs. */
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { queuesChecker } from '../../jepsen-lite/checkers/queues/checker.ts';
+import { JOB_SITUATIONS } from '../../jepsen-lite/checkers/queues/situations.ts';
+import type { Fault } from '../../jepsen-lite/faults/fault.ts';
+import { queueMutants } from '../../jepsen-lite/mutants/queue-mutants.ts';
+import { outcomeOf } from '../../jepsen-lite/simulation/outcome.ts';
+import type { RunRecord } from '../../jepsen-lite/simulation/run-record.ts';
+import { runSimulation } from '../../jepsen-lite/simulation/run.ts';
+import { runJepsenLite } from './support/run-jepsen-lite.ts';
+
+const MAX_SEEDS = 40;
+const BACKUP: Fault = { type: 'backup', atMs: 4_000, forMs: 0, node: 'n1' };
+
+/** A single node is cheap. The programs bring their own faults. */
+async function passing(seed: number, faultsMs: number, faults: Fault[]): Promise<RunRecord> {
+  const overrides = { workload: 'jobs', nodes: 1, clients: 3, faultsMs, extras: [] };
+  const { record } = await runSimulation({ seed, overrides, faults });
+  assert.equal(outcomeOf(record), 'passed', `seed ${seed}: ${record.violation?.message}`);
+  return record;
+}
+
+test('[JEPSEN-480] the workload jobs passes, and is inconclusive without a lost run', async () => {
+  const { history, sometimes } = await passing(1, 6_000, [BACKUP]);
+  assert.ok(sometimes['dateRestored']! > 0);
+  const beforeAnyRepeat = history.slice(0, history.findIndex(({ f }) => f === 'result') + 1);
+  const verdict = queuesChecker.check(beforeAnyRepeat);
+  assert.match(verdict.type === 'unknown' ? verdict.why : verdict.type, /a run that was lost/);
+});
+
+/** `npm run test:long` runs them. */
+const skip = process.env['HOLDFAST_LONG'] === undefined;
+
+test('[JEPSEN-480] it reaches all of its situations', { skip }, async () => {
+  let missing = Object.keys(JOB_SITUATIONS);
+  for (let seed = 1; seed <= MAX_SEEDS && missing.length > 0; seed++) {
+    const { sometimes } = await passing(seed, 15_000, seed === 1 ? [BACKUP] : []);
+    missing = missing.filter((name) => sometimes[name] === 0);
+  }
+  assert.deepEqual(missing, []);
+});
+
+test('[JEPSEN-480] it finds the planted bugs of jobs', { skip }, async () => {
+  const ids = queueMutants.map(({ id }) => id);
+  const options = ['--only', ids.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
+  const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
+  const lines = stdout.trim().split('\n').slice(0, -1);
+  const found = lines.map((line) => JSON.parse(line).outcome.check);
+  assert.deepEqual(found, Array(ids.length).fill('queues'), stderr);
+  assert.equal(code, 0);
+});
