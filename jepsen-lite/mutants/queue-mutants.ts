@@ -17,6 +17,13 @@ const bugs: readonly Mutant[] = [
     replacement: "abort(reason, isStop = false) { if (reason.code === 'session-expired') return;",
   },
   {
+    id: 'job-stale-signal',
+    breaks: 'after a pause, the signal of a run aborts only once timers have run',
+    file: 'src/client/jobs/run.js',
+    text: 'session.aborted && this.abort(session.reason)',
+    replacement: 'false',
+  },
+  {
     id: 'job-limit',
     breaks: 'a queue has one run more than its limit',
     file: 'src/jobs/sync.js',
@@ -43,6 +50,13 @@ const bugs: readonly Mutant[] = [
     file: 'src/jobs/sync.js',
     text: "rule.overlap !== 'wait'",
     replacement: "rule.overlap !== ''",
+  },
+  {
+    id: 'job-unskipped',
+    breaks: 'a date waits for an unfinished run, despite overlap skip',
+    file: 'src/jobs/schedules.js',
+    text: "rule.overlap === 'skip'",
+    replacement: "rule.overlap === ''",
   },
   {
     id: 'job-key',
@@ -75,7 +89,8 @@ const bugs: readonly Mutant[] = [
 
 export const queueMutants: readonly Mutant[] = bugs.map((bug) => ({
   workload: 'jobs',
-  nodes: 3,
+  // A single node is cheap, and the programs bring their own faults.
+  nodes: 1,
   extras: [],
   ...bug,
 }));

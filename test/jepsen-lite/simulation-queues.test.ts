@@ -43,7 +43,7 @@ test('[JEPSEN-480] it reaches all of its situations', { skip }, async () => {
 
 test('[JEPSEN-480] it finds the planted bugs of jobs', { skip }, async () => {
   const ids = queueMutants.map(({ id }) => id);
-  const options = ['--only', ids.join(), '--time', '8s', '--no-shrink', '-w', 'json'];
+  const options = ['--only', ids.join(), '--time', '15s', '--no-shrink', '-w', 'json'];
   const { code, stdout, stderr } = await runJepsenLite('mutants', ...options);
   const lines = stdout.trim().split('\n').slice(0, -1);
   const found = lines.map((line) => JSON.parse(line).outcome.check);

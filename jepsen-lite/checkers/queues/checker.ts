@@ -28,6 +28,7 @@ export const queuesChecker: Checker = ruleChecker({
     jobs.queuesAreWorkedOff,
     schedules.datesFollowRules,
     schedules.datesKeepOrder,
+    schedules.overlappingDatesAreSkipped,
     schedules.missedDatesRunOnce,
     schedules.noDateIsLeftOut,
     schedules.schedulesResume,

@@ -4,7 +4,7 @@ import type { Contradiction, Rule } from '../rules.ts';
 import { POLICY } from './records.ts';
 import { groupBy, mayBeDrained, nameOf, repeatsIn, type JobsView, type Run } from './view.ts';
 
-const NS_PER_MS = 1e6;
+export const NS_PER_MS = 1e6;
 /** The cluster's date may be off by 100 ms before the leader corrects it, and clocks drift. */
 export const DATE_ERROR_MS = 120;
 

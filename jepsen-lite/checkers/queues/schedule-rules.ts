@@ -2,7 +2,7 @@
 import { first } from '../callers/rules.ts';
 import type { Contradiction, Rule } from '../rules.ts';
 import { matches, type Dates, type Declaration, type Deployed } from './records.ts';
-import { about } from './run-rules.ts';
+import { about, DATE_ERROR_MS, NS_PER_MS } from './run-rules.ts';
 import { groupBy, nameOf, type Era, type JobsView, type Run } from './view.ts';
 
 interface Schedule {
@@ -74,13 +74,30 @@ export const datesKeepOrder: Rule<JobsView> = inEachSchedule(({ declarations, ru
   }),
 );
 
+/**
+ * With `overlap: 'skip'`, the dates that come during a job's runs are skipped. One of them may run
+ * as a missed date, if no worker reached the cluster until the job had finished.
+ */
+export const overlappingDatesAreSkipped: Rule<JobsView> = inEachSchedule((schedule, view) => {
+  const { name, era, declarations, runs } = schedule;
+  const { overlap, missed } = declarations[0]!;
+  if (!view.hasTrueDates || overlap !== 'skip' || missed === 'all') return undefined;
+  return first(runs, (run) => {
+    const { date, begin, looks } = era.jobs.get(run.id)!.at(-1)!;
+    const to = date + ((looks.at(-1) ?? begin).call - begin.call) / NS_PER_MS - DATE_ERROR_MS;
+    const during = runs.filter(({ due }) => run.date + DATE_ERROR_MS < due && due < to);
+    if (during.every(({ id }) => id === during[0]!.id)) return undefined;
+    return about(`${name} ran for dates at which ${run.id} was unfinished`, run, ...during);
+  });
+});
+
 /** With `missed: 'once'`, one run stands for all dates at which no program ran. */
 export const missedDatesRunOnce: Rule<JobsView> = inEachSchedule((schedule, { hasTrueDates }) => {
   const { name, era, declarations, runs } = schedule;
   if (!hasTrueDates || declarations[0]!.missed !== 'once') return undefined;
   return first(era.named('dormant'), ({ value }) => {
     const { from, to } = value as Dates;
-    const missed = runs.filter(({ due }) => from < due && due < to);
+    const missed = runs.filter(({ due }) => from + DATE_ERROR_MS < due && due < to - DATE_ERROR_MS);
     if (missed.every(({ id }) => id === missed[0]!.id)) return undefined;
     return about(`${name} ran for several dates that it had missed`, ...missed);
   });

@@ -85,6 +85,10 @@ const SITUATIONS: Readonly<Record<string, Situation>> = {
     'a job was repeated after its session was lost',
     losses(({ lost }) => lost !== undefined),
   ],
+  pausedOverRepeat: [
+    'a job was repeated while the process of its earlier run was paused',
+    repeats(({ lost }, next) => lost !== undefined && lost.call > next.begin.call),
+  ],
   successLost: [
     'a job was repeated since its success was not recorded',
     losses(({ result }) => result === 'returned'),

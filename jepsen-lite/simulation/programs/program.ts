@@ -153,6 +153,10 @@ export class SimulatedProgram implements Program {
     return new Promise((resolve) => this.#thread.setTimer(ms, resolve));
   }
 
+  setTimer(ms: number, callback: () => void): void {
+    this.#thread.setTimer(ms, callback);
+  }
+
   stop(): Promise<void> {
     return this.#hosted?.stop() ?? this.registry.close();
   }

@@ -26,6 +26,8 @@ export interface Program {
   date(): number;
   /** Waits on the program's own thread. */
   pause(ms: number): Promise<void>;
+  /** Unlike the code after a `pause`, the callback runs before any later timer. */
+  setTimer(ms: number, callback: () => void): void;
   /** `client.close()` or `node.stop()`. */
   stop(): Promise<void>;
   /** Injects a fault that lasts `forMs`. Returns false if it is not possible now. */

@@ -95,6 +95,16 @@ export class RunningProgram {
     }
   }
 
+  /** Also reads the signals right after each pause, before the timers that came due in it. */
+  lookAfterPauses(): void {
+    const { program } = this;
+    const lateAt = program.date() + 2 * LOOK_MS;
+    program.setTimer(LOOK_MS, () => {
+      if (program.date() > lateAt) this.#look([...this.#watched.keys()]);
+      this.lookAfterPauses();
+    });
+  }
+
   async #followLeaderships(): Promise<void> {
     for await (const { term, signal } of this.program.leaderships() ?? []) {
       const lead: Lead = { hold: this.newId(), node: this.program.node!, term };

@@ -15,13 +15,15 @@ const QUEUES = [
 /** A transaction that adds a job puts a key with this prefix and the job's number. */
 export const ADDED = 'added/';
 const KEYS = ['a', 'b'];
-const TIMEOUT_MS = 900;
+/** With the last one, a run may outlast its session and the delay after that. */
+const TIMEOUTS_MS = [900, 900, 4_000];
 /** Longer than the time that a handler gets after its signal has aborted. */
 const IGNORING_MS = 3_800;
 const MAX_WORK_MS = 200;
 const MAX_CALM_WORK_MS = 10;
 const MAX_DELAY_MS = 1_500;
-const MAX_PAUSE_MS = 3_000;
+/** Within the session's TTL, beyond it, and beyond the time after which the job is repeated. */
+const PAUSES_MS = [600, 1_800, 4_000, 6_000];
 
 /** What a handler does. `lingers` waits for its signal, and `pauses` has its process paused. */
 type Act = RunResult | 'lingers' | 'ignores' | 'pauses' | 'exits';
@@ -32,8 +34,8 @@ const ODDS: readonly (readonly [Act, number])[] = [
   ['permanent', 0.02],
   ['lingers', 0.04],
   ['ignores', 0.02],
-  ['pauses', 0.02],
-  ['exits', 0.02],
+  ['pauses', 0.025],
+  ['exits', 0.01],
 ];
 
 export interface JobData {
@@ -64,6 +66,7 @@ export class JobProgram {
     this.running = running;
     this.#isCalm = isCalm;
     this.crashed = new Promise((resolve) => (this.#crash = resolve));
+    running.lookAfterPauses();
     running.spawn(async () => this.#declare(schedules));
   }
 
@@ -72,7 +75,7 @@ export class JobProgram {
     const optionsOf = (key: string, more: Partial<Declaration>): WorkOptions => {
       const concurrency = pick(context, [1, 2, 4]);
       this.running.note('declare', { key, value: { program: program.name, concurrency, ...more } });
-      const timeout = this.#isCalm ? undefined : TIMEOUT_MS;
+      const timeout = this.#isCalm ? undefined : pick(context, TIMEOUTS_MS);
       return { ...POLICY, concurrency, timeout, onError: () => {} };
     };
     for (const { name, ...limit } of QUEUES) {
@@ -126,11 +129,11 @@ export class JobProgram {
       this.isLingering = true;
       await new Promise((resolve) => signal.addEventListener('abort', resolve));
     } else if (act === 'pauses') {
-      this.running.inject('pause', context.random() * MAX_PAUSE_MS);
+      this.running.inject('pause', pick(context, PAUSES_MS));
       await program.pause(1);
     } else if (act === 'exits') {
       this.#crash();
-      await program.ended;
+      await new Promise(() => {});
     }
   }
 
