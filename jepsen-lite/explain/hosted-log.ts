@@ -24,9 +24,13 @@ interface OpenCommand {
 /** Observes the commands of a machine on all nodes. */
 export interface HostedObserver {
   ran(caller: Caller): void;
+  returned(caller: Caller): void;
   /** A command has called the registry, for example to set a timer. */
   called(name: RegistryCall, given: readonly unknown[]): void;
-  threw(error: unknown): void;
+  threw(error: unknown, caller: Caller): void;
+  /** A node has started with the migrations to these versions. */
+  hasMigrations(versions: readonly number[]): void;
+  migrates(from: number, to: number): void;
 }
 
 export class HostedLog {
@@ -58,6 +62,7 @@ export class HostedLog {
   recorded(node: string, hosted: HostedMachine): HostedMachine {
     this.seen.started(node, new HostedReplica(hosted));
     this.positions.set(node, 0);
+    this.#observer.hasMigrations(hosted.migrations ?? []);
     const open: OpenCommand[] = [];
     const end = (isKept: boolean): void => {
       for (const command of open.splice(0)) this.#add(node, command, isKept);
@@ -65,6 +70,7 @@ export class HostedLog {
     const recording: Partial<HostedMachine> = {
       run: (body, call) => run(hosted, body, call, open, this.#observer),
       migrate: (from, to, level) => {
+        this.#observer.migrates(from, to);
         open.push(this.#migration(from, to, level));
         return hosted.migrate!(from, to, level);
       },
@@ -145,8 +151,9 @@ function run(
   observer.ran(caller);
   try {
     command.result = hosted.run(body, callWith(facts, respond));
+    observer.returned(caller);
   } catch (error) {
-    observer.threw(error);
+    observer.threw(error, caller);
     throw error;
   }
   return command.result;

@@ -3,6 +3,7 @@
  * the runs never executed. It is named beside the result, and does not prevent a pass.
  */
 import { byteStringToUtf8, messageOf, oneLine } from '../../src/base/index.ts';
+import type { Caller } from '../../src/registry/index.ts';
 import type { Use } from '../explain/ambient/watched-call.ts';
 import type { HostedObserver } from '../explain/hosted-log.ts';
 
@@ -19,6 +20,11 @@ export class MachineWarnings {
   readonly #runtimeUses = new Set<string>();
   readonly #setTimers = new Set<string>();
   readonly #firedTimers = new Set<string>();
+  /** For the timers whose commands threw, the first error; undefined once one has succeeded. */
+  readonly #timerErrors = new Map<string, string | undefined>();
+  /** For each machine, the newest version with a migration, and the newest that a run reached. */
+  readonly #migrations = new Map<string, number>();
+  readonly #migrated = new Map<string, number>();
 
   constructor(harmless: readonly string[] = []) {
     this.#harmless = harmless;
@@ -27,16 +33,25 @@ export class MachineWarnings {
   observerOf(machine: string): HostedObserver {
     const timer = (schedule: string | undefined): string =>
       `${schedule === undefined ? 'any timer' : `the schedule ${schedule}`} of machine ${machine}`;
+    const timerOf = (caller: Caller): string => timer('name' in caller ? caller.name : undefined);
     return {
       called: (name, [first]) => {
         if (name === 'schedule') this.#setTimers.add(timer(byteStringToUtf8(first as string)));
         if (name === 'after' || name === 'at') this.#setTimers.add(timer(undefined));
       },
       ran: (caller) => {
-        if ('due' in caller)
-          this.#firedTimers.add(timer('name' in caller ? caller.name : undefined));
+        if ('due' in caller) this.#firedTimers.add(timerOf(caller));
       },
-      threw: (error) => this.#threw(machine, error),
+      returned: (caller) => {
+        if ('due' in caller) this.#timerErrors.set(timerOf(caller), undefined);
+      },
+      threw: (error, caller) => {
+        this.#threw(machine, error);
+        if (!('due' in caller) || this.#timerErrors.has(timerOf(caller))) return;
+        this.#timerErrors.set(timerOf(caller), oneLine(messageOf(error), MAX_ERROR_CHARS));
+      },
+      hasMigrations: (versions) => raise(this.#migrations, machine, Math.max(0, ...versions)),
+      migrates: (_, to) => raise(this.#migrated, machine, to),
     };
   }
 
@@ -65,7 +80,19 @@ export class MachineWarnings {
       [...this.#errors.values()],
       [...this.#runtimeUses],
       unfired.map((timer) => `no run fired ${timer}, so its command is not tested`),
+      [...this.#timerErrors].flatMap(([timer, error]) =>
+        error === undefined ? [] : `no command of ${timer} succeeded: ${error}`,
+      ),
+      [...this.#migrations].flatMap(([machine, version]) =>
+        version <= (this.#migrated.get(machine) ?? 0)
+          ? []
+          : `no run migrated machine ${machine} to version ${version}: give \`earlier\` to test that`,
+      ),
     ];
     return kinds.flatMap((lines) => lines.slice(0, MAX_NAMED));
   }
+}
+
+function raise(versions: Map<string, number>, machine: string, version: number): void {
+  versions.set(machine, Math.max(version, versions.get(machine) ?? 0));
 }

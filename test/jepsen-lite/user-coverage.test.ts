@@ -107,3 +107,19 @@ test('[KIT-697] `Intl` with a locale is a warning, also if its object is older',
     ['numberFormat.format()', 'number.toLocaleString()', 'collator.compare()'],
   );
 });
+
+test('[KIT-697] failing timers and a migration that never ran are warnings', async () => {
+  const untested = bankWith(
+    (_, command, context) => {
+      if (command === 'late') throw new Error('no such account');
+      context.after('1h', 'late');
+    },
+    () => assert.fail('no such column'),
+  );
+  const { passed, warnings, summary } = await run(untested);
+  assert.equal(passed, true, summary);
+  assert.deepEqual(warnings, [
+    'no command of any timer of machine bank succeeded: no such account',
+    'no run migrated machine bank to version 2: give `earlier` to test that',
+  ]);
+});
