@@ -382,7 +382,7 @@ class ClusterClient implements NodeBoundClient {
       open: this.#open,
       environment: systemClientEnvironment,
       connectTimeoutMs: connectTimeoutMs(this.#settings),
-      startTimeoutMs: this.#timeoutMs(options, 'read'),
+      startTimeoutMs: this.#timeoutMs(options, 'backup'),
       silenceMs: SILENCE_MS,
     };
     return streamBackup(source, options);
@@ -405,7 +405,7 @@ class ClusterClient implements NodeBoundClient {
     return withCaller(this.#link.call({ request, repeatable, timeoutMs, signal: options?.signal }));
   }
 
-  #timeoutMs(options: CallOptions | undefined, kind: 'call' | 'read' = 'call'): number {
+  #timeoutMs(options: CallOptions | undefined, kind: 'call' | 'backup' = 'call'): number {
     knownOptions(kind, options);
     if (options?.timeout === undefined) return this.#settings.registry.requestTimeoutMs;
     return parseDuration(options.timeout, 'timeout');

@@ -150,7 +150,7 @@ function backupFromNode(
   openHere: OpenEndpoint,
   how: BackupOptions,
 ): AsyncIterable<Uint8Array> {
-  knownOptions('read', how);
+  knownOptions('backup', how);
   const { timeout } = how;
   const startTimeoutMs =
     timeout === undefined ? settings.requestTimeoutMs : parseDuration(timeout, 'timeout');

@@ -6,7 +6,7 @@ import { scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from '../client/schedules/schedules.ts';
-import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText } from './state/digest.ts';
+import { addChange, Change, hashOfBytes, hashOfNumber, hashOfText, isNet } from './state/digest.ts';
 
 /** Emits an event, optionally under a topic. A watch can follow a single topic. */
 export interface Emit<Event> {
@@ -69,7 +69,8 @@ export class OpenTimers<C, Event> {
   readonly schedule = (name: string, when: string | ScheduleOptions, command: C): void => {
     const registry = this.#command.registryFor('schedule');
     const rule = scheduleRule(when, registry.level);
-    const body = this.#bodyOf(command, hashOfText(`${name} ${rule.cron} ${rule.timeZone}`));
+    const more = isNet ? ` ${rule.missed} ${rule.overlap}` : '';
+    const body = this.#bodyOf(command, hashOfText(`${name} ${rule.cron} ${rule.timeZone}${more}`));
     registry.schedule(scheduleName(name), rule, body);
   };
 

@@ -1,4 +1,3 @@
-import { isGeneratorObject } from 'node:util/types';
 import {
   FIRST_LEVEL,
   HoldfastError,
@@ -154,7 +153,10 @@ export class DefinedHostedMachine<S extends object, I, C, R, Q, A, E, V> impleme
       if (Number(version) <= from || Number(version) > to) continue;
       const result: unknown = step(this.#fields);
       if (isPromise(result)) rejectAsync(result, 'migrate');
-      if (isGeneratorObject(result) && supports(level, 'migrationSteps')) yield* result;
+      for (const one of isGenerator(result) && supports(level, 'migrationSteps') ? result : []) {
+        if (isGenerator(one)) throw new TypeError('`migrate` yielded a generator: use `yield*`');
+        yield;
+      }
       this.#state.check();
     }
   }
@@ -356,4 +358,7 @@ function rejectAsync(result: Promise<unknown>, name: 'apply' | 'migrate' | 'quer
   throw new HoldfastError('invalid-command', `${text}. ${remedy}`);
 }
 
+/** Also true for what a compiler makes of a generator for older engines. */
+const isGenerator = (value: unknown): value is Generator =>
+  typeof (value as Partial<Generator> | undefined)?.throw === 'function';
 const NO_RESULT: Uint8Array = new Uint8Array(0);

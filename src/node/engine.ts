@@ -338,6 +338,7 @@ export class Engine {
       stateShare: () => this.capacity.share,
       memoryLimit: () => this.capacity.limit,
       isReadable: () => this.applier.isReadable,
+      queued: () => this.applier.queued,
     });
   }
 

@@ -136,7 +136,7 @@ export class MainLoop {
       if (applier.hasWork) this.#engine.context.options.transport.flush();
       unfinished = applier.run();
       if (applier.isReadable) reads.applied(applier.index);
-      else if (leaderSide.isActive) reads.confirmed();
+      else if (reads.length > 0 && leaderSide.servesQueries) reads.confirmed();
       // Applying may have made a command due, which is proposed and written in this iteration.
     } while (!unfinished && raft.hasOutput());
     if (unfinished) this.#drainOutput();

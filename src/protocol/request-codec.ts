@@ -152,6 +152,7 @@ function writeFields(writer: ByteWriter, request: Request, version: number): voi
       writeHeader(writer, version, BACKUP, request.id);
       writeTimeout(writer, request.timeoutMs);
       writer.u8(CONSISTENCIES.indexOf(request.consistency));
+      if (request.allowDiverged === true && mayHoldMore(version)) writer.boolean(true);
       return;
     default:
       unreachable(request);
@@ -308,7 +309,9 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
     }
     case BACKUP: {
       const timeoutMs = readTimeout(reader);
-      return { type: 'backup', id, timeoutMs, consistency: readConsistency(reader) };
+      const call = { type: 'backup', id, timeoutMs, consistency: readConsistency(reader) } as const;
+      const allowDiverged = mayHoldMore(version) && reader.remaining > 0 && reader.u8() === 1;
+      return allowDiverged ? { ...call, allowDiverged } : call;
     }
     default:
       if (mayHoldMore(version)) throw new UnknownRequestError(tag, id);

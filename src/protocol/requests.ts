@@ -123,6 +123,7 @@ export type Request =
       /** How long to wait for `consistency`. The transfer afterwards has no time limit. */
       readonly timeoutMs: number;
       readonly consistency: Consistency;
+      readonly allowDiverged?: true;
     }
   /**
    * Grants credit: the client has consumed this many bytes of the payload of `watchEvents` or

@@ -1,7 +1,7 @@
 import { MalformedBytesError, unreachable, type ErrorFields } from '../base/index.ts';
-import { askMachine } from './commands/machines.ts';
+import { askMachine, checkNotDiverged } from './commands/machines.ts';
 import { checkSoughtKey } from './queries/key-limits.ts';
-import { decodeQuery, UnknownQueryError } from './schema/codec/query.ts';
+import { decodeQuery, isTreeQuery, UnknownQueryError } from './schema/codec/query.ts';
 import { runRangeQuery } from './queries/range-query.ts';
 import { type Leases, listLocks, lockPlace, lockQueue, timeOf } from './queries/locks.ts';
 import { CurrentAuthorizationState } from './authorization/authorization-state.ts';
@@ -25,6 +25,7 @@ import {
   pastSessions,
   sizeOfSession,
 } from './queries/past-sessions.ts';
+import { REGISTRY } from './machine-digests.ts';
 import { timeline } from './queries/revision-times.ts';
 import type { QueryResponse, RegistryQuery } from './schema/query-types.ts';
 import type { KeyView, SessionInfo } from './schema/types.ts';
@@ -59,6 +60,10 @@ export function runQuery(
     ? undefined
     : authorize(rights, login, permissionsForQuery(query, new CurrentAuthorizationState(state)));
   if (rejection !== undefined) return rejection;
+  const why = checkNotDiverged(state, REGISTRY)?.message;
+  // Operators examine a divergence with hash trees, and with queries of the diverged machine.
+  if (why && !isTreeQuery(bytes) && !('machine' in query && checkNotDiverged(state, query.machine)))
+    return registryError('wrong-version', why);
   if (query.type !== 'rights') return dispatch(state, leases, query, login);
   return shownRights(state, timeOf(state, leases), login, query);
 }

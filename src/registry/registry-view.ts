@@ -1,6 +1,7 @@
 import type { HostedJobs } from './hosted-jobs.ts';
 import { queuePermission } from './commands/jobs.ts';
 import { checkNotDiverged } from './commands/machines.ts';
+import { REGISTRY } from './machine-digests.ts';
 import type { CurrentState } from './entry-applier.ts';
 import type { HostedMachine, HostedVersions, MachineSize } from './hosted-machines.ts';
 import type { RegistryCounts } from './node-contract.ts';
@@ -110,6 +111,11 @@ export class RegistryView {
   /** Whether this replica serves the machine: false once it has diverged from the leader. */
   serves(machine: ByteString): boolean {
     return !this.#current.state.machines.digests.diverged.has(machine);
+  }
+
+  /** Why this replica serves neither keys nor locks; undefined if it does. */
+  get divergence(): string | undefined {
+    return checkNotDiverged(this.#current.state, REGISTRY)?.message;
   }
 
   /** Looks up one of the `machines` that were passed to the constructor. */

@@ -175,6 +175,7 @@ export class RegistryState {
   commit(): Revision {
     const before = this.store.revision;
     const revision = this.store.commit();
+    this.machines.digests.committed(this.store.index, revision !== before);
     if (revision !== before) this.compaction.added(this.store.history.at(revision)!);
     return revision;
   }

@@ -311,7 +311,10 @@ export class RegistryService {
   /** Rejects clients with this reason and ends their watches, until called with undefined. */
   quarantine(reason: string | undefined): void {
     this.#quarantined = reason;
-    if (reason === undefined) return;
+    if (reason !== undefined) this.#endWaits(reason);
+  }
+
+  #endWaits(reason: string): void {
     this.#context.hub.stop(reason);
     this.#context.grants.stop(reason);
   }
@@ -345,7 +348,8 @@ export class RegistryService {
    * Updates clients, watches and backups after the node has applied a batch or restored a snapshot.
    */
   applied(): void {
-    const { level, rights } = this.#context.registry;
+    const { level, rights, divergence } = this.#context.registry;
+    if (divergence !== undefined) this.#endWaits(divergence);
     if (level !== this.#level || rights !== this.#rights) {
       this.#rights = rights;
       for (const client of this.#clients) client.handler.claims.claim();

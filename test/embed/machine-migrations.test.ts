@@ -139,6 +139,69 @@ test('[SM-891] a migration that threw is in the status, and waits for all restar
   assert.deepEqual(await cluster.seats(), ['converted', 'converted']);
 });
 
+/** Begins a migration that pauses until `end` is set, and then calls it. */
+async function paused(cluster: Awaited<ReturnType<typeof deployment>>) {
+  const migration: { end?: () => void } & Disposable = {
+    [Symbol.dispose]: () => void (migration.end ??= () => undefined),
+  };
+  await cluster.deploy(
+    seatsWith(function* (state) {
+      convert(state);
+      while (migration.end === undefined) yield;
+      migration.end();
+    }),
+  );
+  await cluster.all('the approval', ({ waitsFor }) => /holds the level/.test(waitsFor ?? ''));
+  await until('a leader', () => cluster.nodes.some((node) => node.status().role === 'leader'));
+  const session = await cluster.nodes[0]!.registry.openSession({ ttl: '8s' });
+  await cluster.nodes[1]!.transfer('b');
+  await cluster.nodes[0]!.raiseLevel();
+  await cluster.all('the migration', ({ waitsFor }) => /it migrates/.test(waitsFor ?? ''));
+  return Object.assign(migration, { session });
+}
+
+const HELD = { holdLevel: true, settings: { electionTimeoutMs: 1500, stopTimeoutMs: 1000 } };
+
+test('[SM-890] a leader that is elected during a migration renews sessions', async () => {
+  await using cluster = await deployment(HELD);
+  using migration = await paused(cluster);
+  await cluster.nodes[1]!.stop();
+  await sleep(9000);
+  assert.equal(migration.session.signal.aborted, false);
+  migration.end = () => undefined;
+  assert.deepEqual(await cluster.seats(), ['converted']);
+});
+
+test('[SM-891] a node that was stopped in a failing migration runs the earlier code', async () => {
+  await using cluster = await deployment(HELD);
+  using migration = await paused(cluster);
+  await cluster.deploy(first, [2]);
+  await until('c to wait', () => cluster.nodes[2]!.status().machineFault !== undefined);
+  migration.end = () => assert.fail('no such row');
+  await until('c to be ready', () => cluster.nodes[2]!.status().ready === true);
+  assert.deepEqual(await cluster.nodes[2]!.machine(first).query(), ['version 1']);
+});
+
+test('[SM-891] a node with the earlier code stops once the migration has succeeded', async () => {
+  await using cluster = await deployment(HELD);
+  using migration = await paused(cluster);
+  await cluster.deploy(first, [2]);
+  migration.end = () => undefined;
+  assert.match(String(await cluster.nodes[2]!.stopped), /version 2; this program has version 1/);
+});
+
+test('[SM-891] after a rollback of all nodes during a migration, accept helps', async () => {
+  await using cluster = await deployment(HELD);
+  using _ = await paused(cluster);
+  await cluster.deploy(first);
+  await until('all to wait', () =>
+    cluster.nodes.every((node) => node.status().machineFault !== undefined),
+  );
+  await assert.rejects(cluster.seats(), /lacks the migration/);
+  await cluster.nodes[0]!.machine(first).accept({ timeout: '30s' });
+  assert.deepEqual(await cluster.seats(), ['version 1']);
+});
+
 test('[SM-891] a migration waits for level 5', () => {
   const hosted = seatsWith(convert).guest() as HostedMachine;
   const registry = new RegistryStateMachine({ machines: new Map([['seats', hosted]]) });
@@ -156,4 +219,32 @@ test('[SM-891] a migration waits for level 5', () => {
   assert.equal(isProposed(), false);
   registry.levelRaised(5, at(3));
   assert.equal(isProposed(), true);
+});
+
+function* inSteps(state: Seats): Generator<void> {
+  yield;
+  convert(state);
+}
+
+const stepsOf = (migration: (state: Seats) => unknown): unknown[] => [
+  ...(seatsWith(migration).guest() as HostedMachine).migrate!(1, 2, 5),
+];
+
+test('[SM-890] a migration of any shape runs, or fails with its cause', () => {
+  const compiled = stepsOf((state) => {
+    const steps = inSteps(state);
+    const own = { next: () => steps.next(), throw: (error: unknown) => steps.throw(error) };
+    return { ...own, [Symbol.iterator]: () => own };
+  });
+  assert.equal(compiled.length, 1);
+  const shapes = {
+    *withoutStar(state: Seats) {
+      yield inSteps(state);
+    },
+    async *asynchronous(state: Seats) {
+      yield await Promise.resolve(convert(state));
+    },
+  };
+  assert.throws(() => stepsOf((state) => shapes.withoutStar(state)), /use `yield\*`/);
+  assert.throws(() => stepsOf((state) => shapes.asynchronous(state)), /not iterable/);
 });

@@ -91,8 +91,26 @@ test('[SM-854] each kind of change gives another net digest, by fixed rules', ()
   assert.equal(new Set(digests).size, steps.length);
   assert.equal(
     digests.reduce((sum, one) => (sum + one) | 0),
-    1495583704,
+    1902687534,
   );
+});
+
+/** The net digest of writes to one key. An empty value deletes it. */
+const ofWrites = (...values: string[]): number =>
+  digestOf((_, { keys }) => {
+    for (const value of values) {
+      if (value === '') keys.delete('k');
+      else keys.put('k', value);
+    }
+  }, NEWEST_LEVEL);
+
+test('[SM-854] the order of writes of keys counts, and every option of a schedule', () => {
+  assert.notEqual(ofWrites('new', 'paid'), ofWrites('paid', 'new'));
+  assert.notEqual(ofWrites('', 'new'), ofWrites('new', ''));
+  const digests = ([{}, { missed: 'all' }, { overlap: 'skip' }] as const).map((more) =>
+    digestOf((_, { schedule }) => schedule('s', { cron: '@daily', ...more }, 0), NEWEST_LEVEL),
+  );
+  assert.equal(new Set(digests).size, 3);
 });
 
 test("[SM-210] at level 4 the order of changes, reads and a value's length do not matter", () => {
@@ -136,7 +154,7 @@ test('[SM-210] rejected commands have one digest, whatever they changed before t
 test('[SM-210] a replica whose digest differs rejects queries, until that is accepted', () => {
   const rig = scriptedRig();
   rig.do(commandOf({ note: 'a' }));
-  const machines = [{ machine: 'm', indexes: [rig.index], digests: [1] }];
+  const machines = [{ machine: 'm', indexes: [rig.index], digests: [2] }];
   resultOf(rig.do({ type: 'checkMachines', machines }), 'done');
   assert.throws(() => notesOf(rig), /did something else at log index/);
   assert.deepEqual(notesOf(rig, 'n'), []);

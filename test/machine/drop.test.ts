@@ -155,9 +155,18 @@ test('[SM-101] a replica is no longer suspect once the machine that differed is 
   run(rig, { note: 'a' });
   rig.do({
     type: 'checkMachines',
-    machines: [{ machine: 'm', indexes: [rig.index], digests: [1] }],
+    machines: [{ machine: 'm', indexes: [rig.index], digests: [2] }],
   });
   assert.equal(rig.machine.isSuspect, true);
   drop(rig);
   assert.equal(rig.machine.isSuspect, false);
+});
+
+test('[SM-856] a drop leaves a replica suspect if its revisions may differ', () => {
+  const rig = scriptedRig();
+  run(rig, { put: [['k', '']] });
+  const machines = [{ machine: 'm', indexes: [rig.index], digests: [2] }];
+  rig.do({ type: 'checkMachines', machines });
+  drop(rig);
+  assert.equal(rig.restored(rig.snapshot()).machine.isSuspect, true);
 });

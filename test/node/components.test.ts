@@ -429,6 +429,7 @@ test('[NODE-19] entries of earlier terms do not yet make a leader of the leader 
     machines: () => new Map(),
     voters: () => ({ missing: [], needed: [] }),
     isReadable: () => true,
+    queued: () => [],
   });
   const apply = (index: number, term: number): void =>
     duties.applied(makeEntry(index as LogIndex, term as Term, 0, 'noop', bytes('')));

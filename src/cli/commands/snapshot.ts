@@ -12,6 +12,7 @@ import { expectBytesOnStdout, isStandard } from '../standard-streams.ts';
 interface SaveFlags {
   readonly force?: boolean;
   readonly local?: boolean;
+  readonly allowDiverged?: boolean;
 }
 
 function addSave(snapshot: Command): void {
@@ -20,6 +21,7 @@ function addSave(snapshot: Command): void {
     .description('write a backup of the whole registry into a file')
     .option('--force', 'overwrite the file if it exists')
     .option('--local', "back up one node's local state; works without a quorum")
+    .option('--allow-diverged', 'accept a node on which a state machine has diverged')
     .addHelpText(
       'after',
       `
@@ -39,8 +41,9 @@ ${examples(
       await withClient(command, async ({ client, options: { format } }) => {
         const toStdout = isStandard('stdout', file);
         if (toStdout) expectBytesOnStdout('a backup');
+        const consistency = flags.local === true ? 'local' : 'linearizable';
         const bytes = await saveInterruptibly(toStdout ? undefined : file, flags, (signal) =>
-          client.backup({ signal, consistency: flags.local === true ? 'local' : 'linearizable' }),
+          client.backup({ signal, consistency, allowDiverged: flags.allowDiverged === true }),
         );
         // Print no result line: on stdout it would corrupt the backup, and the progress line on
         // stderr has already shown the size.

@@ -19,4 +19,6 @@ export interface BackupOptions extends CallOptions {
    * requires no quorum.
    */
   readonly consistency?: Consistency;
+  /** Accept a node on which a state machine has diverged. It may lack acknowledged writes. */
+  readonly allowDiverged?: boolean;
 }

@@ -1,5 +1,5 @@
 /** Receives a backup from a node, as the bytes that `saveBackup` writes into a file. */
-import { HoldfastError, unreachable, type Consistency } from '../../base/index.ts';
+import { HoldfastError, unreachable } from '../../base/index.ts';
 import {
   encodeBackup,
   type BackupOrigin,
@@ -41,10 +41,9 @@ export async function* streamBackup(
 }
 
 async function begin(source: BackupSource, options: BackupOptions): Promise<StartedCall> {
-  const { consistency = 'linearizable', signal } = options;
   const failures: HoldfastError[] = [];
   for (const endpoint of source.endpoints) {
-    const call = new BackupCall(source, endpoint, consistency, signal);
+    const call = new BackupCall(source, endpoint, options);
     const outcome = await call.started;
     if (!(outcome instanceof HoldfastError)) return new StartedCall(call, outcome);
     failures.push(outcome);
@@ -89,8 +88,7 @@ class BackupCall implements Exchange {
   readonly started: Promise<BackupOrigin | HoldfastError>;
   readonly #connection: Connection;
   readonly #source: BackupSource;
-  readonly #consistency: Consistency;
-  readonly #signal: AbortSignal | undefined;
+  readonly #options: BackupOptions;
   readonly #cancelTimer: () => void;
   readonly #chunks: Uint8Array[] = [];
   #start: (outcome: BackupOrigin | HoldfastError) => void = () => {};
@@ -99,15 +97,10 @@ class BackupCall implements Exchange {
   /** How the transfer ended; undefined while the backup is still being received. */
   #end: { readonly error: HoldfastError | undefined } | undefined = undefined;
 
-  constructor(
-    source: BackupSource,
-    endpoint: string,
-    consistency: Consistency,
-    signal: AbortSignal | undefined,
-  ) {
+  constructor(source: BackupSource, endpoint: string, options: BackupOptions) {
+    const { signal } = options;
     this.#source = source;
-    this.#consistency = consistency;
-    this.#signal = signal;
+    this.#options = options;
     this.started = new Promise((resolve) => {
       this.#start = resolve;
     });
@@ -133,7 +126,8 @@ class BackupCall implements Exchange {
   request(_connection: Connection, id: number): Request {
     this.#id = id;
     const timeoutMs = this.#source.startTimeoutMs;
-    return { type: 'backup', id, timeoutMs, consistency: this.#consistency };
+    const { consistency = 'linearizable', allowDiverged } = this.#options;
+    return { type: 'backup', id, timeoutMs, consistency, ...(allowDiverged && { allowDiverged }) };
   }
 
   response(response: Response): void {
@@ -193,7 +187,7 @@ class BackupCall implements Exchange {
   }
 
   readonly #abort = (): void => {
-    const cause: unknown = this.#signal?.reason;
+    const cause: unknown = this.#options.signal?.reason;
     this.#finish(new HoldfastError('aborted', 'the backup was aborted by its signal', { cause }));
   };
 
@@ -201,7 +195,7 @@ class BackupCall implements Exchange {
     if (this.#end !== undefined) return;
     this.#end = { error };
     this.#cancelTimer();
-    removeAbortListener(this.#signal, this.#abort);
+    removeAbortListener(this.#options.signal, this.#abort);
     this.#start(error ?? new HoldfastError('internal', 'the backup ended before it began'));
     this.#wake();
     this.#connection.forget(this.#id);

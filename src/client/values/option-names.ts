@@ -16,7 +16,7 @@ import type {
   TokenOptions,
 } from '../api/access.ts';
 import type { AnyMapOptions } from '../api/any-map-options.ts';
-import type { SaveOptions } from '../api/backup.ts';
+import type { BackupOptions, SaveOptions } from '../api/backup.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { CampaignOptions, ObserveOptions } from '../api/elections.ts';
 import type { TreeCompareOptions, TreeLockOptions, TreeNodeOptions } from '../api/hash-trees.ts';
@@ -176,6 +176,7 @@ export type KindOfCall =
   | 'createToken'
   | 'closeAccess'
   | 'verify'
+  | 'backup'
   | 'saveBackup';
 
 const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
@@ -213,6 +214,7 @@ const KNOWN: Readonly<Record<KindOfCall, OptionNames>> = {
   createToken: optionNames<TokenOptions>(createToken),
   closeAccess: optionNames<CloseAccessOptions>(closeAccess),
   verify: optionNames<VerifyOptions>(verify),
+  backup: optionNames<BackupOptions>({ ...read, allowDiverged: true }),
   saveBackup: optionNames<SaveOptions>(saveBackup),
 };
 
@@ -238,6 +240,7 @@ const ALL_OPTIONS: OptionNames = new Set([
  */
 const TYPES: ReadonlyMap<string, 'boolean' | 'string' | 'function'> = new Map([
   ...[
+    'allowDiverged',
     'auditsReads',
     'create',
     'descending',

@@ -52,7 +52,7 @@ export function currentDigest(): number {
 export function addChange(kind: number, subject = 0, value = 0): void {
   if (isNet && (kind <= Change.property || kind === Change.effect)) return;
   let hash = mix(mix(kind, subject), value);
-  if (isNet && kind === Change.event) hash = stir(stir(hash, 0), ++events);
+  if (isNet && (kind === Change.event || kind === Change.key)) hash = stir(stir(hash, 0), ++events);
   add(hash, 1);
 }
 

@@ -147,6 +147,10 @@ export class Applier {
     return this.#queuedBytes > BACKLOG_BYTES;
   }
 
+  get queued(): readonly Entry[] {
+    return this.#queue.slice(this.#head);
+  }
+
   /** The size of the queued entries' data. */
   get queuedBytes(): number {
     return this.#queuedBytes;

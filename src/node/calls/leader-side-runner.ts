@@ -41,6 +41,7 @@ export interface LeaderSideRunnerOptions {
   readonly voters: () => NonNullable<ClusterView['voters']>;
   /** Whether the state can be read: no restore is running, and no command is partly applied. */
   readonly isReadable: () => boolean;
+  readonly queued: () => readonly Entry[];
 }
 
 export class LeaderSideRunner implements LeaderService {
@@ -117,6 +118,15 @@ export class LeaderSideRunner implements LeaderService {
   /** Whether this node leads, and its leader side was activated in the current term. */
   get isActive(): boolean {
     return this.#raft.role === 'leader' && this.#term === this.#raft.term;
+  }
+
+  get servesQueries(): boolean {
+    if (this.isActive || this.#raft.role !== 'leader') return this.isActive;
+    const queued = this.#options.queued();
+    // With an entry of this term, the queue has all that earlier leaders committed.
+    if (queued.at(-1)?.term !== this.#raft.term) return false;
+    const commands = queued.flatMap(({ type, data }) => (type === 'command' ? [data] : []));
+    return this.#options.side?.servesEarly?.(commands) === true;
   }
 
   /** Milliseconds until the state machine's `due` has to be polled again. */
@@ -203,7 +213,7 @@ export class LeaderSideRunner implements LeaderService {
   }
 
   #serve(side: LeaderSide, waiters: readonly Waiter[]): void {
-    if (this.isActive) {
+    if (this.servesQueries) {
       const time = this.#options.stamp();
       for (const waiter of waiters) {
         settleWaiter(waiter, { type: 'ok', payload: side.query(waiter.command, time) });

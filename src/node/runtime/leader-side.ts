@@ -41,6 +41,8 @@ export interface LeaderSide {
   elected(time: number): void;
   /** The node calls it when it no longer leads. It must clear all state. */
   deposed(): void;
+  /** Whether `query` may be called before `elected`, while these commands are not applied yet. */
+  servesEarly?(unapplied: readonly Uint8Array[]): boolean;
   /** Serves a request. A majority has confirmed the leadership since the request arrived. */
   query(request: Uint8Array, time: number): Uint8Array;
   /**

@@ -18,7 +18,7 @@ import type { StateMachine } from '../runtime/state-machine.ts';
 import type { SnapshotSaver } from './snapshot-saver.ts';
 import type { SnapshotSender } from './snapshot-sender.ts';
 
-/** The election timeouts before a leadership transfer is retried: a failure delays commands. */
+/** The most election timeouts before a transfer is retried: each failure delays commands. */
 const RETRY_TIMEOUTS = 30;
 /** A follower holds its commit index for this many election timeouts after an offer or chunk. */
 const HOLD_TIMEOUTS = 3;
@@ -48,6 +48,7 @@ export class StateRepair {
   #restoredIndex: number;
   #isStartOver = false;
   #askAt = -Infinity;
+  #transfers = 0;
   #holdUntil = -Infinity;
   #comparesUntil = -Infinity;
 
@@ -105,7 +106,7 @@ export class StateRepair {
     if (isOffer) {
       if (raft.role !== 'leader') return this.#hold();
       if (index !== this.#suspectIndex || raft.transfer(from).type !== 'started') return;
-      this.#askAt = this.#after(RETRY_TIMEOUTS);
+      this.#askAt = this.#after(Math.min(RETRY_TIMEOUTS, 2 ** ++this.#transfers));
       const why = 'its state machines match the log, and one of this node does not';
       return this.#runtime.environment.log('warn', `leadership is handed to ${from}: ${why}`);
     }

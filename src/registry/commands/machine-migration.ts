@@ -2,8 +2,9 @@
  * Migrates a machine's state when a new version becomes active. Each node runs the migration once,
  * when it applies this command. See `MachineVersions` of the node for what follows a failure.
  */
-import { byteStringToUtf8 } from '../../base/index.ts';
+import { byteStringToUtf8, supports } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
+import { REGISTRY } from '../machine-digests.ts';
 import type { ByteString } from '../schema/basics.ts';
 import type { RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
@@ -25,8 +26,18 @@ export function migrateMachine(
   if (version <= (machines.inForce.versions.get(machine) ?? Infinity)) return done();
   const versions = new Map(machines.inForce.versions).set(machine, version);
   const active = { ...machines.inForce, versions };
-  machines.checkProgram(active);
   const hosted = machines.known.get(machine)!;
+  try {
+    machines.checkProgram(active);
+  } catch (error) {
+    if (!supports(state.level, 'migrationSteps')) throw error;
+    // The earlier code is the remedy for a migration that fails, so assume that this one did.
+    noteDigest(context, machine, hosted, true);
+    machines.digests.lacked.set(context.index, error as Error);
+    for (const name of [machine, REGISTRY]) machines.digests.mark(name, context.index);
+    machines.observer?.diverged(machines.digests.describe(machine, state.level));
+    return done();
+  }
   return after(convert(state, machine, version), (isDone) => {
     noteDigest(context, machine, hosted, !isDone);
     if (isDone) {

@@ -204,7 +204,7 @@ export function noteDigest(
   isRejected: boolean,
 ): void {
   if (digest === undefined || !supports(state.level, 'machineDigests')) return;
-  state.machines.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest);
+  state.machines.digests.note(machine, index, isRejected ? REJECTED_DIGEST : digest, state.level);
 }
 
 /**

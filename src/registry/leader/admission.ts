@@ -2,10 +2,14 @@
 import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkNotDiverged } from '../commands/machines.ts';
+import { REGISTRY } from '../machine-digests.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
 import type { RegistryCommand, TxnOp } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
+
+/** What an operator needs to accept a state. No result of these depends on revisions. */
+const ALWAYS_SERVED = new Set<string | undefined>(['openSession', 'closeSession', 'acceptMachine']);
 
 /**
  * Returns how many bytes a command may add to the state: 0 if it is allowed in a full state, and
@@ -43,10 +47,7 @@ function growthOfAll(
   return sum;
 }
 
-/**
- * Returns an error if the command uses a machine that has diverged on this node; see
- * `MachineDigests`.
- */
+/** Returns an error if the command uses what has diverged on this node; see `MachineDigests`. */
 export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastError | undefined {
   const decoded = state.machines.digests.diverged.size === 0 ? undefined : decode(state, bytes);
   if (decoded === undefined) return undefined;
@@ -60,7 +61,9 @@ export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastEr
       if (rejection !== undefined) return new HoldfastError(rejection.code, rejection.message);
     }
   }
-  return undefined;
+  const rejection = checkNotDiverged(state, REGISTRY);
+  if (!rejection || parts.every((part) => ALWAYS_SERVED.has(part?.command.type))) return undefined;
+  return new HoldfastError('quarantined', rejection.message);
 }
 
 function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {

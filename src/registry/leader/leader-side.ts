@@ -1,8 +1,9 @@
-import { encodeCommand, BARE_HEADER } from '../schema/codec/command.ts';
+import { encodeCommand, expiresSessions, BARE_HEADER } from '../schema/codec/command.ts';
 import { supports, type HoldfastError } from '../../base/index.ts';
 import { checkServed, growthWithin } from './admission.ts';
 import type { VoterView } from '../hosted-jobs.ts';
 import { JOBS } from '../schema/job-types.ts';
+import { REGISTRY } from '../machine-digests.ts';
 import { MachineTasks } from './machine-tasks.ts';
 import { PROPOSE_AGAIN_MS, SessionLeases } from './leases.ts';
 import { limitsAt, sameLimits } from '../schema/limits.ts';
@@ -164,16 +165,26 @@ export class RegistryLeaderSide {
     return this.leases.query(request, time);
   }
 
+  /** A new leader renews sessions during a migration, unless an earlier one has expired some. */
+  servesEarly(unapplied: readonly Uint8Array[]): boolean {
+    const { machines, level } = this.#state();
+    const migrates = [...(machines.versions.migrations ?? [])].some(([, one]) => !('error' in one));
+    return migrates && supports(level, 'migrationSteps') && !unapplied.some(expiresSessions);
+  }
+
   /**
    * The cluster time at which the next key or timer expires; see `LeaderSide`. Sessions are left
    * out: they are ended within a fraction of a second anyway.
    */
   get nextDueAt(): number {
-    const { store, nextDatedAt } = this.#state();
+    const { store, nextDatedAt, machines } = this.#state();
+    if (machines.digests.diverged.has(REGISTRY)) return Infinity;
     return Math.min(store.expiry.nextAt, nextDatedAt);
   }
 
   due(time: number, cluster: ClusterView = this.#localView): Uint8Array | undefined {
+    // A leader whose registry has diverged only replicates the log, until another takes over.
+    if (this.#state().machines.digests.diverged.has(REGISTRY)) return undefined;
     return (
       this.#limitsDue(time, cluster) ??
       (this.#leading ? this.#memoryLimit(cluster) : undefined) ??

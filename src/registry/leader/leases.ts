@@ -126,7 +126,7 @@ export class SessionLeases {
     const { rights, store, limits, level } = this.#state();
     const maxIds = Math.max(MAX_COMMAND_ITEMS, limits.maxSessions, store.sessions.size);
     const { login, query } = readQuery(request, maxIds);
-    this.#now = time;
+    if (this.#leading) this.#now = time;
     const isChecked = !rights.isOpen && login !== NODE;
     const rejection = isChecked ? checkLogin(rights, login, undefined) : undefined;
     if (rejection !== undefined) return encodeResult(atLevel(rejection, level));
@@ -151,7 +151,7 @@ export class SessionLeases {
       if (session === undefined) return NO_TIME;
       if (!isOwn(session) && (query.renew || !(seesAll || isKnown(session)))) return NO_TIME;
       const ttlMs = query.renew ? this.#renew(session, time) : (this.#live(session)?.ttlMs ?? 0);
-      return ttlMs === 0 ? NO_TIME : { ttlMs, remainingMs: this.remainingMs(session) ?? 0 };
+      return ttlMs === 0 ? NO_TIME : { ttlMs, remainingMs: this.remainingMs(session) ?? ttlMs };
     });
     return encodeLeaseResponse({ type: 'leases', leases });
   }
@@ -165,10 +165,11 @@ export class SessionLeases {
   }
 
   /** The lease of a session that can still be renewed. */
-  #live(session: SessionId): Lease | undefined {
-    const lease = this.#leases.get(session);
-    const isOpen = this.#state().store.sessions.get(session) !== undefined;
-    return isOpen && lease?.expiring === false ? lease : undefined;
+  #live(session: SessionId): Pick<Lease, 'ttlMs' | 'deadline'> | undefined {
+    const [lease, open] = [this.#leases.get(session), this.#state().store.sessions.get(session)];
+    // A renewal before `elected` needs no record: that will give each session its full TTL.
+    if (!this.#leading) return open && { ttlMs: open.ttlMs, deadline: 0 };
+    return open && lease?.expiring === false ? lease : undefined;
   }
 
   /** Returns a command that ends sessions whose leases ran out, or a tick when a key is due. */

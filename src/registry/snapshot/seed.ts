@@ -18,6 +18,7 @@ import { isReserved } from '../schema/reserved-keys.ts';
 import { importedState } from './imported-state.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { PAUSE, SnapshotView, writeSnapshot } from './snapshot-writer.ts';
+import { REGISTRY } from '../machine-digests.ts';
 import { RegistryState } from '../state.ts';
 import { Session } from '../store/session-table.ts';
 import { ITEMS_PER_STEP, type Steps } from '../steps.ts';
@@ -96,6 +97,7 @@ function* seedOf(state: RegistryState, index: number, raiseBy: number): Steps<Re
   // timer needs the machine's code.
   store.index = index;
   state.machines.digests.replaceUnchecked([]);
+  state.machines.digests.reset(REGISTRY);
   const context = { state, session: NO_SESSION, node: '', index };
   const progress = expireSessions(context, { type: 'expireSessions', sessions });
   if (progress.type === 'unfinished') yield* progress.steps;

@@ -5,9 +5,9 @@
  * that memory: few backups run at once, a backup fails if its client stalls, and it fails if too
  * much changes meanwhile.
  */
-import { HoldfastError, limitFields, messageOf, type Consistency } from '../../base/index.ts';
+import { HoldfastError, limitFields, messageOf, supports } from '../../base/index.ts';
 import type { Environment, NodeStatus } from '../../node/index.ts';
-import type { BackupOrigin } from '../../protocol/index.ts';
+import type { BackupOrigin, Request } from '../../protocol/index.ts';
 import type { RegistryStateMachine, Rights } from '../../registry/index.ts';
 import type { ServiceLimits } from '../limits.ts';
 
@@ -33,7 +33,7 @@ export interface BackupTarget {
  * before the node started: a node learns only from a leader which of its log entries are committed.
  */
 export function checkBackup(
-  consistency: Consistency,
+  consistency: Extract<Request, { type: 'backup' }>['consistency'],
   status: Pick<NodeStatus, 'leader' | 'appliedIndex' | 'inheritedIndex'>,
 ): HoldfastError | undefined {
   const { leader, appliedIndex, inheritedIndex = 0 } = status;
@@ -50,6 +50,13 @@ export function checkBackup(
     'log are committed. If no majority can come back, stop it, and use `holdfast recover` on its ' +
     'data directory, which keeps them';
   return new HoldfastError('no-quorum', text);
+}
+
+export function checkDiverged(view: BackupSource['view']): HoldfastError | undefined {
+  const isDiverged = view.divergence ?? view.machineSizes.some(({ divergedAt }) => divergedAt);
+  if (!isDiverged || !supports(view.level, 'netDigests')) return undefined;
+  const remedy = 'Use another node, or --allow-diverged (allowDiverged) to save this state anyway';
+  return new HoldfastError('wrong-version', `a machine has diverged on this node. ${remedy}`);
 }
 
 /** One backup in progress. */

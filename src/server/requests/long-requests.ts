@@ -5,7 +5,7 @@
 import { HoldfastError, supports } from '../../base/index.ts';
 import type { Request } from '../../protocol/index.ts';
 import { encodeQuery } from '../../registry/index.ts';
-import { checkBackup, type BackupTarget } from './backups.ts';
+import { checkBackup, checkDiverged, type BackupTarget } from './backups.ts';
 import type { ClientLimiter } from './client-limits.ts';
 import type {
   ClientScope,
@@ -129,6 +129,7 @@ export class LongRequests {
         const rejection =
           error ??
           this.#denial(request, login) ??
+          (request.allowDiverged ? undefined : checkDiverged(this.#context.registry)) ??
           checkBackup(request.consistency, this.#context.node.status());
         if (rejection !== undefined) return this.#ends.fail(request.id, rejection);
         const { backups } = this.#context;

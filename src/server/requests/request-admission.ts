@@ -80,12 +80,15 @@ export class RequestAdmission {
     if (this.#isStopping) {
       return new HoldfastError('stopped', 'this node is stopping; use another node');
     }
-    const why = this.#context.quarantined();
+    // Reject only remote clients' queries here: an in-process client has no other node to use.
+    const isRemote = this.#sink.client.address !== undefined;
+    const isWait = request.type === 'watch' || request.type === 'awaitGrant';
+    const mayMove = isWait || (isRemote && canMove(request));
+    const why =
+      this.#context.quarantined() ?? (mayMove ? this.#context.registry.divergence : undefined);
     if (why !== undefined && rejectedInQuarantine(request)) {
       return new HoldfastError('quarantined', `${why}; use another node`);
     }
-    // Reject only remote clients: an in-process client has no other node to use.
-    const isRemote = this.#sink.client.address !== undefined;
     if (isRemote && this.#context.node.isBehind === true && canMove(request)) {
       // Without a leader the node cannot catch up, and the cause may be a lost majority.
       return this.#context.leaderAddress() === ''

@@ -9,6 +9,7 @@ import {
   defineStateMachine,
   FileLogStore,
   Holdfast,
+  ofType,
   StateMap,
   type HoldfastNode,
   type StateMachineDefinition,
@@ -30,6 +31,18 @@ export const ordersWith = (fee: (amount: number) => number): Orders =>
     },
     query: ({ prices }) => [...prices.values()],
   });
+/** Has the state of `right`, but also emits an event, which takes a revision. */
+export const emitting: Orders = defineStateMachine({
+  name: 'orders',
+  event: ofType<number>(),
+  state: () => ({ prices: new StateMap<number, number>(), notes: new StateMap<number, string>() }),
+  apply({ prices, notes }, amount: number, { emit }) {
+    prices.set(prices.size, amount + 1);
+    notes.set(notes.size, 'x'.repeat(1000));
+    emit(amount);
+  },
+  query: ({ prices }) => [...prices.values()],
+}) as unknown as Orders;
 export const right: Orders = ordersWith(() => 1);
 export const edited: Orders = ordersWith(() => 2);
 export const random: Orders = ordersWith(Math.random);

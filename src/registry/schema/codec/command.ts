@@ -408,6 +408,10 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
   return form?.isLogged === true ? 'logged' : 'passed';
 }
 
+export function expiresSessions(bytes: Uint8Array): boolean {
+  return ownTagOf(bytes) === forms.expireSessions.number;
+}
+
 /**
  * Whether a batch is valid. Nodes check only the level of the whole batch, so a command of a later
  * level inside it would stop the members that do not know that command.
