@@ -86,7 +86,7 @@ export class MachineWarnings {
       [...this.#migrations].flatMap(([machine, version]) =>
         version <= (this.#migrated.get(machine) ?? 0)
           ? []
-          : `no run migrated machine ${machine} to version ${version}: give \`earlier\` to test that`,
+          : `no run migrated machine ${machine} to version ${version}: give \`earlier\``,
       ),
     ];
     return kinds.flatMap((lines) => lines.slice(0, MAX_NAMED));

@@ -61,7 +61,7 @@ export function runQuery(
     : authorize(rights, login, permissionsForQuery(query, new CurrentAuthorizationState(state)));
   if (rejection !== undefined) return rejection;
   const why = checkNotDiverged(state, REGISTRY)?.message;
-  // Operators examine a divergence with hash trees, and with queries of the diverged machine.
+  // Operators diagnose a divergence with hash trees, and with queries of the diverged machine.
   if (why && !isTreeQuery(bytes) && !('machine' in query && checkNotDiverged(state, query.machine)))
     return registryError('wrong-version', why);
   if (query.type !== 'rights') return dispatch(state, leases, query, login);

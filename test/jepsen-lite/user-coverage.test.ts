@@ -120,6 +120,6 @@ test('[KIT-697] failing timers and a migration that never ran are warnings', asy
   assert.equal(passed, true, summary);
   assert.deepEqual(warnings, [
     'no command of any timer of machine bank succeeded: no such account',
-    'no run migrated machine bank to version 2: give `earlier` to test that',
+    'no run migrated machine bank to version 2: give `earlier`',
   ]);
 });

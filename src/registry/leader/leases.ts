@@ -168,7 +168,8 @@ export class SessionLeases {
   #live(session: SessionId): Pick<Lease, 'ttlMs' | 'deadline'> | undefined {
     const [lease, open] = [this.#leases.get(session), this.#state().store.sessions.get(session)];
     // A renewal before `elected` needs no record: that will give each session its full TTL.
-    if (!this.#leading) return open && { ttlMs: open.ttlMs, deadline: 0 };
+    const isEarly = !this.#leading && Boolean(this.#state().machines.versions.migrations?.size);
+    if (isEarly) return open && { ttlMs: open.ttlMs, deadline: 0 };
     return open && lease?.expiring === false ? lease : undefined;
   }
 
