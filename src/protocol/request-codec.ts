@@ -253,8 +253,7 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       return { type: 'propose', id, timeoutMs, command: readPayload(reader, version) };
     }
     case QUERY: {
-      const timeoutMs = readTimeout(reader);
-      const consistency = readConsistency(reader);
+      const [timeoutMs, consistency] = [readTimeout(reader), readConsistency(reader)];
       return { type: 'query', id, timeoutMs, consistency, query: readPayload(reader, version) };
     }
     case LEADER_QUERY: {
@@ -308,10 +307,9 @@ function decodeFields(reader: ByteReader, version: number, tag: number, id: numb
       return { type: 'login', id, step };
     }
     case BACKUP: {
-      const timeoutMs = readTimeout(reader);
-      const call = { type: 'backup', id, timeoutMs, consistency: readConsistency(reader) } as const;
-      const allowDiverged = mayHoldMore(version) && reader.remaining > 0 && reader.u8() === 1;
-      return allowDiverged ? { ...call, allowDiverged } : call;
+      const [timeoutMs, consistency] = [readTimeout(reader), readConsistency(reader)];
+      const isSet = mayHoldMore(version) && reader.remaining > 0 && reader.u8() === 1;
+      return { type: 'backup', id, timeoutMs, consistency, ...(isSet && { allowDiverged: true }) };
     }
     default:
       if (mayHoldMore(version)) throw new UnknownRequestError(tag, id);
