@@ -109,7 +109,8 @@ export const repeatsHaveReasons: Rule<JobsView> = ({ eras, hasTrueDates }) =>
     }
     const look = looks.at(-1);
     if (!hasTrueDates || look === undefined || mayBeDrained(run, next)) return undefined;
-    const option = result === 'threw' || lost?.output === 'timeout' ? 'retryDelay' : 'lostDelay';
+    // A process that outlives its session may report the aborted run as a failure.
+    const option = result === 'threw' || lost !== undefined ? 'retryDelay' : 'lostDelay';
     // A skipped date brings the retry of the earlier one forward.
     if (run.declared.overlap === 'skip' && option === 'retryDelay') return undefined;
     const waitedNs = next.begin.call - look.call;
