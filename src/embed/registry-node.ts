@@ -47,7 +47,10 @@ import { resolveOptions } from '../server/lifecycle/server-options.ts';
 import { MAX_TIMER_MS } from '../system/index.ts';
 
 export interface StopOptions {
-  /** For a replica: overrides its option `handOver`. With 0 it stops at once and stays a member. */
+  /**
+   * For a replica: overrides its option `handOver`. It also bounds the drain of jobs. With 0 it
+   * stops at once and stays a member.
+   */
   readonly handOver?: Duration;
 }
 

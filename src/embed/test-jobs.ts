@@ -2,7 +2,7 @@
 import { EventEmitter, on } from 'node:events';
 import { checkKnownOptions, HoldfastError, optionNames } from '../base/index.ts';
 import type { Duration, Jobs } from '../client/index.ts';
-import type { JobsHost } from '../client/jobs/host.ts';
+import { decodeResult, encodeRequest, type JobsHost } from '../client/jobs/host.ts';
 import { ClientJobs } from '../client/jobs/jobs.ts';
 import { durationOrZero, invalid } from '../client/jobs/options.ts';
 import { JobsMachine } from '../jobs/index.ts';
@@ -34,6 +34,8 @@ interface Timer {
 
 const NAMES = optionNames<TestJobsOptions>({ now: true, patience: true });
 const SESSION = 1;
+
+const nextIteration = (): Promise<void> => new Promise((resolve) => setImmediate(resolve));
 
 /**
  * Returns jobs for a unit test, to use in place of `node.jobs`. They open no port and no file, and
@@ -131,10 +133,23 @@ class FakeHost implements JobsHost {
 
   readonly machine: JobsHost['machine'] = {
     propose: async ({ body }, options) => {
-      if (options?.session !== undefined) await this.#resumed;
+      if (options?.session === undefined) await nextIteration();
+      else {
+        // A declaration takes effect at once, without claims.
+        const command = decodeResult(body) as Extract<
+          Parameters<typeof encodeRequest>[0],
+          { type: 'sync' }
+        >;
+        const wants = command.wants.map((want) => ({ ...want, count: 0 }));
+        if (command.worker) this.#apply(encodeRequest({ ...command, ended: [], wants }).body);
+        await this.#resumed;
+      }
       return { payload: this.#apply(body), revision: 0 };
     },
-    query: async (body) => ({ payload: this.#rules.query(body, () => undefined), revision: 0 }),
+    query: async (body) => {
+      await nextIteration();
+      return { payload: this.#rules.query(body, () => undefined), revision: 0 };
+    },
     operation: () => {
       throw new HoldfastError('invalid-argument', 'testJobs has no transactions: start a node');
     },

@@ -48,7 +48,7 @@ export class JobsMachine implements HostedJobs {
   }
 
   query(body: Uint8Array, denial: QueuePermission): Uint8Array {
-    return encode(query(this.#state.fields, parse(body), denial));
+    return encode(query(this.#created?.fields ?? initialState(), parse(body), denial));
   }
 
   queues(): readonly QueueDetails[] {

@@ -73,7 +73,8 @@ function detailsOf(state: JobsState, name: string, queue: Queue): QueueDetails {
   const firstDue = (lost ?? fresh) && Math.min(lost?.due ?? Infinity, fresh?.due ?? Infinity);
   const { needed, missing } = state.voters;
   const isWithheld =
-    (suspectAt !== undefined || (lost !== undefined && sparesVoters(state, name))) &&
+    ((suspectAt !== undefined && counts.waiting + counts.running > 0) ||
+      (lost !== undefined && sparesVoters(state, name))) &&
     workers.some(({ node }) => needed.includes(node)) &&
     workers.every(({ node }) => [...needed, ...missing].includes(node));
   const details = { name, ...counts, firstDue, workers: workers.length, isWithheld };

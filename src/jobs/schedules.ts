@@ -56,7 +56,7 @@ export function fire(queues: Queues, name: string): void {
   const isAdded = !isMissed && addRun(queues, name, due, due).added;
   state.schedules.set(name, {
     ...schedule,
-    ...unplanned(queues, missed === 'all' ? due : date),
+    ...unplanned(queues, missed === 'all' ? due : date - (isMissed ? MISSED_MS : 0)),
     last: due,
     unmetSince: schedule.unmetSince ?? due,
     skipped: schedule.skipped + (isAdded ? 0 : 1),

@@ -57,6 +57,8 @@ export interface Worker extends WorkerIdentity {
   readonly ttlMs: number;
   readonly queues: readonly string[];
   readonly isLeaving?: true;
+  /** Its latest failed attempts. */
+  readonly failures?: readonly (readonly [id: string, date: number])[];
 }
 
 export interface JobsState {
@@ -124,10 +126,10 @@ export function declarers(state: JobsState, queue: string): readonly [Worker, Jo
 
 /**
  * Whether the voters that the majority needs leave the lost jobs of a queue alone. They take them
- * only in a cluster of one or two that has lost no voter, and has no other worker for them.
+ * only in a cluster of one or two that misses no voter, and has no other worker for them.
  */
 export function sparesVoters(state: JobsState, queue: string): boolean {
   const { missing, needed } = state.voters;
-  if (missing.length > 0 || state.queues.get(queue)!.suspectAt !== undefined) return true;
+  if (missing.length > 0) return true;
   return declarers(state, queue).some(([{ node }]) => !needed.includes(node));
 }

@@ -9,7 +9,7 @@ import type { Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { dateRequest, fire, nextDate, plan } from './schedules.ts';
 import { firstIn, idOf, jobsIn, Lane, sparesVoters, type Job, type JobsState } from './state.ts';
-import { declare, leave, workerOf } from './workers.ts';
+import { declare, leave, noteFailure, workerOf } from './workers.ts';
 
 /** A command claims no further job once its result has this much data. */
 const RESULT_CHARS = MIB / 2;
@@ -20,7 +20,7 @@ const RESULT_CHARS = MIB / 2;
 const TRIAL_MS = 5_000;
 /**
  * How long the needed voters leave a suspect queue alone. Its other jobs are probably harmless, so
- * the wait is bounded. All runs of a schedule are alike, and wait while the voters are needed.
+ * the wait is bounded. All runs of a schedule are alike, and wait while a voter is missing.
  */
 const SUSPECT_MS = 300_000;
 
@@ -72,6 +72,7 @@ function endRun(queues: Queues, end: unknown): string | undefined {
   else {
     const isLast = outcome === 'dead' || job.attempt >= state.policies.get([queue, at])!.attempts;
     queues.fail(job, text(error, 'error'), isLast ? undefined : retryAt);
+    noteFailure(queues, at, job);
   }
   return queue;
 }
@@ -155,13 +156,14 @@ function nextJob(
   isNeeded: boolean,
 ): { readonly job: Job; readonly at: number } | undefined {
   const { waiting, suspectAt } = state.queues.get(name)!;
-  const isSuspect = isNeeded && suspectAt !== undefined;
-  if (waiting === 0 || (isSuspect && state.schedules.has(name))) return undefined;
+  const from = isNeeded && suspectAt !== undefined ? suspectAt + SUSPECT_MS : 0;
+  const isHeld = from > 0 && state.voters.missing.length > 0 && state.schedules.has(name);
+  if (waiting === 0 || isHeld) return undefined;
   const job = firstInTurn(state, name, Lane.waiting);
-  const fresh = job && { job, at: Math.max(job.at, isSuspect ? suspectAt + SUSPECT_MS : 0) };
+  const fresh = job && { job, at: Math.max(job.at, from) };
   const lost = firstInTurn(state, name, Lane.lost);
   if (lost === undefined || (isNeeded && sparesVoters(state, name))) return fresh;
-  const at = Math.max(lost.at, state.trial.until);
+  const at = Math.max(lost.at, state.trial.until, from);
   return fresh !== undefined && fresh.at < at ? fresh : { job: lost, at };
 }
 

@@ -3,10 +3,12 @@ import type { VoterView } from '../registry/index.ts';
 import { fields, list, malformed, policyOf, rejected, text, whole, type Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { reconcile } from './schedules.ts';
-import { jobsIn, Lane, type Worker } from './state.ts';
+import { idOf, jobsIn, Lane, type Job, type Worker } from './state.ts';
 
 /** The heap that a worker's declaration of one queue may take. */
 const DECLARATION_BYTES = 4_096;
+/** The failed attempts that count as a possible cause if their voter goes missing. */
+const FAILURES = { count: 10, withinMs: 30_000 };
 
 /** Returns the worker of the command's session, which its first command introduces. */
 export function workerOf({ state, call }: Queues, identity: unknown): Worker {
@@ -67,24 +69,45 @@ function ids(value: unknown): string[] {
   return list(value, 'voters').map((id) => text(id, 'voter'));
 }
 
-/** A queue that a missing voter was running may have ended its process. */
+/** Such a job may still end the process, as by a promise that rejects later. */
+export function noteFailure({ state, date }: Queues, session: number, job: Job): void {
+  const worker = state.workers.get(session)!;
+  const failures = [...(worker.failures ?? []), [idOf(job), date] as const];
+  state.workers.set(session, { ...worker, failures: failures.slice(-FAILURES.count) });
+}
+
 function noteVoters(queues: Queues, voters: VoterView): void {
-  const { state, date } = queues;
-  const before = state.voters;
+  const { state } = queues;
+  const [before, { missing, needed }] = [state.voters, voters];
   if (JSON.stringify(before) === JSON.stringify(voters)) return;
   state.voters = voters;
-  for (const [session, { node, queues: names }] of state.workers) {
-    if (!voters.missing.includes(node) || before.missing.includes(node)) continue;
-    for (const name of names) {
-      const [run] = jobsIn(state, name, Lane.running, session);
-      if (run !== undefined) queues.change(name, () => ({ suspectAt: date }));
-    }
+  for (const [session, worker] of state.workers) {
+    const isGone = missing.includes(worker.node) && !before.missing.includes(worker.node);
+    if (isGone) suspect(queues, session, worker);
   }
+  // In a cluster of one or two every voter is needed, so it only has to be as large as before.
+  const isAsBefore = needed.length >= before.needed.length + before.missing.length;
+  const isRestored = missing.length === 0 && (needed.length === 0 || isAsBefore);
   for (const [name, { suspectAt }] of Array.from(state.queues)) {
-    const isCleared = suspectAt !== undefined && voters.missing.length + voters.needed.length === 0;
-    if (isCleared) queues.change(name, () => ({ suspectAt: undefined }));
+    if (isRestored && suspectAt !== undefined)
+      queues.change(name, () => ({ suspectAt: undefined }));
     if (before.needed.length > 0) queues.wake(name);
   }
+}
+
+/** What a missing voter was running, or had just failed at, may have ended its process. */
+function suspect(queues: Queues, session: number, worker: Worker): void {
+  const { state, date } = queues;
+  const suspects = worker.queues.flatMap((name) => {
+    const [run] = jobsIn(state, name, Lane.running, session);
+    return run ?? [];
+  });
+  for (const [id, failedAt] of worker.failures ?? []) {
+    const job = date - failedAt <= FAILURES.withinMs ? state.jobs.get(id) : undefined;
+    if (job?.lane === Lane.waiting) queues.enqueue(job, job.due, { lost: 1 });
+    if (job !== undefined) suspects.push(job);
+  }
+  for (const { queue } of suspects) queues.change(queue, () => ({ suspectAt: date }));
 }
 
 function remove(queues: Queues, session: number, worker: Worker): void {

@@ -150,6 +150,32 @@ test('[JOB-13] an only voter takes a lost job only if no other process can', () 
   assert.deepEqual(rig.claim(2), [id]);
 });
 
+test('[JOB-13] a job whose attempt failed just before its voter went missing waits, too', () => {
+  const rig = new Rig();
+  rig.add();
+  const [id, token] = rig.sync(1).runs[0]!;
+  rig.claim(1, {}, [[id, token, 'failed', 1_000, 'it failed']]);
+  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
+  rig.date += 600_000;
+  assert.deepEqual(rig.claim(2), []);
+  rig.sweep();
+  assert.deepEqual(rig.claim(2), [id]);
+});
+
+test('[JOB-13] a cluster of two goes on when its voter is back, or five minutes after', () => {
+  for (const [needed, waitMs] of [[['n2', 'n1'], 0] as const, [['n2'], 180_000] as const]) {
+    const rig = new Rig();
+    rig.tick(1);
+    rig.sweep({ missing: ['n1'], needed: ['n2'] });
+    assert.deepEqual([rig.tick(2).runs, rig.tick(2).runs], [[], []]);
+    rig.sweep({ missing: [], needed });
+    assert.equal(rig.sync(2, { count: 1 }).nextInMs ?? 0, waitMs);
+    rig.date += waitMs;
+    rig.claim(2);
+    assert.equal(rig.queue.waiting, 0);
+  }
+});
+
 test('[JOB-13] a schedule that a missing voter ran waits for it, except on other processes', () => {
   const rig = new Rig();
   assert.equal(rig.tick(1).runs.length, 1);
@@ -203,13 +229,20 @@ test('[JOB-11] missed says what becomes of the dates of an outage', () => {
     const rig = new Rig();
     const policy = { ...POLICY, rule: { ...RULE, missed } };
     let { dateRequest: asked } = rig.sync(1, { policy });
+    const start = rig.date;
     rig.date += 210_000;
     while (asked !== undefined) {
-      asked = rig.sync(1, { plan: [asked.serial, asked.after + 60_000] }).dateRequest;
+      const next = asked.after + 60_000 - ((asked.after - start) % 60_000);
+      asked = rig.sync(1, { plan: [asked.serial, next] }).dateRequest;
     }
-    return rig.queue.running;
+    const { schedule, running } = rig.queue;
+    return [running, schedule!.last! - start];
   });
-  assert.deepEqual(counts, [1, 3, 0]);
+  assert.deepEqual(counts, [
+    [1, 60_000],
+    [3, 180_000],
+    [1, 180_000],
+  ]);
 });
 
 test('[JOB-14] a schedule that always fails, or is never worked off, stays small', () => {

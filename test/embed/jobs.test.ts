@@ -40,7 +40,12 @@ test('[JOB-7] [JOB-16] [JOB-19] each job runs once in its limits as leaders chan
   }
   const all = Array.from({ length: 150 }, (_, i) => i);
   await Promise.all(all.map((n) => client.jobs.queue('q').add(n)));
-  for (let i = 0; i < 2; i++) await (await cluster.leader()).transfer();
+  const transfer = async () =>
+    (await cluster.leader()).transfer().then(
+      () => true,
+      () => false,
+    );
+  for (let i = 0; i < 2; i++) await until('a transfer', transfer);
   await until('an empty queue', async () => (await client.jobs.list()).length === 0);
   assert.deepEqual(
     done.toSorted((a, b) => a - b),
@@ -71,6 +76,13 @@ test('[JOB-1] [JOB-21] three nodes run each date once, and are silent between da
   }
   await until('three dates', () => dates.length >= 3);
   assert.deepEqual(dates.slice(1, 3), [dates[0]! + 1000, dates[0]! + 2000]);
+});
+
+test('[JOB-1] a schedule can be run as soon as it is declared', async () => {
+  await using node = await startOne();
+  const run = new Promise((resolve) => node.jobs.cron('report', '@yearly', resolve));
+  assert.equal((await node.jobs.runNow('report')).added, true);
+  await run;
 });
 
 test('[JOB-8] a job is added with a put, or not at all', async (t) => {

@@ -44,6 +44,8 @@ test('[JOB-2] mistakes are reported where they are made', async () => {
   assert.throws(cron({ cron: '@daily', limit: 2 }), /limit/);
   assert.throws(cron({ cron: '@daily', attempts: 0 }), /attempts is 0/);
   assert.throws(() => jobs.cron('r', '@daily', undefined as never), /give a function/);
+  const asInNodeCron = ['r', '@daily', fail, { timeZone: 'Asia/Tokyo' }];
+  assert.throws(() => Reflect.apply(jobs.cron.bind(jobs), null, asInNodeCron), /with its rule/);
   assert.throws(() => jobs.queue('a:b'), /1 to 128/);
   const queue = jobs.queue('q');
   assert.throws(() => queue.work(fail, { concurency: 1 } as never), /concurrency/);
@@ -141,6 +143,16 @@ test('[JOB-5] a failing job is retried, becomes a dead letter, and can be retrie
   assert.equal(await jobs.retry(id), true);
   await jobs.advance();
   assert.deepEqual(runs.at(-1)?.slice(0, 2), [id, 1]);
+});
+
+test('[JOB-5] a dead letter has the reason of its error', async () => {
+  const jobs = testJobs({ now });
+  const refused = new Error('ECONNREFUSED');
+  const errors = [new AggregateError([refused]), new Error('fetch', { cause: refused }), { a: 1 }];
+  jobs.cron('report', { cron: '@yearly', attempts: 1 }, () => Promise.reject(errors.shift()));
+  for (let i = 0; i < 3; i++) await jobs.runNow('report').then(() => jobs.advance());
+  const texts = (await jobs.list()).map(({ error }) => error);
+  assert.deepEqual(texts, ['ECONNREFUSED', 'fetch: ECONNREFUSED', '{ a: 1 }']);
 });
 
 test('[JOB-6] a run that times out has failed, however its handler ends', async () => {

@@ -136,6 +136,12 @@ export interface ListJobsOptions extends ReadOptions {
  */
 export interface Jobs {
   /**
+   * Resolves after `stop`. In a client with handlers, it rejects once the cluster has rejected the
+   * client for a minute, with `wrong-cluster` or `not-logged-in`. Unless you catch that, it ends
+   * the process, so that a supervisor can start it again.
+   */
+  readonly stopped: Promise<void>;
+  /**
    * Runs `handler` at each date of a cron rule, in one of the processes that declare it. The rule
    * of the newest of them applies. It returns at once, and registers in the background.
    *

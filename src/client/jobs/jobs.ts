@@ -32,7 +32,18 @@ export class ClientJobs implements Jobs {
     this.worker = new JobWorker(host);
   }
 
-  cron(name: string, when: string | CronOptions, handler: (run: JobRun) => unknown): void {
+  get stopped(): Promise<void> {
+    return this.worker.stopped;
+  }
+
+  cron(
+    name: string,
+    when: string | CronOptions,
+    handler: (run: JobRun) => unknown,
+    ...more: unknown[]
+  ): void {
+    if (more.length > 0)
+      throw invalid("cron takes options with its rule: { cron: '0 2 * * *', timeZone }");
     this.worker.add(cronSettings(name, when, handler));
   }
 
@@ -115,7 +126,8 @@ export class ClientJobs implements Jobs {
 
   async runNow(name: string, options?: CallOptions): Promise<AddedJob> {
     const command = { type: 'runNow', queue: checkName(name) } as const;
-    const added = await this.#propose<AddedJob | null>(command, options);
+    const run = (): Promise<AddedJob | null> => this.#propose(command, options);
+    const added = (await run()) ?? (await this.worker.registration(name)?.then(run)) ?? null;
     if (added !== null) return added;
     throw new HoldfastError(
       'not-found',

@@ -1,4 +1,5 @@
 /** One run of a job in this process: its handler, its signal and its outcome. */
+import { inspect } from 'node:util';
 import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { JOB_LIMITS, type ClaimedJob, type EndedRun } from '../../registry/schema/index.ts';
 import { callGuarded, checkOnRead } from '../../system/index.ts';
@@ -110,7 +111,7 @@ export class Run {
   #failed(error: unknown): EndedRun {
     const { environment, settings, warn } = this.owner;
     const { id, token, attempt } = this.call;
-    const text = oneLine(messageOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
+    const text = oneLine(reasonOf(error), JOB_LIMITS.textChars).slice(0, JOB_LIMITS.textChars);
     const isLast = error instanceof PermanentError || attempt >= settings.policy.attempts;
     const { onError } = settings;
     if (onError !== undefined) callGuarded('`onError` of a job', () => onError(error, this.call));
@@ -124,4 +125,15 @@ export class Run {
     if (isLast) return [id, token, 'dead', 0, text];
     return [id, token, 'failed', settings.retryDelayMs(attempt, environment.random()), text];
   }
+}
+
+/** Many errors have their reason elsewhere, such as those of `fetch` and of a failed connect. */
+function reasonOf(error: unknown): string {
+  const describe = (): string => {
+    if (typeof error !== 'object' || error === null) return messageOf(error);
+    const { message, cause, errors } = error as Partial<AggregateError>;
+    const parts = [message, cause ?? errors?.[0]].filter(Boolean);
+    return parts.length === 0 ? inspect(error, { depth: 1 }) : parts.map(messageOf).join(': ');
+  };
+  return callGuarded('a getter of an error', describe) ?? messageOf(error);
 }

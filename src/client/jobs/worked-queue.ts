@@ -14,6 +14,9 @@ const MAX_WAIT_MS = 600_000;
 export class WorkedQueue {
   readonly settings: WorkSettings;
   running = 0;
+  /** Resolves at the cluster's first response. */
+  readonly registered: Promise<void>;
+  #onRegistered!: () => void;
   readonly #host: JobsHost;
   readonly #onDue: () => void;
   #isDue = true;
@@ -27,6 +30,7 @@ export class WorkedQueue {
     this.#host = host;
     this.settings = settings;
     this.#onDue = onDue;
+    this.registered = new Promise((resolve) => (this.#onRegistered = resolve));
   }
 
   /** Makes the next command ask for jobs. */
@@ -58,6 +62,7 @@ export class WorkedQueue {
   /** Prepares the next request. Throws if the queue was denied, or its rule has no date here. */
   received(claims: JobClaims, session: WorkerSession, revision: number): void {
     const { error, dateRequest, nextInMs } = claims;
+    this.#onRegistered();
     this.#plan = undefined;
     this.#wakeIn(RETRY_MS);
     if (error !== undefined) throw new Error(error.message);

@@ -20,9 +20,15 @@ const CLOSE_MS = 1_000;
 /** The least time between two warnings of one kind about one queue. */
 const WARN_AGAIN_MS = 60_000;
 
+/** Errors that only a new client can overcome. The worker gives up once they have lasted. */
+const FINAL: ReadonlySet<string> = new Set(['wrong-cluster', 'not-logged-in']);
+const GIVE_UP_MS = 60_000;
+
 export class JobWorker {
   /** The node in whose process this worker runs; empty for a client. */
   node = '';
+  readonly stopped: Promise<void>;
+  #settle!: (stopping: Promise<void>) => void;
   readonly #host: JobsHost;
   readonly #queues = new Map<string, WorkedQueue>();
   readonly #runs = new Set<Run>();
@@ -43,6 +49,7 @@ export class JobWorker {
 
   constructor(host: JobsHost) {
     this.#host = host;
+    this.stopped = new Promise((resolve) => (this.#settle = resolve));
   }
 
   /** The longest time for which `stop` lets a run go on; undefined without any handler. */
@@ -67,10 +74,18 @@ export class JobWorker {
     this.#pump();
   }
 
+  /** Waits, for a bounded time, until the cluster knows of a queue that has a handler here. */
+  registration(name: string): Promise<void> | undefined {
+    const { environment, requestTimeoutMs } = this.#host;
+    const queue = this.#queues.get(name);
+    return queue && settledWithin(queue.registered, requestTimeoutMs, environment);
+  }
+
   /** A later call can shorten the drain. */
   stop(drainMs: number | undefined): Promise<void> {
     if (this.#stopping === undefined || drainMs !== undefined) this.abortIn(drainMs);
     this.#stopping ??= this.#drain();
+    this.#settle(this.#stopping);
     if (this.#session !== undefined) this.#pump();
     return this.#stopping;
   }
@@ -112,6 +127,8 @@ export class JobWorker {
     const { signal } = this.#closed;
     // Let the declarations of this tick share a command.
     await Promise.resolve();
+    const { environment } = this.#host;
+    let rejectedAtMs = Infinity;
     for (let failures = 0; !signal.aborted;) {
       try {
         const session = this.#session?.signal.aborted === false ? this.#session : undefined;
@@ -119,13 +136,20 @@ export class JobWorker {
         const command = session && this.#nextCommand(session);
         if (session !== undefined && command === undefined) break;
         await (session && command ? this.#sync(session, command) : this.#openSession());
-        failures = 0;
+        [failures, rejectedAtMs] = [0, Infinity];
       } catch (error) {
         for (const queue of this.#queues.values()) queue.markDue();
+        const isFinal = this.node === '' && FINAL.has((error as HoldfastError).code);
+        rejectedAtMs = isFinal ? Math.min(rejectedAtMs, environment.now()) : Infinity;
+        if (this.#stopping === undefined && environment.now() - rejectedAtMs >= GIVE_UP_MS) {
+          this.#settle(Promise.reject(error));
+          void this.stop(0);
+          break;
+        }
         const isUseless = this.#stopping !== undefined && !this.#isInDoubt && !this.#ended.length;
         if (isUseless || signal.aborted) break;
         if (failures > 0) this.#warn('wait', `jobs wait for the cluster: ${messageOf(error)}`);
-        await pause(backoffMs(RETRY, failures++), this.#host.environment, signal);
+        await pause(backoffMs(RETRY, failures++), environment, signal);
       }
     }
     this.#pumping = undefined;
