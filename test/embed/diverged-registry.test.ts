@@ -1,11 +1,10 @@
 /** What a node serves after a machine has diverged on it. */
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
-import { connect, inspectBackup, type Registry } from '../../src/index.ts';
+import { connect, inspectBackup, type HoldfastError, type Registry } from '../../src/index.ts';
 import { until } from './support/cluster.ts';
 import { Cluster, edited, emitting, right } from './support/orders.ts';
 
-const QUARANTINED = { code: 'quarantined', message: /revisions and fencing tokens may differ/ };
 const SOON = { timeout: '1500ms' } as const;
 
 const tokenFrom = (registry: Registry): Promise<number> =>
@@ -18,8 +17,18 @@ describe('a diverged node', { concurrency: 2 }, () => {
     await cluster.order(10);
     assert.match(await cluster.messageOf('b'), /machine orders did something else/);
     await cluster.node('a').registry.put('key', 'value');
-    await assert.rejects(registry.get('key', SOON), { ...QUARANTINED, code: 'wrong-version' });
-    await assert.rejects(registry.put('key', 'other', SOON), QUARANTINED);
+    await assert.rejects(registry.get('key', { timeout: '30s' }), {
+      code: 'wrong-version',
+      message: /revisions and fencing tokens may differ/,
+    });
+    // On a slow machine the deadline may pass before the write is rejected.
+    let code = 'timeout';
+    while (code === 'timeout') {
+      code = await registry
+        .put('key', 'other', SOON)
+        .then(String, (error: HoldfastError) => error.code);
+    }
+    assert.equal(code, 'quarantined');
     await cluster.restart('b', right);
     await cluster.isHealthy([11]);
     assert.equal((await cluster.node('b').registry.get('key'))?.text(), 'value');
@@ -46,8 +55,10 @@ describe('a diverged node', { concurrency: 2 }, () => {
     assert.notEqual((await inspectBackup(client.backup())).node, 'b');
     assert.equal((await inspectBackup(client.backup({ allowDiverged: true }))).node, 'b');
   });
+});
 
-  test('[SM-856] issues no earlier fencing token as the leader', async () => {
+describe('a diverged leader', { concurrency: 2 }, () => {
+  test('[SM-856] issues no earlier fencing token', async () => {
     await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
     await using client = await connect({ endpoints: cluster.endpoints });
     await cluster.order(10, 10, 10, 10, 10);

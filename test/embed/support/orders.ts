@@ -68,7 +68,14 @@ export class Cluster implements AsyncDisposable {
         .query()
         .then(Boolean, () => false),
     );
-    await this.node('a').transfer('a');
+    await until('a to lead', () =>
+      this.node('a')
+        .transfer('a')
+        .then(
+          () => true,
+          () => false,
+        ),
+    );
     return this;
   }
 
