@@ -19,6 +19,7 @@ import {
   writeFailure,
 } from '../../src/log-store/index.ts';
 import type { BlockChange, BlockMedium, PathLock, RecordName } from '../../src/log-store/index.ts';
+import { keepingWal, restoreKeptWal } from './kept-wal.ts';
 import { lacksSpace } from './space-probe.ts';
 import { findWalDamage, hasFrames, settleWal } from './wal-check.ts';
 import { WalSync } from './wal-sync.ts';
@@ -42,6 +43,9 @@ const MAX_IDLE_WAL_BYTES = 16 * 1024 * 1024;
 const JOURNAL_RECORD = 'journal';
 const NEEDED = Buffer.from('needed');
 const MOVED = Buffer.from('moved');
+
+/** The store's files besides its snapshots, in the order in which `destroy` deletes them. */
+const SUFFIXES = '-acknowledged,,-wal-kept,-wal,-shm,-journal,-owner,-owner.held,-probe'.split(',');
 
 const SCHEMA = `
   CREATE TABLE record (name TEXT PRIMARY KEY, bytes BLOB NOT NULL) WITHOUT ROWID;
@@ -224,6 +228,7 @@ export class SqliteMedium implements BlockMedium {
     checkStoreKind(path, this.kind);
     makeDirectory(dirname(path));
     await this.#takeLock();
+    restoreKeptWal(`${path}-wal`);
     if (checkHeader(path)) checkWal(path);
     const hadLog = hasFrames(`${path}-wal`);
     this.#openDatabase(identity);
@@ -290,7 +295,8 @@ export class SqliteMedium implements BlockMedium {
     if (said === undefined || !NEEDED.equals(said)) return;
     if (hadLog) {
       // The WAL exists: the last process just ended between a checkpoint and the next write.
-      this.#run((sql) => sql.putRecord.run(JOURNAL_RECORD, MOVED));
+      this.#isMarkedNeeded = true;
+      this.#run((sql) => this.#markMoved(sql));
       return;
     }
     const log = `${this.#options.path}-wal`;
@@ -426,11 +432,16 @@ export class SqliteMedium implements BlockMedium {
     try {
       if (this.#statements !== undefined) this.#markMoved(this.#statements);
     } catch {
-      // Ignore it: the checkpoint on closing fails too, so the WAL stays for the next start.
+      // The WAL is kept below, and the next start tries again.
     }
     this.#statements = undefined;
     if (this.#wal?.hasFailed === true) this.#settle();
-    this.#db?.close();
+    const db = this.#db;
+    // After a failed `open` the record is unknown.
+    const mayNeedWal = this.#isMarkedNeeded || this.#wal === undefined;
+    if (db !== undefined && mayNeedWal) keepingWal(`${this.#options.path}-wal`, () => db.close());
+    else db?.close();
+    this.#isMarkedNeeded = false;
     this.#db = undefined;
     this.#wal?.close();
     this.#wal = undefined;
@@ -458,18 +469,7 @@ export class SqliteMedium implements BlockMedium {
       try {
         checkHeader(path);
         this.#assertUnused();
-        for (const suffix of [
-          '-acknowledged',
-          '',
-          '-wal',
-          '-shm',
-          '-journal',
-          '-owner',
-          '-owner.held',
-          '-probe',
-        ]) {
-          rmSync(path + suffix, { force: true });
-        }
+        for (const suffix of SUFFIXES) rmSync(path + suffix, { force: true });
       } finally {
         await this.#lock?.release();
         this.#lock = undefined;

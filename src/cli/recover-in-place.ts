@@ -9,7 +9,7 @@
  * No node starts in the first two steps, and both can be undone.
  */
 import { accessSync, constants, existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { renameSync, statSync } from 'node:fs';
+import { lstatSync, renameSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { inPlaceRecoveryPaths, isPartOfStore } from '../log-store/data-directory.ts';
@@ -30,6 +30,8 @@ export function mayWriteBeside(data: string): boolean {
 
 /** Whether the directory can be renamed: its parent is writable, and it is no mount point. */
 export function isMovable(data: string): boolean {
+  // Moving a symbolic link would leave the old cluster at its target.
+  if (lstatSync(data).isSymbolicLink()) return false;
   if (!mayWriteBeside(data) || statSync(data).dev !== statSync(dirname(data)).dev) return false;
   // A bind mount may be on its parent's device. Linux compares the mounts before it looks for the
   // file, so renaming a file that does not exist reveals one.

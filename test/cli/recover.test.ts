@@ -1,6 +1,6 @@
 /** recover: one surviving data directory becomes a new cluster. */
 import assert from 'node:assert/strict';
-import { existsSync, readdirSync, statSync } from 'node:fs';
+import { existsSync, lstatSync, readdirSync, readFileSync, statSync, symlinkSync } from 'node:fs';
 import { mkdir, mkdtemp, rename, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -79,6 +79,18 @@ test("[CLI-130] a lone survivor's data becomes a new cluster, only on request", 
     again.kill('SIGTERM');
     await again.result;
   }
+  const backup = readFileSync(join(directory, 'b.rescued.hfb'));
+  const repeated = await runCli(['recover', ...data, '--abandon', cluster]);
+  assert.match(repeated.stderr, /nothing is left to do/);
+  assert.deepEqual(readFileSync(join(directory, 'b.rescued.hfb')), backup);
+});
+
+test('[CLI-130] a directory behind a symbolic link is recovered where it is', async () => {
+  const link = join(directory, 'link');
+  symlinkSync(await survivor('a', [1, 1], 'linked'), link);
+  const { code, stderr } = await runCli(['recover', '--data', link, '--abandon', 'linked']);
+  assert.equal(code, 0, stderr);
+  assert.ok(lstatSync(link).isSymbolicLink());
 });
 
 /** A store whose log has one entry for each of these terms, and then commands that put keys. */

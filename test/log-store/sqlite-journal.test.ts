@@ -1,8 +1,11 @@
 /** SQLite's write-ahead log once it was begun anew, over the frames of the round before. */
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, mkdtempSync, readdirSync, readFileSync } from 'node:fs';
+import { rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
+import Database from 'better-sqlite3';
 import { SqliteMedium } from '../../adapters/sqlite/sqlite-medium.ts';
 import { BackedLogStore, BlockBackend } from '../../src/log-store/index.ts';
 import type { LogStore } from '../../src/log-store/index.ts';
@@ -111,4 +114,30 @@ test('[LOG-23] sqlite: a frame with a damaged salt is reported as damage', async
       await assertRejects('corrupt-data', rig.open(image));
     }
   });
+});
+
+test('[LOG-23] sqlite: a disk that stays full after a checkpoint damages nothing', async (t) => {
+  const directory = mkdtempSync(join(tmpdir(), 'holdfast-sqlite-'));
+  t.after(() => rmSync(directory, { recursive: true }));
+  const medium = () => new SqliteMedium({ path: join(directory, 'log.db'), synchronous: 'full' });
+  const memory = new Database(':memory:');
+  const statements = Object.getPrototypeOf(memory.prepare('SELECT 1'));
+  memory.close();
+  const { run } = statements;
+  const full = t.mock.method(statements, 'run', function (this: unknown, ...values: unknown[]) {
+    if (String(values[1]) === 'moved') throw new Database.SqliteError('full', 'SQLITE_FULL');
+    return run.apply(this, values);
+  });
+  const [first, second, third] = [medium(), medium(), medium()];
+  const bytes = Buffer.from('acknowledged');
+  await first.open(bytes);
+  await first.commit({ records: [], removed: [], added: [{ first: 1, last: 1, bytes }] });
+  await first.close();
+  await assert.rejects(second.open(bytes), { code: 'disk-full' });
+  await second.close();
+  full.mock.restore();
+  await third.open(bytes);
+  assert.deepEqual(third.readBlock(1), bytes);
+  await third.close();
+  assert.deepEqual(readdirSync(directory), ['log.db']);
 });

@@ -1,5 +1,5 @@
 /** The command recover: a new cluster from the data directory of a surviving node. */
-import { existsSync } from 'node:fs';
+import { existsSync, renameSync, rmSync } from 'node:fs';
 import { rename } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
@@ -158,11 +158,17 @@ async function recover(
   data: string,
   stillLocked: StillLocked,
 ): Promise<Recovered> {
-  const survivor = await rescue(flags, data);
-  if (flags.abandon !== survivor.clusterId) {
+  // A repeat with the id of the old cluster must not replace that cluster's backup.
+  const rescued = await rescue(flags, data, '.new');
+  if (flags.abandon !== rescued.clusterId) {
+    rmSync(rescued.file);
     const text = `--abandon is '${flags.abandon}', but ${data} belongs to the cluster`;
-    throw usageError(`${text} ${survivor.clusterId}`);
+    throw usageError(
+      `${text} ${rescued.clusterId}. If an earlier run made it, nothing is left to do`,
+    );
   }
+  const survivor = { ...rescued, file: rescued.file.replace(/\.new$/, '') };
+  renameSync(rescued.file, survivor.file);
   return { survivor, kept: await replaceData(flags, survivor, stillLocked) };
 }
 
@@ -174,12 +180,12 @@ function existing(data: string): string {
   throw new HoldfastError('data-directory', `${text}; see docs/runbooks.md`);
 }
 
-async function rescue(flags: RecoverFlags, data: string): Promise<Survivor> {
+async function rescue(flags: RecoverFlags, data: string, suffix = ''): Promise<Survivor> {
   const { backupStore } = await import('../../index.ts');
   const { machines = {} } = flags.machines === undefined ? {} : await loadMachines(flags.machines);
   const store = await createStore(durableKind(flags.store, data), resolve(data));
   const stem = mayWriteBeside(resolve(data)) ? resolve(data) : join(resolve(data), 'holdfast');
-  const file = `${stem}.rescued.hfb`;
+  const file = `${stem}.rescued.hfb${suffix}`;
   const clusterName = flags.cluster ?? 'holdfast';
   const backup = await backupStore({
     store,
