@@ -60,16 +60,10 @@ function idleJob(queues: Queues, id: string): Job | undefined {
 function retry(queues: Queues, job: Job | undefined): boolean {
   if (job === undefined) return false;
   if ((queues.holderOf(job.queue, job.key) ?? idOf(job)) !== idOf(job)) return false;
-  release(queues, job.queue);
-  queues.enqueue(job, queues.date, { attempt: 0, lost: 0, token: undefined });
+  // An operator who asks for a run takes the risk that it ends a process.
+  queues.clearSuspicion(job.queue);
+  queues.enqueue(job, queues.date, { attempt: 0, lost: 0, token: 0 });
   return true;
-}
-
-/** An operator who asks for a run takes the risk that it ends a process. */
-function release(queues: Queues, name: string): void {
-  if (queues.state.queues.get(name)!.suspectAt === undefined) return;
-  queues.change(name, () => ({ suspectAt: undefined }));
-  queues.wake(name);
 }
 
 /** Discards a job by its id, or a dormant schedule by its name. */
@@ -86,6 +80,6 @@ function discard(queues: Queues, id: string): boolean {
 function runNow(queues: Queues, name: string): { id: string; added: boolean } | null {
   queues.authorize('write', name);
   if (!queues.state.schedules.has(name)) return null;
-  release(queues, name);
+  queues.clearSuspicion(name);
   return addRun(queues, name, queues.nextNumber(), queues.date);
 }

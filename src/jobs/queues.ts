@@ -65,6 +65,12 @@ export class Queues {
     this.state.queues.set(name, { ...queue, ...changes(queue) });
   }
 
+  clearSuspicion(name: string): void {
+    if (this.state.queues.get(name)!.suspectAt === undefined) return;
+    this.change(name, () => ({ suspectAt: undefined }));
+    this.wake(name);
+  }
+
   /**
    * Whether a queue may grow by this many bytes. It may take as much as all queues leave free, so
    * one that is flooded leaves half of the limit to the others.
@@ -78,10 +84,15 @@ export class Queues {
     return texts.reduce((sum, one = '') => sum + 4 * one.length, JOB_BYTES + 2 * data.length);
   }
 
-  insert(fresh: NewJob, data: string): Job {
-    const { queue, key, traceparent, due } = fresh;
+  insert({ queue, number, due, key, traceparent, isScheduled }: NewJob, data: string): Job {
     const bytes = Queues.bytesOf(data, queue, key, traceparent);
-    const job = { ...fresh, lane: Lane.waiting, at: due, attempt: 0, lost: 0, bytes };
+    const lane = Lane.waiting;
+    // All properties are named: with a spread that adds some, an add took 27 us instead of 14.
+    // prettier-ignore
+    const job = {
+      queue, number, due, key, traceparent, isScheduled, bytes,
+      lane, at: due, attempt: 0, lost: 0, token: 0,
+    };
     this.state.data.set(idOf(job), data);
     this.#replace(undefined, job);
     return job;

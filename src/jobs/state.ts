@@ -24,8 +24,8 @@ export interface Job {
   readonly isScheduled?: true | undefined;
   readonly key?: string | undefined;
   readonly traceparent?: string | undefined;
-  /** The token of its latest run. */
-  readonly token?: number | undefined;
+  /** The token of its latest run; 0 if there is none that may still end. */
+  readonly token: number;
   readonly error?: string | undefined;
 }
 

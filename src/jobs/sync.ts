@@ -60,7 +60,7 @@ function endRun(queues: Queues, end: unknown): string | undefined {
   const outcome = oneOf(given, 'outcome', ['done', 'failed', 'dead', 'returned']);
   const retryAt = date + whole(delay, 'delay', 0, LAST_DATE);
   const job = state.jobs.get(text(id, 'id'));
-  if (job === undefined || job.token !== whole(token, 'token')) return undefined;
+  if (job === undefined || job.token !== whole(token, 'token', 1)) return undefined;
   const { queue, lane, at } = job;
   // A later session may report a run, even one that counts as lost, until another run has begun.
   if (lane !== Lane.running && outcome !== 'done') return undefined;
@@ -80,17 +80,14 @@ function endRun(queues: Queues, end: unknown): string | undefined {
 function succeed(queues: Queues, job: Job): void {
   const { schedules } = queues.state;
   const lastSuccess = queues.date;
-  queues.remove(job, (all) => ({
-    succeeded: all.succeeded + 1,
-    lastSuccess,
-    suspectAt: undefined,
-  }));
+  queues.remove(job, ({ succeeded }) => ({ succeeded: succeeded + 1, lastSuccess }));
+  queues.clearSuspicion(job.queue);
   const schedule = schedules.get(job.queue);
   if (schedule !== undefined) schedules.set(job.queue, { ...schedule, unmetSince: undefined });
 }
 
 function giveBack(queues: Queues, job: Job, due: number): void {
-  queues.enqueue(job, due, { attempt: job.attempt - 1, token: undefined });
+  queues.enqueue(job, due, { attempt: job.attempt - 1, token: 0 });
 }
 
 /** Serves one queue. A denial or a limit is its result, so that the worker's other queues go on. */
@@ -133,7 +130,7 @@ function serve(queues: Queues, name: string, want: Fields, budget: { chars: numb
 
 function claim(queues: Queues, job: Job): ClaimedJob {
   const { state, date } = queues;
-  const { token = 0, attempt, due, number, traceparent = null } = queues.claim(job);
+  const { token, attempt, due, number, traceparent = null } = queues.claim(job);
   if (job.lane === Lane.lost) state.trial = { token, until: date + TRIAL_MS };
   // The number of a scheduled run is its date, and that of a run by hand is in microseconds.
   const dated = job.isScheduled && number <= LAST_DATE ? number : due;
@@ -151,7 +148,7 @@ function hasSlot({ state, call }: Queues, name: string): boolean {
  * worker's node, it gets no job that may have ended a process.
  */
 function nextJob(
-  { state }: Queues,
+  { state, date }: Queues,
   name: string,
   isNeeded: boolean,
 ): { readonly job: Job; readonly at: number } | undefined {
@@ -163,7 +160,9 @@ function nextJob(
   const fresh = job && { job, at: Math.max(job.at, from) };
   const lost = firstInTurn(state, name, Lane.lost);
   if (lost === undefined || (isNeeded && sparesVoters(state, name))) return fresh;
-  const at = Math.max(lost.at, state.trial.until, from);
+  // The end of a trial is far ahead only after an operator has reset the cluster's date.
+  const trialEnd = state.trial.until > date + TRIAL_MS ? 0 : state.trial.until;
+  const at = Math.max(lost.at, trialEnd, from);
   return fresh !== undefined && fresh.at < at ? fresh : { job: lost, at };
 }
 

@@ -88,9 +88,8 @@ function noteVoters(queues: Queues, voters: VoterView): void {
   // In a cluster of one or two every voter is needed, so it only has to be as large as before.
   const isAsBefore = needed.length >= before.needed.length + before.missing.length;
   const isRestored = missing.length === 0 && (needed.length === 0 || isAsBefore);
-  for (const [name, { suspectAt }] of Array.from(state.queues)) {
-    if (isRestored && suspectAt !== undefined)
-      queues.change(name, () => ({ suspectAt: undefined }));
+  for (const [name] of Array.from(state.queues)) {
+    if (isRestored) queues.clearSuspicion(name);
     if (before.needed.length > 0) queues.wake(name);
   }
 }

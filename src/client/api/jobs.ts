@@ -66,7 +66,8 @@ export interface CronOptions extends Omit<WorkOptions, 'limit'> {
   readonly missed?: MissedRuns | undefined;
   /**
    * A date that comes while an earlier run is unfinished: `skip` it, `wait` for that run, or
-   * `allow` both. The default is `skip`, and `wait` with `missed: 'all'`.
+   * `allow` both. The default is `skip`, and `wait` with `missed: 'all'`. A date that is skipped
+   * makes a pending retry due at once.
    */
   readonly overlap?: JobOverlap | undefined;
 }
