@@ -75,6 +75,7 @@ export async function simulate(
   if (isClusterTest(test)) checkClusterTest(test);
   else mustHave('stateMachine', test.stateMachine(), MACHINE_METHODS);
   const calls = new FailedCalls();
+  // The branches differ only in their types.
   const watched = isClusterTest(test) ? calls.watch(test) : calls.watch(test);
   const { run, explain, warnings } = new MachineRuns(watched);
   const own = {
