@@ -63,7 +63,11 @@ function jobDetails(state: JobsState, position: Position): JobDetails<string> {
 }
 
 export function queueDetails(state: JobsState): QueueDetails[] {
-  return Array.from(state.queues, ([name, queue]) => detailsOf(state, name, queue));
+  // A queue whose last worker has just left exists until the next sweep.
+  return Array.from(state.queues, ([name, queue]) => detailsOf(state, name, queue)).filter(
+    ({ waiting, running, dead, workers, schedule }) =>
+      waiting + running + dead + workers > 0 || schedule,
+  );
 }
 
 function detailsOf(state: JobsState, name: string, queue: Queue): QueueDetails {
