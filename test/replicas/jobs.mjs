@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { connect } from '../../dist/src/index.js';
-import { responder, until } from './listings.mjs';
+import { until } from './listings.mjs';
 
 const ADD_EVERY_MS = 100;
 /** What the page "Jobs" promises for the repeat after a kill. */
@@ -94,20 +94,17 @@ export async function killDuringJob(scenario) {
   return 1;
 }
 
-/** Nothing replaces the two replicas that the job ends. The second must be the standby. */
+/** The replica that the job has ended is replaced only after the job is due again. */
 export async function poisonJob(scenario) {
-  const { services, jobs } = await begin(scenario, 1);
+  const { start, services, jobs } = await begin(scenario, 1);
   const { id } = await jobs.queue('work').add('poison');
   const job = async () => (await jobs.list({ queue: 'work' }).catch(() => []))[0];
   const { due } = await until('its first run is lost', async () => (await job())?.error && job());
-  await sleep(due - 3_000 - Date.now());
-  const roles = await Promise.all(services.map(async ({ port }) => (await responder(port))?.role));
-  const voter = services[roles.indexOf('leader')];
+  await sleep(due + 3_000 - Date.now());
+  assert.equal(services.filter(({ hasEnded }) => hasEnded).length, 1);
+  // The job may end the new replica before that listens.
+  void start(1).catch(() => undefined);
   await until('it is a dead letter', async () => (await job())?.state === 'dead');
   assert.equal(runsOf(scenario).filter((run) => run.id === id).length, 2);
-  assert.deepEqual(
-    services.filter(({ hasEnded }) => !hasEnded),
-    [voter],
-  );
   return 1;
 }
