@@ -52,6 +52,12 @@ const bundle = (input, output, isLeftOut = () => false) => ({
       },
       load: (id) =>
         id === built('src/system/unbundle.js') ? 'export function unbundleImports() {}' : null,
+      /**
+       * Only dependencies lose unused code, so that users run what the tests have run. Rollup once
+       * took a callback for unused whose caller came through `import()`, and removed its call.
+       */
+      transform: (_, id) =>
+        id.includes('/node_modules/') ? null : { moduleSideEffects: 'no-treeshake' },
       /** Other files are found from the module that names them, which is in the package, too. */
       resolveImportMeta: (property, { chunkId, moduleId }) => {
         if (property !== 'url') return null;

@@ -3,7 +3,7 @@ import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
-import { HoldfastError } from '../../base/index.ts';
+import { HoldfastError, invariant } from '../../base/index.ts';
 import { isPartOfStore } from '../../log-store/data-directory.ts';
 import { syncDirectory } from '../../log-store/directory.ts';
 import type { LogStore } from '../../log-store/index.ts';
@@ -81,6 +81,7 @@ async function changeLocked(
   const old = await storeIn(from, data);
   if (kinds.includes(to)) await checkSame(old, await storeIn(to, data), shown);
   else await copyStore(old, to, data, stillLocked);
+  invariant(storeKindsIn(data).includes(to), 'the new store is in place', to);
   stillLocked();
   await discard(from, data);
   return from;
