@@ -24,6 +24,9 @@ const OTHER_COMMANDS = /^\.\/commands\/(?!check\.js)/;
 /** The fault kit recognizes these modules by their paths in stack traces. */
 const UNBUNDLED = built('jepsen-lite/explain/ambient/');
 
+/** The package itself may be inside a `node_modules` when it is bundled. */
+const isOwn = (id) => id.startsWith(built(''));
+
 const bundle = (input, output, isLeftOut = () => false) => ({
   input,
   output: {
@@ -41,7 +44,7 @@ const bundle = (input, output, isLeftOut = () => false) => ({
     if (!HARMLESS.has(warning.code)) throw new Error(warning.message);
   },
   external: (id) => isLeftOut(id) || (!id.startsWith('.') && !isAbsolute(id) && id !== JOINED),
-  treeshake: { moduleSideEffects: (id) => !id.includes('/node_modules/') },
+  treeshake: { moduleSideEffects: (id, isExternal) => isExternal || isOwn(id) },
   plugins: [
     {
       name: 'holdfast',
@@ -56,8 +59,7 @@ const bundle = (input, output, isLeftOut = () => false) => ({
        * Only dependencies lose unused code, so that users run what the tests have run. Rollup once
        * took a callback for unused whose caller came through `import()`, and removed its call.
        */
-      transform: (_, id) =>
-        id.includes('/node_modules/') ? null : { moduleSideEffects: 'no-treeshake' },
+      transform: (_, id) => (isOwn(id) ? { moduleSideEffects: 'no-treeshake' } : null),
       /** Other files are found from the module that names them, which is in the package, too. */
       resolveImportMeta: (property, { chunkId, moduleId }) => {
         if (property !== 'url') return null;
