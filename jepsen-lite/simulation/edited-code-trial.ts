@@ -1,7 +1,7 @@
 /**
  * The last test of a run: a follower is restarted with a machine whose `apply` was edited without a
- * new version. That node has to stop serving the machine. The registry and other nodes keep
- * working.
+ * new version. That node has to stop serving the machine, and other nodes keep working. From level
+ * 5 on it also rejects reads of the registry, if its revisions may differ.
  */
 import { HoldfastError, supports } from '../../src/base/index.ts';
 import type { RegistryClient } from '../../src/client/registry-client.ts';
@@ -43,7 +43,9 @@ export async function tryEditedCode(
   let broken: string | undefined = 'the calls after its restart did not end';
   let isDone = false;
   const work = async (): Promise<void> => {
-    broken = await brokenPromise(code, clients.add([leader.id]), clients.add([host.id]).registry);
+    const [atLeader, { registry }] = [clients.add([leader.id]), clients.add([host.id])];
+    const mayQuarantine = supports(cluster.state.levelOf(leader.id), 'netDigests');
+    broken = await brokenPromise(code, atLeader, registry, mayQuarantine);
     isDone = true;
   };
   world.wake();
@@ -60,6 +62,7 @@ async function brokenPromise(
   code: EditedCode,
   { registry: atLeader, incarnation }: ReturnType<ClientNetwork['add']>,
   atEdited: RegistryClient,
+  mayQuarantine: boolean,
 ): Promise<string | undefined> {
   for (let i = 0; i < COMMANDS; i++) {
     if ((await codeOf(code.propose(atLeader))) === 'wrong-version') {
@@ -67,7 +70,10 @@ async function brokenPromise(
     }
     await new Promise<void>((resolve) => incarnation.setTimer(PAUSE_MS, resolve));
     if ((await codeOf(code.query(atEdited))) !== 'wrong-version') continue;
-    if ((await codeOf(atEdited.get(KEY))) === undefined) return undefined;
+    const rejection = await codeOf(atEdited.get(KEY));
+    if (rejection === undefined) return undefined;
+    const isQuarantined = mayQuarantine && ['quarantined', 'wrong-version'].includes(rejection);
+    if (isQuarantined && (await codeOf(atLeader.get(KEY))) === undefined) return undefined;
     if (i === COMMANDS - 1) return 'it stopped serving the registry';
   }
   return `it still serves that machine after ${COMMANDS} commands`;
