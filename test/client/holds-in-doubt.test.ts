@@ -87,6 +87,17 @@ test('[LOCK-203] a put in doubt that took the lock is a hold until its unlock', 
   assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
 });
 
+test('[LOCK-203] a nested hold does not release the lock of a put in doubt', async () => {
+  const { time, registry } = await putInDoubt({ type: 'held' });
+  const inner = await time.until(registry.lock('k'));
+  await time.until(inner.unlock());
+  await time.advance(1_000);
+  const { lock } = (await time.until(registry.get('k')))!;
+  assert.equal(lock?.token, inner.token);
+  await time.until(registry.unlock('k', lock));
+  assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
+});
+
 test('[LOCK-203] a put in doubt that did not arrive is cancelled', async () => {
   const { time, registry, deliver } = await putInDoubt({ type: 'lost' });
   await time.advance(1_000);

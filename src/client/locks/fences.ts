@@ -47,6 +47,8 @@ export class Fence implements QueueEntryRef {
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
   removal: HoldfastError | undefined = undefined;
+  /** The token of the later grant that has ended this fence. */
+  replacedBy: FencingToken | undefined = undefined;
   /** Whether the program has received the rejection of a write, which reports the loss. */
   wasReported = false;
   readonly #opened: ClientSession | undefined;
@@ -118,6 +120,7 @@ export class Fences {
       const isReplaced = other.session === fence.session || (other.isOwn && fence.isOwn);
       if (!isReplaced || other.token > fence.token) continue;
       other.removal ??= new HoldfastError('not-held', `token ${fence.token} has replaced it`);
+      other.replacedBy = fence.token;
       if (!other.isBinding) this.#endHolds(other);
     }
     return fence;

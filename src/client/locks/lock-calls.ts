@@ -244,9 +244,11 @@ export class LockCalls {
     const fence = this.fences.granted({ name, session: acting.session, token: ANY_TOKEN }, acting);
     fence.handles++;
     const result = await this.locks.resultInDoubt(attempt, 'cancelled');
-    const lock = result?.type === 'key' && fence.handles > 0 ? result.view.lock : undefined;
+    const lock = result?.type === 'key' ? result.view.lock : undefined;
+    // Another caller that got the same queue entry has ended this fence, but not the put's hold.
+    const isHold = fence.handles > 0 || fence.replacedBy === lock?.token;
     if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, 'handles');
-    if (lock === undefined) claim.leave();
+    if (lock === undefined || !isHold) claim.leave();
     else this.#heldByPut({ name, ...lock }, acting, claim);
   }
 
