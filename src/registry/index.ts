@@ -25,7 +25,7 @@ export {
   type Requirements,
 } from './authorization/permissions.ts';
 export { READ_ALL, readKey, readRange } from './authorization/raw-key-permissions.ts';
-export { commandsInBatch } from './schema/codec/command.ts';
+export { commandsInBatch, opensSession } from './schema/codec/command.ts';
 export type { LargeRevision, RegistryContext, RegistryCounts } from './node-contract.ts';
 export type { EventFeed } from './event-feed.ts';
 export type { RegistryView } from './registry-view.ts';

@@ -1,6 +1,7 @@
 /** What connected clients see when the level of a cluster rises. */
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { NEWEST_LEVEL } from '../../src/base/index.ts';
 import {
   decodeEvents,
   decodeRequest,
@@ -187,4 +188,25 @@ test('[LEVEL-6] a command of a level that was not reached does not get into the 
   await delivered();
   assert.equal(client.single(2)?.type, 'ok');
   assert.equal(service.node.registry.view.limits.maxKeyBytes, 9);
+});
+
+test('[LOCK-204] a follower that lags sends the level before it opens a session', async (t) => {
+  const service = new TestService();
+  const { node } = service;
+  const status = node.status();
+  t.mock.method(node, 'status', () => ({ ...status, role: 'follower' }));
+  const client = service.open();
+  const header = { session: 0 as SessionId, sequence: 0, acknowledged: 0, node: 'a' };
+  const opening = { ttlMs: 60_000, label: '', metadata: NONE, trapExits: false } as const;
+  const command = encodeCommand(header, { type: 'openSession', ...opening });
+  client.send({ type: 'propose', id: 1, timeoutMs: 0, command });
+  await delivered();
+  assert.deepEqual([node.barriers, node.patience], [['linearizable'], []], 'nothing is proposed');
+
+  node.registry.levelRaised(NEWEST_LEVEL, { index: node.appliedIndex, term: 1, time: 0 });
+  node.turn();
+  node.turn();
+  await delivered();
+  const seen = client.responses.map((one) => (one.type === 'leader' ? one.level : one.type));
+  assert.deepEqual(seen, [NEWEST_LEVEL, 'ok']);
 });

@@ -1,5 +1,5 @@
-import type { HoldfastError } from '../../base/index.ts';
-import { GUEST, withLeaseLogin, withLogin } from '../../registry/index.ts';
+import { type HoldfastError, supports } from '../../base/index.ts';
+import { GUEST, opensSession, withLeaseLogin, withLogin } from '../../registry/index.ts';
 import type { ClientLogin } from '../auth/client-login.ts';
 import type { ClientLimiter } from './client-limits.ts';
 import { checkForLog } from './command-rules.ts';
@@ -29,7 +29,8 @@ export class Proposals {
 
   propose(request: RequestOf<'propose'>, open: OpenRequest): void {
     const check = (): HoldfastError | undefined => checkForLog(this.#context, request.command);
-    if (!this.#isUncertain && check() === undefined) return this.#proposeNow(request, open);
+    const mustWait = this.#isUncertain || this.#mayHideLevel(request.command);
+    if (!mustWait && check() === undefined) return this.#proposeNow(request, open);
     this.#onceCurrent(request, open, () => {
       const rejection = check();
       if (rejection === undefined) this.#proposeNow(request, open);
@@ -80,6 +81,16 @@ export class Proposals {
    */
   get #isUncertain(): boolean {
     return this.#login.isUncertain && (this.#ends.login === GUEST || !this.#mayNameLogin);
+  }
+
+  /**
+   * Whether the command would give a session to a client that was sent too low a level. Its writes
+   * in that session would have neither fences nor an order. A leader responds after it has applied.
+   */
+  #mayHideLevel(command: Uint8Array): boolean {
+    const { registry, logins, node } = this.#context;
+    if (supports(registry.level, 'fences') || !logins.isNew) return false;
+    return opensSession(command) && node.status().role !== 'leader';
   }
 
   /**

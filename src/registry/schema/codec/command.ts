@@ -408,6 +408,10 @@ export function useOfCommand(bytes: Uint8Array): 'refused' | 'passed' | 'logged'
   return form?.isLogged === true ? 'logged' : 'passed';
 }
 
+export function opensSession(bytes: Uint8Array): boolean {
+  return ownTagOf(bytes) === forms.openSession.number;
+}
+
 export function expiresSessions(bytes: Uint8Array): boolean {
   return ownTagOf(bytes) === forms.expireSessions.number;
 }
