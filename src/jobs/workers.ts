@@ -101,7 +101,8 @@ function suspect(queues: Queues, session: number, worker: Worker): void {
     const [run] = jobsIn(state, name, Lane.running, session);
     return run ?? [];
   });
-  for (const [id, failedAt] of worker.failures ?? []) {
+  // A process that has announced its stop was not ended by an earlier failure.
+  for (const [id, failedAt] of worker.isLeaving ? [] : (worker.failures ?? [])) {
     const job = date - failedAt <= FAILURES.withinMs ? state.jobs.get(id) : undefined;
     if (job?.lane === Lane.waiting) queues.enqueue(job, job.due, { lost: 1 });
     if (job !== undefined) suspects.push(job);
