@@ -172,6 +172,7 @@ class FakeHost implements JobsHost {
         isTrusted: true,
         maxBytes: Infinity,
         fits: () => true,
+        maxResultBytes: () => Infinity,
         denial: () => undefined,
         ttlOf: () => 1,
         wake: (queue, event) => this.#events.emit(queue, event),

@@ -4,7 +4,7 @@ import { LAST_DATE, malformed, optionalText, queueName, rejected, text, whole } 
 import type { Fields } from './input.ts';
 import { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
-import { declarers, idOf, Lane, type Job } from './state.ts';
+import { declarers, idOf, jobsIn, Lane, type Job } from './state.ts';
 import { sync } from './sync.ts';
 import { sweep } from './workers.ts';
 
@@ -66,13 +66,18 @@ function retry(queues: Queues, job: Job | undefined): boolean {
   return true;
 }
 
-/** Discards a job by its id, or a dormant schedule by its name. */
+/** Discards a job by its id, or a dormant schedule by its name, with its runs. */
 function discard(queues: Queues, id: string): boolean {
   const { state } = queues;
   const job = idleJob(queues, id);
   if (job !== undefined) queues.remove(job);
   else if (!state.schedules.has(id) || declarers(state, id).length > 0) return false;
-  else state.schedules.delete(id);
+  else {
+    state.schedules.delete(id);
+    const lanes = [Lane.lost, Lane.waiting, Lane.dead];
+    const left = lanes.flatMap((lane) => [...jobsIn(state, id, lane)]);
+    for (const run of left) if (run.isScheduled) queues.remove(run);
+  }
   queues.closeIfUnused(job?.queue ?? id);
   return true;
 }

@@ -11,8 +11,14 @@ import { dateRequest, fire, nextDate, plan } from './schedules.ts';
 import { firstIn, idOf, jobsIn, Lane, sparesVoters, type Job, type JobsState } from './state.ts';
 import { declare, leave, noteFailure, workerOf } from './workers.ts';
 
-/** A command claims no further job once its result has this much data. */
-const RESULT_CHARS = MIB / 2;
+/** The most bytes of claims in one result. The largest job fits. */
+const RESULT_BYTES = 2 * MIB;
+/** What a claim takes besides its data and `traceparent`. */
+const CLAIM_BYTES = 200;
+const NO_ROOM = {
+  code: 'state-full',
+  message: 'the nodes are short of memory for the state, and its next job is large: delete data',
+} as const;
 /**
  * Jobs that have lost a run begin one after another, at most this far apart. So one that ends its
  * process again takes neither the others with it, nor several processes at once.
@@ -23,6 +29,12 @@ const TRIAL_MS = 5_000;
  * the wait is bounded. All runs of a schedule are alike, and wait while a voter is missing.
  */
 const SUSPECT_MS = 300_000;
+
+/** The room for claims in the result of a command, and how much of it is used. */
+interface Budget {
+  readonly maxBytes: number;
+  bytes: number;
+}
 
 export function sync(queues: Queues, command: Fields): JobClaims[] {
   const { state, call } = queues;
@@ -36,7 +48,8 @@ export function sync(queues: Queues, command: Fields): JobClaims[] {
     for (const job of runs) if (!holds.has(job.token)) giveBack(queues, job, job.due);
   }
   if (command['isLeaving'] === true) leave(queues, call.session, true);
-  const budget = { chars: RESULT_CHARS };
+  // A result that cannot be cached would fail the whole command, each time that it is repeated.
+  const budget = { maxBytes: Math.min(RESULT_BYTES, 0.75 * call.maxResultBytes()), bytes: 0 };
   const wants = state.workers.get(call.session)!.isLeaving ? [] : list(command['wants'], 'wants');
   const claims = wants.map((want) => {
     const name = queueName(fields(want)['queue']);
@@ -91,7 +104,7 @@ function giveBack(queues: Queues, job: Job, due: number): void {
 }
 
 /** Serves one queue. A denial or a limit is its result, so that the worker's other queues go on. */
-function serve(queues: Queues, name: string, want: Fields, budget: { chars: number }): JobClaims {
+function serve(queues: Queues, name: string, want: Fields, budget: Budget): JobClaims {
   const { state, call, date } = queues;
   const count = whole(want['count'], 'count', 0, JOB_LIMITS.batch);
   try {
@@ -114,10 +127,14 @@ function serve(queues: Queues, name: string, want: Fields, budget: { chars: numb
   const runs: ClaimedJob[] = [];
   let next = nextJob(queues, name, isNeeded);
   for (; next !== undefined && next.at <= date; next = nextJob(queues, name, isNeeded)) {
-    if (runs.length === count || budget.chars <= 0 || !hasSlot(queues, name)) break;
-    const run = claim(queues, next.job);
-    budget.chars -= run[4].length;
-    runs.push(run);
+    if (runs.length === count || !hasSlot(queues, name)) break;
+    const texts = JSON.stringify([state.data.get(idOf(next.job)), next.job.traceparent]);
+    const bytes = CLAIM_BYTES + Buffer.byteLength(texts);
+    if (bytes > budget.maxBytes && runs.length === 0)
+      return { runs, nextInMs: null, error: NO_ROOM };
+    if (budget.bytes + bytes > budget.maxBytes) break;
+    budget.bytes += bytes;
+    runs.push(claim(queues, next.job));
   }
   const isIdle = runs.length < count;
   queues.markIdle(name, call.session, isIdle);

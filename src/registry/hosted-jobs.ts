@@ -26,6 +26,8 @@ export interface JobsCall {
   readonly maxBytes: number;
   /** Whether the state has memory left for this many bytes. */
   fits(bytes: number): boolean;
+  /** The size of the largest result that can be cached for retries now. */
+  maxResultBytes(): number;
   readonly denial: QueuePermission;
   /** Returns the TTL of a session in ms; undefined if it has ended. */
   ttlOf(session: number): number | undefined;

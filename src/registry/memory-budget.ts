@@ -80,6 +80,10 @@ export class MemoryBudget {
     return RESULTS_SHARE * Math.min(heapBytes, totalBytes) - this.#state.store.memory.resultBytes;
   }
 
+  get maxResultBytes(): number {
+    return Math.max(SMALL_RESULT_BYTES, this.freeResultBytes);
+  }
+
   /** Returns a rejection if a result of this heap size cannot be cached. */
   checkResult(heapBytes: number): RegistryError | undefined {
     if (heapBytes <= SMALL_RESULT_BYTES || heapBytes <= this.freeResultBytes) return undefined;

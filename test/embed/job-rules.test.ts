@@ -26,6 +26,7 @@ class Rig {
         isTrusted: true,
         maxBytes: this.maxBytes,
         fits: () => true,
+        maxResultBytes: () => Infinity,
         denial: () => undefined,
         ttlOf: (id) => (id === 0 || this.closed.has(id) ? undefined : 15_000),
         wake: (_, worker) => this.woken.push(worker),
@@ -160,6 +161,31 @@ test('[JOB-13] a job whose attempt failed just before its voter went missing wai
   assert.deepEqual(rig.claim(2), []);
   rig.sweep();
   assert.deepEqual(rig.claim(2), [id]);
+});
+
+test('[JOB-13] a voter that stops cleanly after a failed attempt holds nothing up', () => {
+  const rig = new Rig();
+  rig.add();
+  const [id, token] = rig.sync(1).runs[0]!;
+  rig.sync(1, {}, { ended: [[id, token, 'failed', 1_000, 'it failed']], isLeaving: true });
+  rig.closed.add(1);
+  rig.sweep({ missing: ['n1'], needed: ['n2', 'n3'] });
+  rig.date += 1_000;
+  assert.deepEqual(rig.claim(2), [id]);
+});
+
+test('[JOB-11] a schedule is discarded with its unfinished runs and dead letters', () => {
+  const rig = new Rig();
+  for (const outcome of ['dead', 'failed'] as const) {
+    const [id, token] = rig.tick(1).runs[0]!;
+    rig.claim(1, { count: 0 }, [[id, token, outcome, 3_600_000, 'no']]);
+  }
+  rig.tick(1);
+  rig.closed.add(1);
+  rig.sweep();
+  assert.deepEqual([rig.queue.waiting, rig.queue.dead], [2, 1]);
+  assert.equal(rig.apply({ type: 'discard', id: 'q' }), true);
+  assert.deepEqual(rig.machine.queues(), []);
 });
 
 test('[JOB-13] a cluster of two goes on when its voter is back, or five minutes after', () => {

@@ -174,6 +174,23 @@ test('[JOB-14] a full backlog leaves memory for locks, and can be worked off', a
   await until('an empty queue', async () => (await node.jobs.list({ limit: 1 })).length === 0);
 });
 
+test('[JOB-14] in a full state, a job that is too large to claim holds up no other', async (t) => {
+  const warnings = warningsOf(t);
+  await using node = await startOne({ settings: { ...SETTINGS, maxStateBytes: 6 << 20 } });
+  await using client = await connect({ endpoints: [node.address] });
+  const [huge, large] = [client.jobs.queue('huge'), client.jobs.queue('large')];
+  await huge.add('語'.repeat(250_000));
+  for (let i = 0; i < 4; i++) await large.add('語'.repeat(60_000));
+  await assert.rejects(async () => {
+    for (let i = 0; ; i++) await node.registry.put(`k${i}`, 'x'.repeat(100_000));
+  }, /no room/);
+  let runs = 0;
+  huge.work(() => undefined);
+  large.work(() => void runs++);
+  await until('four runs', () => runs === 4);
+  assert.match(warnings.join('\n'), /jobs of huge cannot run here: .*short of memory/);
+});
+
 test('[JOB-15] a role reaches only its queues', async (t) => {
   const warnings = warningsOf(t);
   await using node = await startOne();

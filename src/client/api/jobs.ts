@@ -171,8 +171,8 @@ export interface Jobs {
    */
   retry(id: string, options?: CallOptions): Promise<boolean>;
   /**
-   * Deletes a dead or waiting job by its id, or a dormant schedule by its name. Resolves to false
-   * if there is none.
+   * Deletes a dead or waiting job by its id, or a dormant schedule with its runs by its name.
+   * Resolves to false if there is none.
    */
   discard(id: string, options?: CallOptions): Promise<boolean>;
   /** Adds a run of a schedule. Rejects with `not-found` if there is none of this name. */

@@ -35,6 +35,7 @@ export function jobsCall(
     isTrusted: state.rights.isOpen || login === NODE,
     maxBytes: Math.min(JOBS_SHARE * Math.min(heapBytes, totalBytes), limits.maxMachineBytes),
     fits: (bytes) => bytes <= budget.freeBytes(MACHINES_SHARE),
+    maxResultBytes: () => budget.maxResultBytes,
     denial: queuePermission(state, login),
     ttlOf: (id) => state.store.sessions.get(id as SessionId)?.ttlMs,
     wake: (queue, worker) => open.events.replace(QUEUE_PREFIX + queue, String(worker)),
