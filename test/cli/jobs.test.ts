@@ -78,6 +78,11 @@ test('[JOB-40] dead letters are listed as text, and retried or discarded', async
   assert.equal(await ok('jobs', 'discard', '--all', 'mails'), '519 discarded\n');
   await client.jobs.stop();
   assert.match(await ok('jobs'), /^mails +- +- +- +1 +0 +0 +0 +no worker$/m);
+  assert.equal(await ok('jobs', 'discard', '--all', 'mails'), '0 discarded\n');
+  assert.equal(
+    await ok('jobs', 'discard', '--all', 'mails', '--state', 'waiting'),
+    '1 discarded\n',
+  );
 });
 
 test('[JOB-40] a role is granted a queue', async () => {

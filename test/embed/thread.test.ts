@@ -55,6 +55,25 @@ cases.set('[REPLICA-34] the registry keeps all rights when access is closed', as
   await Promise.all(clusters.map(check));
 });
 
+cases.set('[JOB-19] a replica with an ephemeral disk warns that jobs may be lost', async (t) => {
+  const path = mkdtempSync(join(tmpdir(), 'holdfast-thread-'));
+  const discover = await freeAddresses(1);
+  const node = await start(t, {
+    discover,
+    listen: discover[0],
+    create: true,
+    ephemeral: true,
+    path,
+  });
+  t.after(() => rmSync(path, { recursive: true }));
+  const warnings: string[] = [];
+  const listener = ({ message }: Error): void => void warnings.push(message);
+  process.on('warning', listener);
+  t.after(() => process.off('warning', listener));
+  await node.jobs.queue('mails').add(1);
+  await until('a warning', () => warnings.some((text) => text.includes('jobs of mails')));
+});
+
 cases.set('[REPLICA-32] a node on its own thread has the calls of any other', async () => {
   const lines: string[] = [];
   const thread = nodeWorker(alone);

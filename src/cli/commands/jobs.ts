@@ -71,12 +71,19 @@ const HELP = {
   ],
 } as const;
 
+type AllFlags = { readonly all?: string; readonly state: 'dead' | 'waiting' };
+
 function addSettlement(jobs: Command, action: keyof typeof HELP): void {
   const [done, description, reasons] = HELP[action];
   jobs
     .command(`${action} [ids...]`)
     .description(description)
     .option('--all <queue>', 'every dead letter of this queue or schedule')
+    .addOption(
+      new Option('--state <state>', 'with --all: the jobs to take')
+        .choices(['dead', 'waiting'])
+        .default('dead'),
+    )
     .addHelpText(
       'after',
       `
@@ -84,14 +91,14 @@ Exit code: 1 if one is left, since ${reasons}.
 The others are ${done} all the same.
 ${examples(`holdfast jobs ${action} mails:1798513200000`, `holdfast jobs ${action} --all mails`)}`,
     )
-    .action(async (given: string[], { all }: { all?: string }, command: Command) => {
+    .action(async (given: string[], { all, state }: AllFlags, command: Command) => {
       const ids = [...new Set(given)];
       if ((all !== undefined) === ids.length > 0)
         throw usageError('give either ids from `holdfast jobs list`, or --all QUEUE');
       const settle = async ({ client, options }: ClientContext): Promise<void> => {
         // Read all ids first: a job that fails again returns at the end of the list.
-        const dead = all === undefined ? [] : jobsOf(client.jobs, { queue: all, state: 'dead' });
-        for await (const { id } of dead) ids.push(id);
+        const found = all === undefined ? [] : jobsOf(client.jobs, { queue: all, state });
+        for await (const { id } of found) ids.push(id);
         const left: string[] = [];
         for (let at = 0; at < ids.length; at += BATCH) {
           const batch = ids.slice(at, at + BATCH);

@@ -35,6 +35,8 @@ export interface StartedNode {
   readonly dnsServers: readonly string[];
   /** The option `handOver` of a replica; undefined for a node with fixed peers. */
   readonly handOverMs: number | undefined;
+  /** Whether the replica's disk goes away with its process. */
+  readonly isEphemeral: boolean;
   /** The node's settings of these names. The program enforces them if the Worker is stuck. */
   readonly requestTimeoutMs: number;
   readonly stopTimeoutMs: number;

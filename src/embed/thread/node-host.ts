@@ -83,13 +83,14 @@ export class NodeHost implements NodeCalls {
     this.#handlers = new HandlerWatch(node, () => this.#program.call('ping'));
     void new PortCalls(this.#hello.reads, readsOf(this.#served), this.#hello.responses);
     const { id, address } = node;
-    const timeouts = {
+    const settings = {
       handOverMs,
+      isEphemeral: node instanceof ClientNode && node.jobs.isEphemeral,
       requestTimeoutMs: this.#setting('requestTimeoutMs'),
       stopTimeoutMs: this.#setting('stopTimeoutMs'),
     };
     const dnsServers = dnsServersInUse();
-    return { id, address, status: node.status(), clusterName, tls, dnsServers, ...timeouts };
+    return { id, address, status: node.status(), clusterName, tls, dnsServers, ...settings };
   }
 
   #setting(name: 'electionTimeoutMs' | 'requestTimeoutMs' | 'stopTimeoutMs'): number {

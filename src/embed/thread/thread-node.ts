@@ -86,6 +86,7 @@ export class ThreadNode extends ClientNode {
     } else {
       const { clusterId } = started.status;
       this.connect(() => this.members(), { clusterName, clusterId, tls, registry: settings });
+      this.jobs.isEphemeral = started.isEphemeral;
     }
     this.stopped = link.run(leaderships).then(async (why) => {
       leaderships.end();
