@@ -11,12 +11,8 @@
  */
 export { connect, statusOf, type HoldfastClient, type NewMember } from './connect.ts';
 export { joinToken } from './join-token.ts';
-export {
-  inspectBackup,
-  saveBackup,
-  type BackupReport,
-  type BackupSource,
-} from './backup/backup-file.ts';
+export { inspectBackup, saveBackup, type BackupReport } from './backup/backup-file.ts';
+export type { BackupSource } from './backup/backup-source.ts';
 export type { BackupMetadata } from '../protocol/index.ts';
 export type { CallEvent } from './link/call-events.ts';
 export type { EndpointStatus } from './link/probe.ts';

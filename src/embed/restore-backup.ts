@@ -15,7 +15,7 @@ import { loadSource, type EtcdImport, type RestoreSource } from './restore-sourc
 const DEFAULT_BUMP = 1_000_000_000;
 
 export interface RestoreOptions {
-  /** A backup, or a snapshot of etcd 3.4 to 3.6: the name of its file, or its bytes. */
+  /** A backup, or a snapshot of etcd 3.4 to 3.6, plain or in gzip: its file name, or its bytes. */
   readonly file: BackupSource;
   /** The store of this node: closed, and empty or incomplete. It is closed again afterwards. */
   readonly store: ServerOptions['store'];
@@ -111,7 +111,8 @@ const schema = z
  * From a snapshot of etcd, the cluster gets the keys with their revisions and versions, the leases,
  * the users and the roles.
  *
- * @throws HoldfastError `corrupt-data` when the backup is damaged, before the store is changed;
+ * @throws HoldfastError `corrupt-data` when the file is damaged or of another kind, and `too-large`
+ * when gzip unpacks to more than half of the memory, both before the store is changed;
  * `configuration-mismatch` when the store holds data; `invalid-argument`; and the errors of the
  * store. If the call fails later or is interrupted, the store does not start; call it again.
  *

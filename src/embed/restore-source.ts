@@ -1,6 +1,4 @@
 /** Loads the source of a restore: a backup of Holdfast, or a snapshot of etcd. */
-import { createReadStream } from 'node:fs';
-import { stat } from 'node:fs/promises';
 import {
   ancestorsOfRestored,
   HoldfastError,
@@ -8,10 +6,9 @@ import {
   messageOf,
 } from '../base/index.ts';
 import { loadBackup, type LoadedBackup } from '../client/backup/backup-file.ts';
-import type { BackupSource } from '../client/index.ts';
-import { ETCD_SIGNATURE_BYTES, isEtcdSnapshot } from '../protocol/index.ts';
-import { SnapshotImage } from '../server/index.ts';
-import { checkPath } from '../system/typed-path.ts';
+import { withSource, type BackupSource } from '../client/backup/backup-source.ts';
+import { defaultSettings } from '../node/index.ts';
+import { commandBytesFor, SnapshotImage, type RegistryLimits } from '../server/index.ts';
 import { gateways } from './gateways.ts';
 
 /** What a restore has imported from a snapshot of etcd. */
@@ -23,6 +20,10 @@ export interface EtcdImport {
   readonly accessClosed: boolean;
   /** The users who had a password in etcd, but have no entry in the option `passwords`. */
   readonly lostPasswords: readonly string[];
+  /** The limits of the new cluster that are above their defaults, if the data need any. */
+  readonly raisedLimits?: Partial<RegistryLimits>;
+  /** The setting with which all nodes must start to accept such values, if the default is less. */
+  readonly maxCommandBytes?: number;
 }
 
 export interface RestoreSource {
@@ -39,30 +40,22 @@ export interface RestoreSource {
 
 type Passwords = Readonly<Record<string, string>>;
 
-/** @throws HoldfastError `corrupt-data`, `wrong-version` or `invalid-argument` */
-export async function loadSource(
-  file: BackupSource,
+/** @throws HoldfastError `corrupt-data`, `wrong-version`, `too-large` or `invalid-argument` */
+export function loadSource(
+  source: BackupSource,
   passwords: Passwords | undefined,
 ): Promise<RestoreSource> {
-  checkPath('the backup', file);
-  const name = typeof file === 'string' ? `'${file}'` : 'the bytes';
-  const { head, source } = await opened(file).catch((error: unknown) => {
-    throw readError(`cannot read the backup ${name}`, error);
+  return withSource(source, async ({ isOfEtcd, bytes, file }) => {
+    if (isOfEtcd) return await loadEtcdSnapshot(file ?? bytes, passwords ?? {}).catch(ofEtcd);
+    const { report, image } = await loadBackup(bytes, new SnapshotImage());
+    if (passwords !== undefined) {
+      const text = 'a backup of Holdfast keeps its passwords: give them for etcd only';
+      throw new HoldfastError('invalid-argument', text);
+    }
+    const { index, sessions, savedAt, clusterName } = report;
+    const ancestors = ancestorsOfRestored(report.clusterId);
+    return { image, index, sessions, savedAt, clusterName, ancestors };
   });
-  if (isEtcdSnapshot(head)) {
-    return await loadEtcdSnapshot(source, passwords ?? {}).catch((error: unknown) => {
-      const isDamaged = error instanceof MalformedBytesError;
-      throw readError(`${name}: ${isDamaged ? 'damaged ' : ''}snapshot of etcd`, error);
-    });
-  }
-  const { report, image } = await loadBackup(source, new SnapshotImage());
-  if (passwords !== undefined) {
-    const text = `${name}: a backup of Holdfast keeps its passwords: give them for etcd only`;
-    throw new HoldfastError('invalid-argument', text);
-  }
-  const { index, sessions, savedAt, clusterName } = report;
-  const ancestors = ancestorsOfRestored(report.clusterId);
-  return { image, index, sessions, savedAt, clusterName, ancestors };
 }
 
 async function loadEtcdSnapshot(
@@ -75,47 +68,23 @@ async function loadEtcdSnapshot(
     new Map(Object.entries(passwords)),
   );
   const { revision, leases, users, closedWith } = state;
+  const { image, index, raisedLimits } = SnapshotImage.imported(state);
+  const maxCommandBytes = commandBytesFor(raisedLimits, defaultSettings.maxCommandBytes);
   const etcd = {
     revision,
     users: users.length,
     accessClosed: closedWith !== undefined,
     lostPasswords,
+    ...(Object.keys(raisedLimits).length > 0 && { raisedLimits }),
+    ...(maxCommandBytes !== undefined && { maxCommandBytes }),
   };
   const origin = { savedAt: 0, clusterName: 'holdfast', ancestors: [] };
-  return { ...SnapshotImage.imported(state), ...origin, sessions: leases.length, etcd };
+  return { image, index, ...origin, sessions: leases.length, etcd };
 }
 
-/** Peeks at the first bytes of the file to restore. The returned source still includes them. */
-async function opened(file: BackupSource): Promise<{ head: Uint8Array; source: BackupSource }> {
-  if (typeof file !== 'string') return await peeked(file);
-  if (!(await stat(file)).isFile()) return await peeked(createReadStream(file));
-  const start = createReadStream(file, { end: ETCD_SIGNATURE_BYTES - 1 });
-  return { head: Buffer.concat(await start.toArray()), source: file };
-}
-
-async function peeked(
-  stream: AsyncIterable<Uint8Array>,
-): Promise<{ head: Uint8Array; source: AsyncIterable<Uint8Array> }> {
-  const iterator = stream[Symbol.asyncIterator]();
-  let head = Buffer.alloc(0);
-  while (head.length < ETCD_SIGNATURE_BYTES) {
-    const next = await iterator.next();
-    if (next.done === true) break;
-    head = Buffer.concat([head, next.value]);
-  }
-  async function* all(): AsyncGenerator<Uint8Array> {
-    try {
-      yield head;
-      yield* { [Symbol.asyncIterator]: () => iterator };
-    } finally {
-      await iterator.return?.();
-    }
-  }
-  return { head, source: all() };
-}
-
-function readError(what: string, cause: unknown): HoldfastError {
-  const other = cause instanceof MalformedBytesError ? 'corrupt-data' : 'invalid-argument';
-  const code = cause instanceof HoldfastError ? cause.code : other;
-  return new HoldfastError(code, `${what}: ${messageOf(cause)}`, { cause });
+function ofEtcd(cause: unknown): never {
+  const isDamaged = cause instanceof MalformedBytesError;
+  const other = isDamaged ? 'corrupt-data' : 'invalid-argument';
+  const text = `${isDamaged ? 'damaged ' : ''}snapshot of etcd: ${messageOf(cause)}`;
+  throw new HoldfastError(cause instanceof HoldfastError ? cause.code : other, text, { cause });
 }

@@ -18,11 +18,11 @@ import {
   MalformedBytesError,
   throwIfNewer,
 } from '../base/index.ts';
-import { etcdSnapshotRemedy } from './etcd-snapshot.ts';
+import { BACKUP_MAGIC } from './file-kinds.ts';
 import type { BackupOrigin } from './requests.ts';
 
 const FORMAT_VERSION = 1;
-const MAGIC = Uint8Array.from('HFBACKUP', (char) => char.charCodeAt(0));
+const MAGIC = Uint8Array.from(BACKUP_MAGIC, (char) => char.charCodeAt(0));
 const OPENING_BYTES = MAGIC.length + 4;
 const FRAME_HEADER_BYTES = 9;
 /** Maximum length of a frame. A longer one must be damaged, since nodes send shorter chunks. */
@@ -108,8 +108,7 @@ function decodeMetadata(bytes: Uint8Array): BackupMetadata {
 /**
  * Decodes a backup whose bytes arrive in parts of any size. It passes on the chunks of the snapshot
  * inside unchecked, and checks everything else. Throws a `HoldfastError`: `corrupt-data` with the
- * position, `wrong-version` for another version's format, or `invalid-argument` for a snapshot of
- * etcd.
+ * position, or `wrong-version` for another version's format.
  */
 export class BackupDecoder {
   readonly #take: (chunk: Uint8Array) => void;
@@ -128,6 +127,8 @@ export class BackupDecoder {
     this.#buffered = this.#buffered.length === 0 ? bytes : Buffer.concat([this.#buffered, bytes]);
     if (this.#offset === 0 && !this.#readOpening()) return;
     while (this.#readFrame());
+    const maxSealBytes = SECTOR_BYTES + HASH_BYTES;
+    if (this.#ended && this.#buffered.length > maxSealBytes) this.#checkSeal(this.#buffered);
   }
 
   /** Checks that the backup is complete. Call it after the last byte. */
@@ -156,8 +157,6 @@ export class BackupDecoder {
     const bytes = this.#buffered;
     const seen = Math.min(bytes.length, MAGIC.length);
     if (MAGIC.subarray(0, seen).some((byte, at) => byte !== bytes[at])) {
-      const remedy = etcdSnapshotRemedy(bytes);
-      if (remedy !== undefined) throw new HoldfastError('invalid-argument', remedy);
       this.#damaged('it does not begin like a backup');
     }
     if (bytes.length < OPENING_BYTES) return false;

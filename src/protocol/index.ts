@@ -21,7 +21,7 @@ export {
   type SecretType,
 } from './login-codec.ts';
 export { ETCD_VERSION, ETCD_VERSION_FORM, reportedEtcdVersion } from './etcd-version.ts';
-export { ETCD_SIGNATURE_BYTES, isEtcdSnapshot } from './etcd-snapshot.ts';
+export * from './file-kinds.ts';
 export {
   decodeRequest,
   encodeRequest,

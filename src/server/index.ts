@@ -1,6 +1,7 @@
 /** Serves a node's registry to clients, in process and over the network. */
 export { DEFAULT_SERVICE_LIMITS, SERVICE_LIMIT_TABLE, type ServiceLimits } from './limits.ts';
 export type { Diagnose } from './requests/handler-context.ts';
+export { commandBytesFor } from './requests/command-rules.ts';
 export { clientOn } from './requests/connected-client.ts';
 export { GatewayBackpressure } from './connections/gateway-backpressure.ts';
 export { RegistryService, type RegistryServiceOptions } from './registry-service.ts';
@@ -10,7 +11,7 @@ export { readStoredRegistry, type StoredRegistry } from './lifecycle/stored-regi
 export { replayingInto } from './lifecycle/wall-clock.ts';
 export { serveAsSpare } from './connections/spare-client.ts';
 export { emptyRegistry } from './lifecycle/machine-options.ts';
-export { SnapshotImage } from '../registry/index.ts';
+export { SnapshotImage, type RegistryLimits } from '../registry/index.ts';
 export type { ServerHooks } from './lifecycle/server-instance.ts';
 export { startServer, type RunningServer } from './lifecycle/start-server.ts';
 export { connectionsHeapBytes, stateBudget } from './lifecycle/state-budget.ts';

@@ -34,7 +34,7 @@ test('[CLI-131] a backup goes through a pipe, and nothing else does', async () =
   }
   assert.match(shell('h snapshot save - > saved; h snapshot status /dev/stdin < saved'), /keys: 1/);
   const restore = 'h snapshot restore - --id a --peers a=127.0.0.1:7400 --data restored';
-  assert.match(shell(`${restore} < saved`), /1 keys at revision/);
+  assert.match(shell(`gzip < saved | ${restore}`), /1 keys at revision/);
   // No file named `-` was created, and the link is still a link.
   assert.deepEqual(readdirSync(directory).toSorted(), ['link', 'restored', 'saved']);
   assert.ok(lstatSync(join(directory, 'link')).isSymbolicLink());

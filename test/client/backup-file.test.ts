@@ -15,7 +15,7 @@ import {
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, test } from 'node:test';
-import { crc32 } from 'node:zlib';
+import { crc32, gzipSync } from 'node:zlib';
 import { HoldfastError } from '../../src/base/index.ts';
 import { inspectBackup, saveBackup } from '../../src/client/backup/backup-file.ts';
 import { encodeBackup, type BackupMetadata } from '../../src/protocol/index.ts';
@@ -30,6 +30,8 @@ const METADATA: BackupMetadata = {
   time: 41_000,
   savedAt: 1_700_000_000_000,
 };
+
+const latin1 = (text: string): Buffer => Buffer.from(text, 'latin1');
 
 let directory = '';
 before(async () => {
@@ -167,6 +169,96 @@ test('[BACKUP-11] other files, and contents that contradict metadata, are reject
   const missing = await inspectBackup(join(directory, 'nowhere')).catch((error: unknown) => error);
   assert.ok(missing instanceof HoldfastError && missing.code === 'invalid-argument');
   assert.match(missing.message, /ENOENT/);
+});
+
+test('[BACKUP-703] gzip is read from a file and from a stream, whatever its name', async () => {
+  const bytes = await whole();
+  const expected = await inspectBackup(source([bytes]));
+  const packed = gzipSync(bytes);
+  const file = join(directory, 'packed.hfb');
+  await writeFile(file, packed);
+  assert.deepEqual(await inspectBackup(file), expected);
+  const members = [gzipSync(bytes.subarray(0, 5)), gzipSync(bytes.subarray(5))];
+  const padded = [packed, Buffer.alloc(2_000)];
+  for (const chunks of [[packed.subarray(0, 1), packed.subarray(1)], members, padded]) {
+    assert.deepEqual(await inspectBackup(source(chunks)), expected);
+  }
+  for (const length of [2, 30, packed.length >> 1, packed.length - 1]) {
+    const { code, message } = await rejection(packed.subarray(0, length));
+    assert.deepEqual([code, /gzip stream is cut off/.test(message)], ['corrupt-data', true]);
+  }
+  const wrongCrc = Buffer.from(packed).fill(0, packed.length - 8, packed.length - 4);
+  assert.match((await rejection(wrongCrc)).message, /gzip stream is invalid/);
+  assert.match((await rejection(gzipSync(bytes.subarray(0, -1)))).message, /damaged .* cut off/);
+  async function* lost(): AsyncGenerator<Uint8Array> {
+    yield gzipSync(bytes, { level: 0 }).subarray(0, 1_000);
+    throw new HoldfastError('connection-lost', 'the connection was lost');
+  }
+  await assert.rejects(inspectBackup(lost()), { code: 'connection-lost' });
+});
+
+test('[BACKUP-703] gzip is unpacked to half of the memory at most', async (t) => {
+  const packed = gzipSync(await whole());
+  t.mock.method(process, 'constrainedMemory', () => 400_000);
+  const { code, message } = await rejection(packed);
+  assert.equal(code, 'too-large');
+  assert.match(message, /half of the memory.*gunzip -c FILE/);
+});
+
+test('[BACKUP-703] an endless stream is rejected early, and closed', async () => {
+  const zeros = Buffer.alloc(65_536);
+  for (const pack of [(bytes: Buffer) => bytes, gzipSync]) {
+    for (const start of [zeros, await whole()]) {
+      let close: () => void;
+      const closed = new Promise<void>((resolve) => (close = resolve));
+      async function* endless(): AsyncGenerator<Uint8Array> {
+        try {
+          yield pack(start);
+          for (let count = 0; count < 2_000; count++) yield pack(zeros);
+          assert.fail('it was read to the end');
+        } finally {
+          close();
+        }
+      }
+      await assert.rejects(inspectBackup(endless()), { code: 'corrupt-data' });
+      await closed;
+    }
+  }
+});
+
+test('[BACKUP-704] other files are named with their remedy, and not called damaged', async () => {
+  const bytes = await whole();
+  const tar = Buffer.concat([latin1('a.hfb'.padEnd(257, '\0')), latin1('ustar  \0'), bytes]);
+  const ofEtcd = Buffer.from(`${'00'.repeat(8)}04${'00'.repeat(7)}edda0ced02000000`, 'hex');
+  const cases: readonly (readonly [Buffer, RegExp])[] = [
+    [tar, /tar -xf FILE/],
+    [gzipSync(tar), /tar -xzf FILE/],
+    [gzipSync(gzipSync(bytes)), /after gunzip, it is compressed with gzip/],
+    [Buffer.concat([latin1('PK\x03\x04'), bytes]), /unzip FILE/],
+    [latin1('\x28\xb5\x2f\xfd'), /zstd -dc FILE/],
+    [latin1('\xfd7zXZ\0'), /xz -dc FILE/],
+    [latin1('BZh91AY&SY'), /bzip2 -dc FILE/],
+    [Buffer.from(`\ufeff${bytes.toString('latin1')}`, 'utf16le'), /PowerShell.*save it again/],
+    [Buffer.from(`\ufeff${bytes.toString()}`), /UTF-8.*save it again/],
+    ...[gzipSync(bytes), ofEtcd].map((one) => [Buffer.from(one.toString()), /UTF-8/] as const),
+    ...[bytes, gzipSync(bytes), ofEtcd].map(
+      (one) => [latin1(one.toString('base64')), /base64 -d FILE/] as const,
+    ),
+    [Buffer.concat([latin1('[motd]\n'), bytes]), /tail -c \+8 FILE/],
+    [latin1('\n<!DOCTYPE html>'), /error page/],
+    [latin1('{"key":"a"}'), /holdfast import/],
+    [latin1('age-encryption.org/v1'), /decrypt/],
+    [latin1(''), /it is empty/],
+    [gzipSync(''), /after gunzip, it is empty/],
+    [latin1('\n'), /does not begin like a backup/],
+  ];
+  for (const [contents, remedy] of cases) {
+    const error = await inspectBackup(source([contents])).catch((thrown: unknown) => thrown);
+    assert.ok(error instanceof HoldfastError);
+    assert.equal(error.code, 'corrupt-data');
+    assert.match(error.message, remedy);
+    assert.doesNotMatch(error.message, /damaged/);
+  }
 });
 
 test('[BACKUP-12] an interrupted save leaves no file and changes none', async () => {

@@ -5,6 +5,8 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { Readable } from 'node:stream';
 import { test, type TestContext } from 'node:test';
+import { gzipSync } from 'node:zlib';
+import { MIB } from '../../src/base/index.ts';
 import { codec, type Draft } from '../../src/gateways/etcd/api/index.ts';
 import { records } from '../../src/gateways/etcd/snapshot/records.ts';
 import { Holdfast, MemoryLogStore, restoreBackup, type RestoreOptions } from '../../src/index.ts';
@@ -118,8 +120,11 @@ test('[BACKUP-700] keys keep their revisions, versions and leases, which expire'
     users: 0,
     accessClosed: false,
     lostPasswords: [],
+    raisedLimits: { maxValueBytes: 2 * MIB },
   });
-  assert.equal((await restore(written(t, file))).digest, restored.digest);
+  for (const same of [written(t, file), written(t, gzipSync(file)), gzipSync(file)]) {
+    assert.equal((await restore(same)).digest, restored.digest);
+  }
 
   const etcd = await start(t, store);
   const { kvs, header } = await etcd.call('Range', { ...EVERYTHING, key: bytes('c') });
@@ -135,12 +140,32 @@ test('[BACKUP-700] keys keep their revisions, versions and leases, which expire'
   assert.ok(text(kvs[0]!.value) === LARGE && text(kvs[3]!.value) === 'new');
   assert.match(String(header!.revision), /^\d{10,14}$/);
   await assert.rejects(etcd.call('Range', { ...EVERYTHING, revision: 12 }), /compacted/);
-  // The limit of values was raised to what etcd has held.
-  await etcd.call('Put', { key: bytes('large'), value: bytes(LARGE) });
+  // The limit of values was raised above what etcd has held.
+  await etcd.call('Put', { key: bytes('large'), value: bytes(LARGE + 'x'.repeat(170_000)) });
   await etcd.call('LeaseRevoke', { ID: -7n });
   const left = async (): Promise<number> =>
     (await etcd.call('Range', { ...EVERYTHING, count_only: true })).count;
   await until('both leases have taken their keys', async () => (await left()) === 3);
+});
+
+test('[BACKUP-700] the restore and the node name the setting that large values need', async (t) => {
+  const key = [put(2, 'k'.repeat(5_000), 'x'.repeat(7 * MIB))];
+  const store = new MemoryLogStore();
+  const { etcd } = await restore(sealed(database({ key, meta: [] })), { store });
+  assert.deepEqual(etcd?.raisedLimits, { maxKeyBytes: 6_144, maxValueBytes: 8 * MIB });
+  assert.equal(etcd.maxCommandBytes, 9 * MIB);
+  const lines: string[] = [];
+  const log = (_level: string, line: string): void => void lines.push(line);
+  const options = { id: 'a', listen: '127.0.0.1:0', store, settings: SETTINGS };
+  const node = await Holdfast.start({ ...options, log });
+  t.after(() => node.stop());
+  await until('the warning', () => lines.join().includes(`maxCommandBytes=${9 * MIB}`));
+});
+
+test('[BACKUP-703] a stream that goes on after a snapshot is not read to its end', async () => {
+  const zeros = Array<Buffer>(40).fill(Buffer.alloc(MIB));
+  const file = Readable.from([sealed(database(SMALL)), ...zeros]);
+  await assert.rejects(restore('', { file }), { code: 'corrupt-data', message: /more after the/ });
 });
 
 test('[BACKUP-701] access stays closed, and users have the passwords that are given', async (t) => {

@@ -111,7 +111,8 @@ function addStatus(snapshot: Command): void {
       'after',
       `
 Reads the whole file and checks the checksums of its parts, the SHA-256 over everything, and the
-state itself. If the file is damaged, it prints the location and exits with 1.
+state itself. If the file is damaged, it prints the location and exits with 1. The file may be
+compressed with gzip.
 ${examples('holdfast snapshot status monday.hfb -w table')}`,
     )
     .action(async (file: string, _flags: object, command: Command) => {
@@ -171,10 +172,10 @@ function addRestore(snapshot: Command): void {
       'after',
       `
 Run this once for every node, with the same file and options; then start them all with the same
---peers. "-" reads the backup from stdin. The new cluster has a new id, so no node of the old one
-can join it. Keys keep the TTL they had left at the time of the backup. Sessions are not restored,
-so locks, their queues and ephemeral keys are gone. If the command is interrupted, repeat it: no
-node starts on a part of the data.
+--peers. "-" reads the backup from stdin. It may be compressed with gzip. The new cluster has a new
+id, so no node of the old one can join it. Keys keep the TTL they had left at the time of the
+backup. Sessions are not restored, so locks, their queues and ephemeral keys are gone. If the
+command is interrupted, repeat it: no node starts on a part of the data.
 
 Revisions and fencing tokens are raised far above any that the old cluster can have issued after the
 backup, so that none is ever issued twice.
@@ -193,6 +194,10 @@ ${examples(
       const format = globalFormat(command);
       const restored = await restoreInto(sourceOf(file), flags);
       printResult(format, { ...restored, data: flags.data }, restoredLine(restored, flags));
+      const needed = restored.etcd?.maxCommandBytes;
+      if (needed === undefined) return;
+      const remedy = `start all nodes with --set maxCommandBytes=${needed}`;
+      process.stderr.write(`warning: to write the largest values again, ${remedy}\n`);
     });
 }
 
@@ -206,9 +211,14 @@ function restoredLine(restored: RestoredBackup, flags: RestoreFlags): string {
   );
 }
 
-function importedLine({ revision, users, accessClosed, lostPasswords }: EtcdImport): string {
+function importedLine(etcd: EtcdImport): string {
+  const { revision, users, accessClosed, lostPasswords, raisedLimits = {} } = etcd;
   const access = accessClosed ? 'closed' : 'open';
-  const line = `from etcd at revision ${revision}; users: ${users}; access is ${access}`;
+  const line =
+    `from etcd at revision ${revision}; users: ${users}; access is ${access}` +
+    Object.entries(raisedLimits)
+      .map(([name, value]) => `; ${name} is raised to ${value}`)
+      .join('');
   if (lostPasswords.length === 0) return line;
   const names = lostPasswords.map((name) => JSON.stringify(name)).join(', ');
   return `${line}; these users need a new password (holdfast user password): ${names}`;

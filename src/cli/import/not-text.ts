@@ -1,5 +1,10 @@
 /** Recognises binary files, whatever encoding is given for them. */
-import { etcdSnapshotRemedy } from '../../protocol/etcd-snapshot.ts';
+import {
+  archiveOf,
+  ETCD_SNAPSHOT_REMEDY,
+  headOf,
+  isEtcdSnapshot,
+} from '../../protocol/file-kinds.ts';
 import { usageError, type ExitError } from '../exit.ts';
 
 const UNPACK = 'the input is compressed: unpack it first';
@@ -7,10 +12,6 @@ const WORKBOOK = 'the input is a workbook or an archive: save the sheet as CSV, 
 
 /** The magic bytes of common binary formats, each with advice for the user. */
 const SIGNATURES: readonly (readonly [string, string])[] = [
-  ['\x1f\x8b', `${UNPACK}, as in \`gunzip -c FILE | holdfast import -\``],
-  ['\x28\xb5\x2f\xfd', `${UNPACK}, as in \`zstd -dc FILE | holdfast import -\``],
-  ['\xfd7zXZ\0', `${UNPACK}, as in \`xz -dc FILE | holdfast import -\``],
-  ['PK\x03\x04', WORKBOOK],
   ['\xd0\xcf\x11\xe0\xa1\xb1\x1a\xe1', WORKBOOK],
   ['HFBACKUP', 'the input is a backup: `holdfast snapshot restore` begins a cluster from it'],
   ['SQLite format 3\0', 'the input is a database: export its rows as CSV'],
@@ -21,8 +22,15 @@ const SIGNATURES: readonly (readonly [string, string])[] = [
  * undefined.
  */
 export function notText(bytes: Buffer): ExitError | undefined {
-  const head = bytes.toString('latin1', 0, 16);
+  const head = headOf(bytes);
   const found = SIGNATURES.find(([signature]) => head.startsWith(signature));
-  const remedy = found?.[1] ?? etcdSnapshotRemedy(bytes);
-  return remedy === undefined ? undefined : usageError(remedy);
+  if (found !== undefined) return usageError(found[1]);
+  if (isEtcdSnapshot(head)) return usageError(ETCD_SNAPSHOT_REMEDY);
+  const archive = archiveOf(head);
+  if (archive === undefined) return undefined;
+  const { command, hasFiles } = archive;
+  const remedy = hasFiles
+    ? `${WORKBOOK}, with \`${command}\``
+    : `${UNPACK}, as in \`${command} | holdfast import -\``;
+  return usageError(remedy);
 }

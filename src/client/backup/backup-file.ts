@@ -1,25 +1,20 @@
 /** Writes and reads backup files. A file gets its final name only once it is complete. */
 import { randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
 import { open, rename, unlink, type FileHandle } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
-import {
-  HoldfastError,
-  lacksDirectorySync,
-  MalformedBytesError,
-  messageOf,
-} from '../../base/index.ts';
+import { HoldfastError, lacksDirectorySync, messageOf } from '../../base/index.ts';
 import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';
-import { BackupDecoder, type BackupMetadata } from '../../protocol/index.ts';
+import { BackupDecoder, ETCD_SNAPSHOT_REMEDY, type BackupMetadata } from '../../protocol/index.ts';
 import { checkPath } from '../../system/typed-path.ts';
+import { withSource, type BackupSource } from './backup-source.ts';
 import { backupTarget } from './backup-target.ts';
 import type { SaveOptions } from '../api/backup.ts';
 
 /** A backup that was read completely and is valid. */
 export interface BackupReport extends BackupMetadata, SnapshotSummary {
-  /** Size of the backup in bytes. */
+  /** Size of the backup in bytes, after gzip is unpacked. */
   readonly bytes: number;
 }
 
@@ -129,43 +124,39 @@ interface EmptyImage extends ReadSnapshot {
   finish(): SnapshotSummary;
 }
 
-/** A backup to read: the name of its file, or its bytes, such as `process.stdin`. */
-export type BackupSource = string | AsyncIterable<Uint8Array>;
-
 /**
  * Reads a whole backup, and loads its snapshot into `image`, an empty in-memory state.
- * @throws HoldfastError as `inspectBackup` does
+ * @throws HoldfastError `corrupt-data` or `wrong-version`; MalformedBytesError
  */
-export async function loadBackup(source: BackupSource, image: EmptyImage): Promise<LoadedBackup> {
-  checkPath('the backup', source);
+export async function loadBackup(
+  chunks: AsyncIterable<Uint8Array>,
+  image: EmptyImage,
+): Promise<LoadedBackup> {
   const decoder = new BackupDecoder((chunk) => image.push(chunk));
   let bytes = 0;
-  try {
-    const chunks: AsyncIterable<Uint8Array> =
-      typeof source === 'string' ? createReadStream(source) : source;
-    for await (const chunk of chunks) {
-      decoder.push(chunk);
-      bytes += chunk.length;
-    }
-    const metadata = decoder.finish();
-    const summary = image.finish();
-    checkAgreement(metadata, summary);
-    return { report: { ...metadata, ...summary, bytes }, image };
-  } catch (error) {
-    throw readError(typeof source === 'string' ? `'${source}'` : 'the bytes', error);
+  for await (const chunk of chunks) {
+    decoder.push(chunk);
+    bytes += chunk.length;
   }
+  const metadata = decoder.finish();
+  const summary = image.finish();
+  checkAgreement(metadata, summary);
+  return { report: { ...metadata, ...summary, bytes }, image };
 }
 
 /**
- * Reads a whole backup, checks it, and returns a summary of its contents.
- * @throws HoldfastError `corrupt-data` when the file is damaged, incomplete or not a backup, with
- * the position; `wrong-version`; `invalid-argument` when the file cannot be read.
+ * Reads a whole backup, plain or in gzip, checks it, and returns a summary of its contents.
+ * @throws HoldfastError `corrupt-data` when the file is damaged or incomplete, with the position,
+ * or is not a backup; `wrong-version`; `too-large` when gzip unpacks to more than half of the
+ * memory; `invalid-argument` when the file cannot be read, or is a snapshot of etcd.
  */
 export async function inspectBackup(source: BackupSource): Promise<BackupReport> {
   // Loaded on demand: nothing else in a client needs the state machine.
   const { SnapshotImage } = await import('../../registry/index.ts');
-  const { report } = await loadBackup(source, new SnapshotImage());
-  return report;
+  return await withSource(source, async ({ isOfEtcd, bytes }) => {
+    if (isOfEtcd) throw new HoldfastError('invalid-argument', ETCD_SNAPSHOT_REMEDY);
+    return (await loadBackup(bytes, new SnapshotImage())).report;
+  });
 }
 
 function checkAgreement(metadata: BackupMetadata, summary: SnapshotSummary): void {
@@ -174,13 +165,4 @@ function checkAgreement(metadata: BackupMetadata, summary: SnapshotSummary): voi
     `damaged backup: it says revision ${metadata.revision} at ${metadata.time}, its contents ` +
     `are revision ${summary.revision} at ${summary.time}`;
   throw new HoldfastError('corrupt-data', text);
-}
-
-function readError(what: string, error: unknown): HoldfastError {
-  if (error instanceof HoldfastError) {
-    return new HoldfastError(error.code, `${what}: ${error.message}`, { cause: error });
-  }
-  const text = error instanceof Error ? error.message : String(error);
-  const code = error instanceof MalformedBytesError ? 'corrupt-data' : 'invalid-argument';
-  return new HoldfastError(code, `cannot read the backup ${what}: ${text}`, { cause: error });
 }

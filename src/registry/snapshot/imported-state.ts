@@ -1,5 +1,5 @@
 /** Builds a state from the data of another system, by the rules of the registry's commands. */
-import { finish, NEWEST_LEVEL } from '../../base/index.ts';
+import { finish, KIB, MIB, NEWEST_LEVEL } from '../../base/index.ts';
 import type { ExecutionContext } from '../execution-context.ts';
 import { changeRights } from '../commands/rights.ts';
 import { openLease } from '../commands/sessions.ts';
@@ -15,14 +15,20 @@ import { RegistryState } from '../state.ts';
 import { ROOT } from '../store/rights.ts';
 
 const REMEDY = 'change that in etcd, and take another snapshot';
+/** Objects grow, so a raised limit is at least a tenth above the largest key or value. */
+const above = (bytes: number, unit: number): number => Math.ceil((1.1 * bytes) / unit) * unit;
 
-/**
- * Returns the state and its log index, which is at least the highest session, user or login id,
- * because later ids are log indexes.
- * @throws RangeError for data that the registry cannot hold
- */
-export function importedState(data: ImportedState): { state: RegistryState; index: number } {
-  const state = new RegistryState(limitsFor(data), data.revision);
+export interface Imported {
+  readonly state: RegistryState;
+  /** The log index: at least the highest session, user or login id. Later ids are log indexes. */
+  readonly index: number;
+  readonly raisedLimits: Partial<RegistryLimits>;
+}
+
+/** @throws RangeError for data that the registry cannot hold */
+export function importedState(data: ImportedState): Imported {
+  const raisedLimits = limitsFor(data);
+  const state = new RegistryState({ ...defaultLimits, ...raisedLimits }, data.revision);
   raiseLevel(state, NEWEST_LEVEL);
   // With the defaults as configured limits, those that `limitsFor` raised count as an operator's
   // changes. So nodes started with default options do not lower them again.
@@ -42,19 +48,25 @@ export function importedState(data: ImportedState): { state: RegistryState; inde
     state.store.load({ ...record, session, expiresAt: undefined, node: '', time: 0 });
   }
   importRights(context, data);
-  return { state, index: Math.max(sessions.size, state.rights.records.lastId) };
+  return { state, index: Math.max(sessions.size, state.rights.records.lastId), raisedLimits };
 }
 
-/** The default limits, raised where the data need more. */
-function limitsFor({ keys, leases }: ImportedState): RegistryLimits {
-  let { maxKeyBytes, maxValueBytes } = defaultLimits;
-  for (const { key, value } of keys) {
-    maxKeyBytes = Math.min(Math.max(maxKeyBytes, key.length), MAX_KEY_BYTES);
-    maxValueBytes = Math.max(maxValueBytes, value.length);
-  }
+/** The limits for which the data need more than the default. */
+function limitsFor({ keys, leases }: ImportedState): Partial<RegistryLimits> {
+  const keyBytes = keys.reduce((most, { key }) => Math.max(most, key.length), 0);
+  const valueBytes = keys.reduce((most, { value }) => Math.max(most, value.length), 0);
   // Allow twice the imported leases: clients open new ones before those have expired.
-  const maxSessions = Math.max(defaultLimits.maxSessions, 2 * leases.length);
-  return { ...defaultLimits, maxKeyBytes, maxValueBytes, maxSessions };
+  const maxSessions = 2 * leases.length;
+  // A transaction that updates a value may also read it.
+  const maxTxnReadBytes = above(valueBytes, MIB);
+  return {
+    ...(keyBytes > defaultLimits.maxKeyBytes && {
+      maxKeyBytes: Math.min(above(keyBytes, KIB), MAX_KEY_BYTES),
+    }),
+    ...(valueBytes > defaultLimits.maxValueBytes && { maxValueBytes: above(valueBytes, MIB) }),
+    ...(maxTxnReadBytes > defaultLimits.maxTxnReadBytes && { maxTxnReadBytes }),
+    ...(maxSessions > defaultLimits.maxSessions && { maxSessions }),
+  };
 }
 
 function importRights(

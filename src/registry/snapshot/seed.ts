@@ -15,7 +15,7 @@ import { liveWithin } from '../commands/live-keys.ts';
 import { expireSessions } from '../commands/sessions.ts';
 import { recordLevel } from '../level-upgrade.ts';
 import { isReserved } from '../schema/reserved-keys.ts';
-import { importedState } from './imported-state.ts';
+import { importedState, type Imported } from './imported-state.ts';
 import { SnapshotReader } from './snapshot-reader.ts';
 import { PAUSE, SnapshotView, writeSnapshot } from './snapshot-writer.ts';
 import { REGISTRY } from '../machine-digests.ts';
@@ -40,11 +40,11 @@ export class SnapshotImage implements ReadSnapshot {
    *
    * @throws RangeError for data that the registry cannot hold
    */
-  static imported(data: ImportedState): { image: ReadSnapshot; index: number } {
+  static imported(data: ImportedState): Omit<Imported, 'state'> & { image: ReadSnapshot } {
     const image = new SnapshotImage();
-    const { state, index } = importedState(data);
+    const { state, ...rest } = importedState(data);
     image.#state = state;
-    return { image, index };
+    return { image, ...rest };
   }
 
   /**

@@ -1,5 +1,6 @@
 import type { Environment } from '../../node/index.ts';
 import type { RegistryLimits } from '../../registry/index.ts';
+import { commandBytesFor } from '../requests/command-rules.ts';
 
 /**
  * The delay before the limits are compared, so that a newly started cluster can first adopt the
@@ -12,10 +13,11 @@ export interface LimitsNoticeOptions {
   readonly activeLimits: () => RegistryLimits;
   /** The limits that this node was started with. */
   readonly configured: Partial<RegistryLimits>;
+  readonly settings: { readonly maxCommandBytes: number };
   readonly environment: Pick<Environment, 'setTimer' | 'log'>;
 }
 
-/** Logs a line when the cluster's limits differ from those this node was started with. */
+/** Warns when the cluster's limits differ from this node's, or need a larger `maxCommandBytes`. */
 export class LimitsNotice {
   readonly #options: LimitsNoticeOptions;
   #seen: RegistryLimits | undefined = undefined;
@@ -40,8 +42,16 @@ export class LimitsNotice {
   }
 
   #log(): void {
-    const { activeLimits, configured, environment } = this.#options;
+    const { activeLimits, configured, settings, environment } = this.#options;
     const limits = activeLimits();
+    const needed = commandBytesFor(limits, settings.maxCommandBytes);
+    if (needed !== undefined) {
+      const rule = `values of maxValueBytes (${limits.maxValueBytes}) do not fit in a command`;
+      environment.log(
+        'warn',
+        `${rule}: start all nodes with the setting maxCommandBytes=${needed}`,
+      );
+    }
     const names = Object.keys(configured) as (keyof RegistryLimits)[];
     const differing = names.filter((name) => configured[name] !== limits[name]);
     if (differing.length === 0) return;

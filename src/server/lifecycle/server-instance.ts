@@ -132,7 +132,7 @@ export function assembleInstance(setup: InstanceOptions): ServerInstance {
     },
   };
   const activeLimits = (): RegistryLimits => registry.view.limits;
-  const notice = new LimitsNotice({ activeLimits, configured: limits, environment });
+  const notice = new LimitsNotice({ activeLimits, configured: limits, settings, environment });
   const isLeader = (): boolean => registry.leaderSide.isLeading;
   const unhandled = new UnhandledEffects({ registry: registry.view, environment, isLeader });
   const node = createNode(nodeOptions);

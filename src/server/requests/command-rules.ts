@@ -1,5 +1,5 @@
 /** Decides which commands a node accepts from its clients. */
-import { HoldfastError, supports } from '../../base/index.ts';
+import { HoldfastError, MIB, supports } from '../../base/index.ts';
 import {
   defaultLimits,
   levelForCommand,
@@ -43,6 +43,17 @@ export function fitInCommand(
   maxCommandBytes: number,
 ): boolean {
   return maxKeyBytes + maxValueBytes + COMMAND_OVERHEAD_BYTES <= maxCommandBytes;
+}
+
+/** Returns the `maxCommandBytes` that a raised `maxValueBytes` needs, if `given` is too small. */
+export function commandBytesFor(
+  limits: Partial<RegistryLimits>,
+  given: number,
+): number | undefined {
+  const all = { ...defaultLimits, ...limits };
+  if (all.maxValueBytes <= defaultLimits.maxValueBytes || fitInCommand(all, given))
+    return undefined;
+  return all.maxValueBytes + MIB;
 }
 
 /** Rejects new limits that allow values too long for any command. */

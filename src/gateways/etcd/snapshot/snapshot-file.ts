@@ -6,6 +6,8 @@ import { BoltDatabase, readMeta, type RandomAccess } from './bolt.ts';
 
 const HASH_BYTES = 32;
 const BLOCK_BYTES = MIB;
+/** A file of bbolt grows in steps of 16 MiB, so it may be longer than its pages. */
+const MAX_SURPLUS_BYTES = 32 * MIB;
 
 /**
  * Checks a snapshot, and lets `read` use its database. A file is read in place. A stream is kept in
@@ -65,10 +67,18 @@ function onDisk(descriptor: number): RandomAccess {
   };
 }
 
-/** Keeps the bytes in blocks, since a snapshot may be larger than a buffer can be. */
+/**
+ * Keeps the bytes in blocks, since a snapshot may be larger than a buffer can be. Stops reading
+ * once the stream is far longer than its first page says.
+ */
 async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess> {
   const blocks: Buffer[] = [];
   let size = 0;
+  const read = (position: number, length: number): Buffer => {
+    const first = Math.floor(position / BLOCK_BYTES);
+    const parts = blocks.slice(first, Math.ceil((position + length) / BLOCK_BYTES));
+    return Buffer.concat(parts.with(0, parts[0]!.subarray(position % BLOCK_BYTES)), length);
+  };
   for await (const chunk of chunks) {
     for (let done = 0; done < chunk.length;) {
       const at = size % BLOCK_BYTES;
@@ -78,13 +88,10 @@ async function inMemory(chunks: AsyncIterable<Uint8Array>): Promise<RandomAccess
       done += part.length;
       size += part.length;
     }
+    if (size <= MAX_SURPLUS_BYTES) continue;
+    const { pages, pageBytes } = readMeta({ size, read });
+    if (size > pages * pageBytes + MAX_SURPLUS_BYTES)
+      throw new MalformedBytesError('there is more after the end');
   }
-  return {
-    size,
-    read(position, length) {
-      const first = Math.floor(position / BLOCK_BYTES);
-      const parts = blocks.slice(first, Math.ceil((position + length) / BLOCK_BYTES));
-      return Buffer.concat(parts.with(0, parts[0]!.subarray(position % BLOCK_BYTES)), length);
-    },
-  };
+  return { size, read };
 }
