@@ -5,7 +5,8 @@
  * - `--judges a,b`: only these suites
  * - `--calls N`, `--seed N`: the number and seed of the random calls that a real etcd gets, too
  * - `--only REGEXP`: some of etcd's own tests
- * - `--quick`: the short form for CI, with 8,000 random calls, and without one of etcd's tests
+ * - `--quick`: the short form for CI, with 8,000 random calls and smaller mirrors, and without one
+ *   of etcd's tests
  */
 import { spawnSync } from 'node:child_process';
 import { mkdirSync, mkdtempSync } from 'node:fs';
@@ -19,6 +20,7 @@ import { FAILOVER } from './failover.ts';
 import { HTTP2 } from './http2.ts';
 import { runLoudly, type Suite } from './suite.ts';
 import { LOCKS } from './locks.ts';
+import { MOVES } from './moves.ts';
 import { PATRONI } from './patroni.ts';
 import { DISTURBED_CALLS, RANDOM_CALLS } from './random-calls.ts';
 
@@ -27,6 +29,7 @@ const SUITES: readonly Suite[] = [
   RANDOM_CALLS,
   DISTURBED_CALLS,
   LOCKS,
+  MOVES,
   FAILOVER,
   PATRONI,
   CLIENTV3,
