@@ -3,10 +3,10 @@
 export interface JobsSpec {
   /** `no jobs` is Holdfast without any declaration. */
   readonly system: 'holdfast' | 'no jobs' | 'bullmq';
-  /** Of the replicas. Redis listens at the first. */
+  /** The addresses of the replicas. For BullMQ, Redis listens at the first. */
   readonly addresses: readonly string[];
   readonly number: number;
-  /** It has the stores, or the installed BullMQ. */
+  /** The directory of the stores, or of the installed BullMQ. */
   readonly directory: string;
 }
 

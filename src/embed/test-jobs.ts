@@ -5,7 +5,7 @@ import type { Duration, Jobs } from '../client/index.ts';
 import { decodeResult, encodeRequest, type JobsHost } from '../client/jobs/host.ts';
 import { ClientJobs } from '../client/jobs/jobs.ts';
 import { durationOrZero, invalid } from '../client/jobs/options.ts';
-import { JobsMachine } from '../jobs/index.ts';
+import { JobsMachine, type JobClaims, type SyncJobsCommand } from '../jobs/index.ts';
 import { machineClock, setImmediate, setTimeout } from '../system/index.ts';
 
 /** Options of `testJobs`. */
@@ -133,17 +133,8 @@ class FakeHost implements JobsHost {
 
   readonly machine: JobsHost['machine'] = {
     propose: async ({ body }, options) => {
-      if (options?.session === undefined) await nextIteration();
-      else {
-        // A declaration takes effect at once, without claims.
-        const command = decodeResult(body) as Extract<
-          Parameters<typeof encodeRequest>[0],
-          { type: 'sync' }
-        >;
-        const wants = command.wants.map((want) => ({ ...want, count: 0 }));
-        if (command.worker) this.#apply(encodeRequest({ ...command, ended: [], wants }).body);
-        await this.#resumed;
-      }
+      if (options?.session !== undefined) return { payload: await this.#sync(body), revision: 0 };
+      await nextIteration();
       return { payload: this.#apply(body), revision: 0 };
     },
     query: async (body) => {
@@ -163,6 +154,18 @@ class FakeHost implements JobsHost {
     return first;
   }
 
+  async #sync(body: Uint8Array): Promise<Uint8Array> {
+    // A declaration takes effect at once, without claims.
+    const command = decodeResult(body) as SyncJobsCommand;
+    const wants = command.wants.map((want) => ({ ...want, count: 0 }));
+    if (command.worker) this.#apply(encodeRequest({ ...command, ended: [], wants }).body);
+    await this.#resumed;
+    const result = this.#apply(body);
+    const claims = decodeResult(result) as JobClaims[];
+    if (claims.some(({ runs }) => runs.length > 0)) this.claimedAtMs = machineClock.now();
+    return result;
+  }
+
   #apply(body: Uint8Array): Uint8Array {
     const rules = this.#rules;
     try {
@@ -178,7 +181,6 @@ class FakeHost implements JobsHost {
         wake: (queue, event) => this.#events.emit(queue, event),
       });
       rules.commit();
-      if (Buffer.from(result).includes('"runs":[[')) this.claimedAtMs = machineClock.now();
       return result;
     } finally {
       rules.rollBack();

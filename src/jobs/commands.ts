@@ -1,6 +1,6 @@
 /** The commands of producers and operators, and the dispatch of all commands. */
-import { JOB_LIMITS } from '../registry/index.ts';
-import { LAST_DATE, malformed, optionalText, queueName, rejected, text, whole } from './input.ts';
+import { JOB_LIMITS, LAST_DATE } from '../registry/index.ts';
+import { malformed, optionalText, queueName, rejected, text, whole } from './input.ts';
 import type { Fields } from './input.ts';
 import { Queues } from './queues.ts';
 import { addRun } from './schedules.ts';
@@ -40,7 +40,7 @@ function add(queues: Queues, command: Fields): { id: string; added: boolean } {
   const holder = queues.holderOf(queue, key);
   if (holder !== undefined) return { id: holder, added: false };
   if (!queues.hasRoom(queue, Queues.bytesOf(data, queue, key, traceparent))) {
-    const { waiting = 0, dead = 0 } = queues.state.queues.get(queue) ?? {};
+    const { waiting = 0, dead = 0 } = queues.get(queue) ?? {};
     const why = `the memory for jobs is used up, with ${waiting} waiting and ${dead} dead here`;
     const remedy = 'Run more workers, discard jobs, or give the nodes more memory';
     throw rejected('state-full', `queue ${queue} is full: ${why}. ${remedy}`);

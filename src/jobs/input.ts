@@ -3,12 +3,10 @@
  * replicated results, so none comes from JavaScript's own errors.
  */
 import { checkJsonLimits } from '../machine/state/json-limits.ts';
-import { JOB_LIMITS, QUEUE_NAME, RejectedCall } from '../registry/index.ts';
+import { JOB_LIMITS, LAST_DATE, QUEUE_NAME, RejectedCall } from '../registry/index.ts';
 import type { JobPolicy, JobRule, RegistryError } from '../registry/index.ts';
 
 const MAX_DEPTH = 8;
-/** The end of the year 9999, in ms since 1970. It also bounds delays. */
-export const LAST_DATE = 253_402_300_799_999;
 
 export type Fields = Readonly<Record<string, unknown>>;
 

@@ -39,6 +39,7 @@ export class JobsMachine implements HostedJobs {
     try {
       const queues = new Queues(state.fields, call, this.#heapBytes);
       const result = execute(queues, parse(body));
+      queues.save();
       state.fields.counter ||= 1;
       state.check();
       return encode(result ?? null);

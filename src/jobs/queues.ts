@@ -14,6 +14,7 @@ const SCHEDULE_DEAD_LETTERS = 100;
 const SHORT_ERROR_CHARS = 40;
 const EMPTY: Queue = { waiting: 0, running: 0, dead: 0, bytes: 0, succeeded: 0, failed: 0 };
 
+type Edited = { -readonly [Name in keyof Queue]: Queue[Name] };
 type NewJob = Pick<Job, 'queue' | 'number' | 'due' | 'key' | 'traceparent' | 'isScheduled'>;
 
 /** The state of jobs during one command. */
@@ -22,6 +23,8 @@ export class Queues {
   readonly call: JobsCall;
   readonly date: number;
   readonly #heapBytes: () => number;
+  /** Every job changes its queue, which `save` stores once for all jobs of the command. */
+  readonly #edited = new Map<string, Edited>();
 
   constructor(state: JobsState, call: JobsCall, heapBytes: () => number) {
     this.state = state;
@@ -56,18 +59,27 @@ export class Queues {
   closeIfUnused(name: string): void {
     const { queues, policies, schedules } = this.state;
     const [policy] = policies.range({ prefix: [name] });
-    const isUnused = queues.get(name)?.bytes === 0 && !policy && !schedules.has(name);
-    if (isUnused) queues.delete(name);
+    const isUnused = this.get(name)?.bytes === 0 && !policy && !schedules.has(name);
+    if (isUnused && queues.delete(name)) this.#edited.delete(name);
   }
 
-  change(name: string, changes: (queue: Queue) => Partial<Queue>): void {
-    const queue = this.state.queues.get(name)!;
-    this.state.queues.set(name, { ...queue, ...changes(queue) });
+  get(name: string): Queue | undefined {
+    return this.#edited.get(name) ?? this.state.queues.get(name);
+  }
+
+  edit(name: string): Edited {
+    let queue = this.#edited.get(name);
+    if (queue === undefined) this.#edited.set(name, (queue = { ...this.state.queues.get(name)! }));
+    return queue;
+  }
+
+  save(): void {
+    for (const [name, queue] of this.#edited) this.state.queues.set(name, queue);
   }
 
   clearSuspicion(name: string): void {
-    if (this.state.queues.get(name)!.suspectAt === undefined) return;
-    this.change(name, () => ({ suspectAt: undefined }));
+    if (this.get(name)!.suspectAt === undefined) return;
+    this.edit(name).suspectAt = undefined;
     this.wake(name);
   }
 
@@ -76,7 +88,7 @@ export class Queues {
    * one that is flooded leaves half of the limit to the others.
    */
   hasRoom(name: string, bytes: number): boolean {
-    const own = this.state.queues.get(name)?.bytes ?? 0;
+    const own = this.get(name)?.bytes ?? 0;
     return own + bytes <= this.call.maxBytes - this.#heapBytes() && this.call.fits(bytes);
   }
 
@@ -118,18 +130,18 @@ export class Queues {
     const { queue } = job;
     const isRoomy = this.hasRoom(queue, 2 * message.length);
     const error = isRoomy ? message : message.slice(0, SHORT_ERROR_CHARS);
-    this.change(queue, ({ failed }) => ({ failed: failed + 1 }));
+    this.edit(queue).failed += 1;
     if (retryAt !== undefined) return this.enqueue(job, retryAt, { error, lost });
     this.#replace(job, { ...job, lane: Lane.dead, at: this.date, due: this.date, error, lost });
-    if (this.state.queues.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
+    if (this.get(queue)!.dead <= SCHEDULE_DEAD_LETTERS) return;
     const oldest = firstIn(this.state, queue, Lane.dead)!;
     if (oldest.isScheduled) this.remove(oldest);
   }
 
-  remove(job: Job, changes?: (queue: Queue) => Partial<Queue>): void {
+  remove(job: Job): void {
     this.state.jobs.delete(idOf(job));
     this.state.data.delete(idOf(job));
-    this.#replace(job, undefined, changes);
+    this.#replace(job, undefined);
   }
 
   /** Returns the id of the waiting or running job with this key. */
@@ -156,12 +168,11 @@ export class Queues {
     else this.state.idle.delete(queue);
   }
 
-  #replace(before?: Job, after?: Job, changes?: (queue: Queue) => Partial<Queue>): void {
-    const { jobs, index, keys, queues } = this.state;
+  #replace(before?: Job, after?: Job): void {
+    const { jobs, index, keys } = this.state;
     const job = (after ?? before)!;
     const { queue: name, number, key } = job;
-    const counted = queues.get(name)!;
-    const queue = { ...counted, ...changes?.(counted) };
+    const queue = this.edit(name);
     if (before !== undefined) {
       index.delete([name, before.lane, before.at, number]);
       queue[STATE_OF_LANE[before.lane]] -= 1;
@@ -173,7 +184,6 @@ export class Queues {
       queue[STATE_OF_LANE[after.lane]] += 1;
       queue.bytes += after.bytes;
     }
-    queues.set(name, queue);
     if (key !== undefined && isLive(before) !== isLive(after)) {
       if (isLive(after)) keys.set(`${name}:${key}`, idOf(job));
       else keys.delete(`${name}:${key}`);

@@ -2,12 +2,10 @@
  * The rules of schedules. Workers compute their dates and ask at each of them, so a schedule that
  * no process declares is dormant, and `missed` applies when one returns.
  */
-import type { DateRequest } from '../registry/index.ts';
+import { MISSED_MS, type DateRequest } from '../registry/index.ts';
 import type { Queues } from './queues.ts';
 import { declarers, firstIn, idOf, Lane, type Schedule } from './state.ts';
 
-/** With `missed: 'skip'`, a date that is later than this is skipped. */
-const MISSED_MS = 60_000;
 /** No date fires while a schedule has this many waiting runs. */
 const MAX_WAITING = 100;
 
@@ -64,9 +62,9 @@ export function fire(queues: Queues, name: string): void {
 }
 
 /** When `fire` will do something; Infinity if that needs a plan, or a claim, first. */
-export function nextDate({ state }: Queues, name: string): number {
-  const next = state.schedules.get(name)?.next;
-  return next === undefined || state.queues.get(name)!.waiting >= MAX_WAITING ? Infinity : next;
+export function nextDate(queues: Queues, name: string): number {
+  const next = queues.state.schedules.get(name)?.next;
+  return next === undefined || queues.get(name)!.waiting >= MAX_WAITING ? Infinity : next;
 }
 
 export function dateRequest({ state }: Queues, name: string): DateRequest | undefined {
@@ -87,7 +85,7 @@ export function addRun(
   const id = idOf({ queue, number });
   if (state.jobs.has(id)) return { id, added: false };
   const isAlone = state.schedules.get(queue)!.rule.overlap === 'skip';
-  if (isAlone || state.queues.get(queue)!.waiting >= MAX_WAITING) {
+  if (isAlone || queues.get(queue)!.waiting >= MAX_WAITING) {
     const lanes = [Lane.waiting, Lane.lost, Lane.running];
     const earlier = lanes.map((lane) => firstIn(state, queue, lane)).find(Boolean);
     // A retry is brought forward, so that no backoff outlasts the schedule's period.

@@ -3,8 +3,9 @@
  * before its handler starts. A run belongs to the worker's session, not to a leader.
  */
 import { MIB } from '../base/index.ts';
-import { JOB_LIMITS, RejectedCall, type ClaimedJob, type JobClaims } from '../registry/index.ts';
-import { fields, LAST_DATE, list, malformed, oneOf, queueName, text, whole } from './input.ts';
+import { JOB_LIMITS, LAST_DATE, RejectedCall } from '../registry/index.ts';
+import type { ClaimedJob, JobClaims } from '../registry/index.ts';
+import { fields, list, malformed, oneOf, queueName, text, whole } from './input.ts';
 import type { Fields } from './input.ts';
 import type { Queues } from './queues.ts';
 import { dateRequest, fire, nextDate, plan } from './schedules.ts';
@@ -92,8 +93,10 @@ function endRun(queues: Queues, end: unknown): string | undefined {
 
 function succeed(queues: Queues, job: Job): void {
   const { schedules } = queues.state;
-  const lastSuccess = queues.date;
-  queues.remove(job, ({ succeeded }) => ({ succeeded: succeeded + 1, lastSuccess }));
+  const queue = queues.edit(job.queue);
+  queue.succeeded += 1;
+  queue.lastSuccess = queues.date;
+  queues.remove(job);
   queues.clearSuspicion(job.queue);
   const schedule = schedules.get(job.queue);
   if (schedule !== undefined) schedules.set(job.queue, { ...schedule, unmetSince: undefined });
@@ -155,9 +158,9 @@ function claim(queues: Queues, job: Job): ClaimedJob {
 }
 
 /** Whether the `limit` that the command's worker has declared allows another run. */
-function hasSlot({ state, call }: Queues, name: string): boolean {
-  const limit = state.policies.get([name, call.session])?.limit;
-  return limit === undefined || state.queues.get(name)!.running < limit;
+function hasSlot(queues: Queues, name: string): boolean {
+  const limit = queues.state.policies.get([name, queues.call.session])?.limit;
+  return limit === undefined || queues.get(name)!.running < limit;
 }
 
 /**
@@ -165,11 +168,12 @@ function hasSlot({ state, call }: Queues, name: string): boolean {
  * worker's node, it gets no job that may have ended a process.
  */
 function nextJob(
-  { state, date }: Queues,
+  queues: Queues,
   name: string,
   isNeeded: boolean,
 ): { readonly job: Job; readonly at: number } | undefined {
-  const { waiting, suspectAt } = state.queues.get(name)!;
+  const { state, date } = queues;
+  const { waiting, suspectAt } = queues.get(name)!;
   const from = isNeeded && suspectAt !== undefined ? suspectAt + SUSPECT_MS : 0;
   const isHeld = from > 0 && state.voters.missing.length > 0 && state.schedules.has(name);
   if (waiting === 0 || isHeld) return undefined;

@@ -107,7 +107,7 @@ function suspect(queues: Queues, session: number, worker: Worker): void {
     if (job?.lane === Lane.waiting) queues.enqueue(job, job.due, { lost: 1 });
     if (job !== undefined) suspects.push(job);
   }
-  for (const { queue } of suspects) queues.change(queue, () => ({ suspectAt: date }));
+  for (const { queue } of suspects) queues.edit(queue).suspectAt = date;
 }
 
 function remove(queues: Queues, session: number, worker: Worker): void {

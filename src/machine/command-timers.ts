@@ -2,7 +2,7 @@
 import { HoldfastError, supports, utf8ToByteString } from '../base/index.ts';
 import { parseTtl } from '../client/values/arguments.ts';
 import type { Duration } from '../client/index.ts';
-import { scheduleId, type ByteString } from '../registry/index.ts';
+import { LAST_DATE, scheduleId, type ByteString } from '../registry/index.ts';
 import { encodeCommand, checkIsJson, type CommandCodec } from './messages.ts';
 import type { OpenCommand } from './open-command.ts';
 import { scheduleRule, type ScheduleOptions } from '../client/schedules/schedules.ts';
@@ -14,8 +14,6 @@ export interface Emit<Event> {
   (topic: string, event: Event): void;
 }
 
-/** The end of the year 9999, in ms since 1970. */
-const LAST_DATE = 253_402_300_799_999;
 /**
  * The lowest date that `at` accepts, in ms since 1970, unless the cluster's own date is lower. A
  * smaller number is in early 1973 or before, so the caller most likely passed seconds or a delay.

@@ -92,9 +92,8 @@ export class JobWorker {
 
   /** Aborts the present runs for a stop, by default each after the `drain` of its queue. */
   abortIn(delayMs: number | undefined): void {
-    const reason = new HoldfastError('stopped', 'the process stops');
     for (const run of this.#runs) {
-      const abort = (): void => run.abort(reason, true);
+      const abort = (): void => run.abort(new HoldfastError('stopped', 'the process stops'), true);
       const ms = delayMs ?? run.owner.settings.drainMs;
       this.#cancelAborts.push(this.#host.environment.setTimer(ms, abort));
     }
@@ -131,11 +130,9 @@ export class JobWorker {
     let rejectedAtMs = Infinity;
     for (let failures = 0; !signal.aborted;) {
       try {
-        const session = this.#session?.signal.aborted === false ? this.#session : undefined;
-        if (session === undefined && this.#stopping && this.#ended.length === 0) break;
-        const command = session && this.#nextCommand(session);
-        if (session !== undefined && command === undefined) break;
-        await (session && command ? this.#sync(session, command) : this.#openSession());
+        const sending = this.#sendNext();
+        if (sending === undefined) break;
+        await sending;
         [failures, rejectedAtMs] = [0, Infinity];
       } catch (error) {
         for (const queue of this.#queues.values()) queue.markDue();
@@ -153,6 +150,16 @@ export class JobWorker {
       }
     }
     this.#pumping = undefined;
+  }
+
+  /** Returns undefined if there is nothing to send. */
+  #sendNext(): Promise<void> | undefined {
+    const session = this.#session;
+    if (session === undefined || session.signal.aborted) {
+      return this.#stopping && this.#ended.length === 0 ? undefined : this.#openSession();
+    }
+    const command = this.#nextCommand(session);
+    return command && this.#sync(session, command);
   }
 
   async #openSession(): Promise<void> {

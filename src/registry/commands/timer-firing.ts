@@ -7,7 +7,7 @@ import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import type { Caller } from '../hosted-machines.ts';
 import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import { suffixAfterName, datedTimerKey, isDatedTimer, nameIn } from '../schema/reserved-keys.ts';
-import { decodeTimer, encodeTimer, type TimerRecord } from '../schema/timer-record.ts';
+import { decodeTimer, encodeTimer, MISSED_MS, type TimerRecord } from '../schema/timer-record.ts';
 import type { RegistryError, RegistryResult } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 import type { KeyEntry } from '../store/key-version.ts';
@@ -28,8 +28,6 @@ const TEMPORARY: ReadonlySet<RegistryError['code']> = new Set([
   'overloaded',
   'locked',
 ]);
-/** With `missed: 'skip'`, a run that is later than this is skipped. */
-const MISSED_MS = 60_000;
 
 /** A timer that is due. */
 interface DueTimer extends TimerRecord {

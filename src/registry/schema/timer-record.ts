@@ -5,6 +5,11 @@
 import { bytesToByteString, byteStringToBytes, MalformedBytesError } from '../../base/index.ts';
 import type { ByteString } from './basics.ts';
 
+/** The latest date of a timer or a job: the end of the year 9999, in ms since 1970. */
+export const LAST_DATE = 253_402_300_799_999;
+/** With `missed: 'skip'`, a run that is later than this is skipped. */
+export const MISSED_MS = 60_000;
+
 /** What happens to runs of a schedule whose date passed while the cluster could not run them. */
 export type MissedRuns = 'once' | 'all' | 'skip';
 
