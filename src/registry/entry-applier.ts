@@ -121,11 +121,10 @@ export class EntryApplier {
     const { revision } = this.#state.store;
     this.#state.term = context.term;
     const result = beginCommand(this.#state, decoded, context.index, context.time);
-    // An error is returned even if the batch's response is full. A retry could not retrieve it,
-    // because not all errors are cached.
-    const encode = (done: RegistryResult): Uint8Array | Steps<Uint8Array> =>
-      this.#applied(decoded, revision, done, isNeeded && (hasCapacity || done.type === 'error'));
-    const applied = result.type === 'unfinished' ? andThen(result.steps, encode) : encode(result);
+    const applied =
+      result.type === 'unfinished'
+        ? andThen(result.steps, this.#applied.bind(this, decoded, revision, isNeeded, hasCapacity))
+        : this.#applied(decoded, revision, isNeeded, hasCapacity, result);
     if (!(applied instanceof Uint8Array)) this.#before ??= { revision, counts: this.counts };
     return applied;
   }
@@ -137,13 +136,16 @@ export class EntryApplier {
   #applied(
     decoded: ParsedCommand,
     before: Revision,
-    result: RegistryResult,
     isNeeded: boolean,
+    hasCapacity: boolean,
+    result: RegistryResult,
   ): Uint8Array | Steps<Uint8Array> {
     if (result.type === 'session') {
       this.#leases.opened(result.session, result.ttlMs, this.#state.store.time);
     }
-    if (!isNeeded) return NO_RESULT;
+    // An error is returned even if the batch's response is full. A retry could not retrieve it,
+    // because not all errors are cached.
+    if (!isNeeded || (!hasCapacity && result.type !== 'error')) return NO_RESULT;
     if (result.type === 'txn') return this.#encodedTxn(decoded, result);
     const isPut = 'command' in decoded && decoded.command?.type === 'put';
     // Only a fresh put gets the short encoding. A cached result is encoded in full, because it may

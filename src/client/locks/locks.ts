@@ -362,7 +362,7 @@ export class Locks implements HoldHost {
     const { options, terms, metadata } = request;
     const deadline = { deadlineMs: this.deadlineOf(request).deadlineMs, signal: end.signal };
     if (terms.delayMs > 0 && acting instanceof ClientSession) acting.hasLockDelay = true;
-    const [wait, place] = [options.try !== true, { name, session: acting.session }];
+    const wait = options.try !== true;
     const reportsDelay = supports(calls.link.level ?? 0, 'entryDelays');
     const command = { type: 'lock', name, wait, metadata, terms, reportsDelay } as const;
     let attemptInDoubt: Prepared | undefined;
@@ -384,6 +384,7 @@ export class Locks implements HoldHost {
       return { name, session: acting.session, token, mode: terms.mode, revision, held };
     } catch (error) {
       // The cleanup could not distinguish a later entry of that other client from its own.
+      const place = { name, session: acting.session };
       if (attemptInDoubt === undefined || claim.hasFound) claim.leave();
       else this.claims.releasing(place, this.work.add(this.#leaveInDoubt(attemptInDoubt, claim)));
       throw error;

@@ -16,13 +16,13 @@ export class PendingWork {
    */
   add<T>(work: Promise<T>): Promise<T> {
     this.#count++;
-    return work.finally(this.#done);
+    return work.then(this.#resolved, this.#rejected);
   }
 
   /** Like `add`, but counts the work before it begins. `begin` must not throw. */
   run<T>(begin: () => Promise<T>): Promise<T> {
     this.#count++;
-    return begin().finally(this.#done);
+    return begin().then(this.#resolved, this.#rejected);
   }
 
   /** Like `add`, for work whose result the caller does not await. */
@@ -37,6 +37,13 @@ export class PendingWork {
     const idle = new Promise<void>((resolve) => (this.#onIdle = resolve));
     await settledWithin(idle, maxMs, environment);
   }
+
+  // `finally` would do, but takes three promises in place of one.
+  readonly #resolved = <T>(value: T): T => (this.#done(), value);
+  readonly #rejected = (error: unknown): never => {
+    this.#done();
+    throw error;
+  };
 
   readonly #done = (): void => {
     if (--this.#count === 0) this.#onIdle?.();
