@@ -4,7 +4,8 @@
  */
 import { messageOf } from '../base/index.ts';
 import type { CertificateTexts, HoldfastNode } from '../index.ts';
-import { readTls, type PemTexts, type TlsFlags } from './context.ts';
+import type { PemTexts } from '../protocol/index.ts';
+import { readTlsFiles, withFileNames, type TlsFlags } from './tls-files.ts';
 
 const CHECK_INTERVAL_MS = 5_000;
 
@@ -39,12 +40,12 @@ export class CertificateFiles {
   /** Reads the files, and passes any change to the node. */
   async check(): Promise<void> {
     try {
-      const texts = await readTls(this.#files);
+      const texts = await readTlsFiles(this.#files);
       if (texts !== undefined && !this.#isPresent(texts)) this.#renew(texts);
       this.#fault = '';
       this.#reported = '';
     } catch (error) {
-      this.#failed(messageOf(error));
+      this.#failed(withFileNames(messageOf(error), this.#files));
     }
   }
 

@@ -8,18 +8,11 @@ import { durationOption, numberOption } from './option-values.ts';
 import { type Format, parseFormat } from './output.ts';
 import { pathInVariable } from './paths.ts';
 import { parseAddresses, parseDiscover } from './peers.ts';
-import { readText } from './text-file.ts';
+import { errorWithFileNames, readTlsFiles, type TlsFlags } from './tls-files.ts';
 
 export { durationOption, numberOption, ttlOption } from './option-values.ts';
 
 const DEFAULT_ENDPOINTS = '127.0.0.1:7400,127.0.0.1:7401,127.0.0.1:7402';
-
-/** The options `--tls-ca`, `--tls-cert` and `--tls-key` of every command: names of PEM files. */
-export interface TlsFlags {
-  readonly tlsCa?: string;
-  readonly tlsCert?: string;
-  readonly tlsKey?: string;
-}
 
 export interface GlobalOptions {
   /**
@@ -113,33 +106,18 @@ function clientFiles(flags: TlsFlags): TlsFlags {
   const tlsCa = flags.tlsCa ?? pathInVariable('HOLDFAST_TLS_CA');
   const tlsCert = flags.tlsCert ?? pathInVariable('HOLDFAST_TLS_CERT');
   const tlsKey = flags.tlsKey ?? pathInVariable('HOLDFAST_TLS_KEY');
-  return { ...(tlsCa && { tlsCa }), ...(tlsCert && { tlsCert }), ...(tlsKey && { tlsKey }) };
+  return { tlsCa: tlsCa || undefined, tlsCert: tlsCert || undefined, tlsKey: tlsKey || undefined };
 }
 
-/** The contents of PEM files. */
-export interface PemTexts {
-  readonly ca?: string;
-  readonly cert?: string;
-  readonly key?: string;
-}
-
-/** Reads the files that the TLS options name; undefined when no option is given. */
-export async function readTls(flags: TlsFlags): Promise<PemTexts | undefined> {
-  const { tlsCa, tlsCert, tlsKey } = flags;
-  if (tlsCa === undefined && tlsCert === undefined && tlsKey === undefined) return undefined;
-  if ((tlsCert === undefined) !== (tlsKey === undefined)) {
-    throw usageError('--tls-cert and --tls-key go together: a certificate and its private key');
+/** Reads and checks a client's PEM files; undefined when no option names one. */
+async function clientTls(files: TlsFlags): ReturnType<typeof readTlsFiles> {
+  const texts = await readTlsFiles(files);
+  try {
+    if (texts !== undefined) (await import('../protocol/index.ts')).loadTls(texts);
+    return texts;
+  } catch (error) {
+    throw errorWithFileNames(error, files);
   }
-  const [ca, cert, key] = await Promise.all([tlsCa, tlsCert, tlsKey].map(readPem));
-  return {
-    ...(ca === undefined ? {} : { ca }),
-    ...(cert === undefined ? {} : { cert }),
-    ...(key === undefined ? {} : { key }),
-  };
-}
-
-async function readPem(file: string | undefined): Promise<string | undefined> {
-  return file === undefined ? undefined : await readText(file, 'PEM file');
 }
 
 /** The option `--session` of commands that act for a session. */
@@ -222,7 +200,7 @@ export async function clientTarget(
 ): Promise<{ readonly options: GlobalOptions; readonly target: ConnectOptions }> {
   const flags = command.optsWithGlobals<GlobalFlags>();
   const options = await globalOptions(command, flags);
-  const texts = await readTls(clientFiles(flags));
+  const texts = await clientTls(clientFiles(flags));
   const serverName = flags.tlsServerName ?? process.env['HOLDFAST_TLS_SERVER_NAME'];
   const tls = serverName ? { ...texts, serverName } : texts;
   const { endpoints, timeoutMs: requestTimeout } = options;

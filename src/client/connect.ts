@@ -5,7 +5,7 @@ import { checkRealTimers } from '../system/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
 import { ClusterPin } from './link/cluster-pin.ts';
-import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
+import { tcpEndpoints } from './link/tcp-endpoint.ts';
 import { credentialsOf } from './auth/credentials.ts';
 import { withLogin } from './auth/login-channel.ts';
 import { RetryingLink } from './link/retrying-link.ts';
@@ -250,10 +250,7 @@ function endpointsOf(
     environment: systemClientEnvironment,
     program: programNamed(settings.registry.name, systemClientEnvironment),
   };
-  const { tls } = settings;
-  // Read the TLS settings for each connection: a replica's certificate may be renewed at run time.
-  const open: OpenEndpoint = (address, events) =>
-    tcpEndpoints({ ...shared, tls: tls && nodeTls(tls) })(address, events);
+  const open = tcpEndpoints({ ...shared, tls: settings.tls });
   return credentials === undefined ? open : withLogin(open, credentials);
 }
 

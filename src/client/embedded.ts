@@ -1,7 +1,7 @@
 import type { OpenChannel, StatusReport } from '../protocol/index.ts';
 import { streamBackup } from './backup/backup-stream.ts';
 import { knownOptions } from './values/option-names.ts';
-import { nodeTls, tcpEndpoints } from './link/tcp-endpoint.ts';
+import { tcpEndpoints } from './link/tcp-endpoint.ts';
 import { RetryingLink } from './link/retrying-link.ts';
 import { SILENCE_MS } from './link/connection.ts';
 import { parseDuration } from './values/arguments.ts';
@@ -182,7 +182,7 @@ function openMembers(options: EmbeddedOptions, openHere: OpenEndpoint): OpenMemb
 /** Connects to members by TCP, with the certificate of this node. */
 function openOthers(options: EmbeddedOptions): OpenEndpoint {
   const { clusterName, environment, settings, tls } = options;
-  const shared = {
+  return tcpEndpoints({
     clusterName,
     // No pinned cluster id: the addresses come from the node's own member list, and the node's
     // cluster may change when it is reinstalled.
@@ -190,9 +190,6 @@ function openOthers(options: EmbeddedOptions): OpenEndpoint {
     connectTimeoutMs: CONNECT_TIMEOUT_MS,
     environment,
     program: programNamed(settings.name, environment),
-  };
-  return (address, events) => {
-    const present = tls === undefined ? undefined : nodeTls(tls);
-    return tcpEndpoints({ ...shared, tls: present })(address, events);
-  };
+    tls,
+  });
 }

@@ -3,7 +3,7 @@ import { createPrivateKey } from 'node:crypto';
 import { HoldfastError } from '../base/index.ts';
 import { nodeIdSchema, type MemberStatus, type StatusReport } from '../protocol/index.ts';
 import { dateNow } from '../system/index.ts';
-import { certificatesIn, hostOf, makeToken, namesHost, namesId } from '../wire/index.ts';
+import { certificatesIn, hostOf, makeToken, namesHost, namesId, readTls } from '../wire/index.ts';
 import { statusOf } from './connect.ts';
 import type { ConnectOptions } from './api/connect.ts';
 
@@ -22,20 +22,20 @@ import type { ConnectOptions } from './api/connect.ts';
 export async function joinToken(id: string, options: ConnectOptions): Promise<string> {
   const named = nodeIdSchema.safeParse(id);
   if (!named.success) throw new HoldfastError('invalid-argument', named.error.issues[0]!.message);
-  const { cert, key } = options.tls ?? {};
-  if (cert === undefined || key === undefined) {
+  if (options.tls?.cert === undefined || options.tls.key === undefined) {
     const rule = "a join token is signed with a member's key: give its certificate and key";
     throw new HoldfastError('invalid-argument', rule);
   }
   const { clusterId, members } = await statusIn(options);
-  const by = memberIn(textOf(cert), members);
+  const { cert = '', key = '' } = readTls(options.tls);
+  const by = memberIn(cert, members);
   if (by === undefined) {
     const rule = "a join token is made with a member's certificate, and yours names no member";
     throw new HoldfastError('wrong-certificate', `${rule}: take the files of a node`);
   }
   const ids = members.map((member) => member.id);
   const claims = { id, clusterId, members: ids, by: by.id, madeAt: dateNow() };
-  return makeToken(claims, textOf(cert), createPrivateKey(textOf(key)));
+  return makeToken(claims, cert, createPrivateKey(key));
 }
 
 /** Finds the member that a certificate belongs to, by the member's id, else by its host name. */
@@ -44,10 +44,6 @@ function memberIn(cert: string, members: readonly MemberStatus[]): MemberStatus 
   if (own === undefined) return undefined;
   const isAt = ({ address }: MemberStatus): boolean => namesHost(own, hostOf(address) ?? '');
   return members.find(({ id }) => namesId(own, id)) ?? members.find(isAt);
-}
-
-function textOf(pem: string | Uint8Array): string {
-  return typeof pem === 'string' ? pem : Buffer.from(pem).toString();
 }
 
 async function statusIn(options: ConnectOptions): Promise<StatusReport> {

@@ -4,26 +4,18 @@ import { HoldfastError } from '../base/index.ts';
 import {
   certificateFault,
   ClientChains,
-  followRenewals,
   formatAddress,
   KEEP_ALIVE_DELAY_MS,
+  secureOptions,
   whenTrustEnds,
   type HostAndPort,
+  type RenewableTexts,
 } from '../wire/index.ts';
 import type { TrackedConnection } from './tracked-connection.ts';
 import type { ConnectionTracker } from './tracker.ts';
 
 /** The node's TLS key, certificate and CA, in PEM format. */
-export interface PortTls {
-  readonly key: string;
-  readonly cert: string;
-  readonly ca?: string;
-  /**
-   * Calls `listener` whenever the key or a certificate is renewed. Returns a function that
-   * unsubscribes.
-   */
-  onRenewal?(listener: () => void): () => void;
-}
+export type PortTls = RenewableTexts;
 
 export interface PortOptions {
   readonly where: HostAndPort;
@@ -127,17 +119,19 @@ export class Port {
 
   #secureServer(tls: PortTls): Server {
     const { requestCert, protocols, accepted, tracker } = this.#options;
-    const { key, cert, ca } = tls;
+    let inUse = secureOptions(tls);
     const server = createTlsServer({
       ...SOCKET_OPTIONS,
-      key,
-      cert,
-      ...(ca === undefined ? {} : { ca }),
+      ...inUse,
       requestCert,
       rejectUnauthorized: false,
       ...(protocols === undefined ? {} : { ALPNProtocols: [...protocols] }),
     });
-    followRenewals(server, tls);
+    server.prependListener('connection', () => {
+      const current = secureOptions(tls);
+      if (current !== inUse) server.setSecureContext(current);
+      inUse = current;
+    });
     const chains = new ClientChains(server, tls);
     server.on('secureConnection', (socket) => {
       const connection = this.#endHandshake(socket);

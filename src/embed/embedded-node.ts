@@ -18,8 +18,8 @@ import type {
 import type { ConnectionTracker } from '../connections/index.ts';
 import type { Metric } from '../metrics/index.ts';
 import { processMetrics } from './process-metrics.ts';
-import { membersOf, type ServerTls } from '../server/index.ts';
-import { renewable, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
+import { membersOf, type ServerOptions } from '../server/index.ts';
+import { provenTls, type CertificateTexts, type RenewableTls } from '../transport/index.ts';
 import type { NodeLeadership, LeadershipOptions, Leaderships } from './leaderships.ts';
 import { addDrain, type Drain } from './shutdown/drains.ts';
 
@@ -97,7 +97,8 @@ export interface EmbeddedNode extends AsyncDisposable {
    * connections stay open until their certificate expires or `ca` no longer includes its CA.
    *
    * @throws HoldfastError `invalid-argument` if key, certificate and CA do not match, are not valid
-   * now, or lack a name or signature that the current certificate has. That one then stays in use.
+   * now, or lack a name, signature or key usage that the current certificate has. That one then
+   * stays in use.
    */
   renewCertificates(tls: CertificateTexts): void;
   /**
@@ -234,7 +235,8 @@ export abstract class NodeControls implements AsyncDisposable {
   }
 
   renewCertificates(tls: CertificateTexts): void {
-    renewCertificates(this.#tls, tls, this);
+    const { id, address } = this;
+    renewCertificates(this.#tls, tls, { id, address, isAlone: this.members().length === 1 });
   }
 
   [Symbol.asyncDispose](): Promise<void> {
@@ -277,10 +279,11 @@ export function callOptions(
   return { timeoutMs: parseDuration(options.timeout, 'timeout') };
 }
 
-/**
- * Wraps the TLS options so that certificates can be renewed. Returns undefined for a non-object,
- * which option validation rejects later.
- */
-export function renewableTls(tls: ServerTls | undefined): RenewableTls | undefined {
-  return typeof tls === 'object' && tls !== null ? renewable(tls) : undefined;
+/** Reads and proves the option `tls` of a node with fixed peers, after `resolveOptions`. */
+export function memberTls(
+  { tls, peers }: Pick<ServerOptions, 'tls' | 'peers'>,
+  log?: NodeLogger,
+): RenewableTls | undefined {
+  const node = Object.keys(peers).length === 1 ? 'single' : 'member';
+  return tls && provenTls(tls, node, log);
 }

@@ -1,6 +1,7 @@
 import { HoldfastError, optionNames, checkKnownOptions } from '../base/index.ts';
 import type { RegistryOptions } from '../client/index.ts';
 import { registrySettings } from '../client/values/settings.ts';
+import { memberTls } from './embedded-node.ts';
 import { isEtcdOn } from './etcd-gateway.ts';
 import { httpBinding, type HttpOptions } from './http-options.ts';
 import { startRegistryNode, type HoldfastNode } from './registry-node.ts';
@@ -12,7 +13,7 @@ import {
   startStateMachineNode,
   type StateMachineNode,
 } from './state-machine-node.ts';
-import { resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
+import { replicaTls, resolveDiscovery, type DiscoveryOptions } from './replica/options.ts';
 import { startReplica } from './replica/replica-node.ts';
 import { resolveShutdown, type ShutdownOptions } from './shutdown/options.ts';
 import { Participant, type StopTimes } from './shutdown/participant.ts';
@@ -350,10 +351,12 @@ function check(options: AnyOptions | ReplicaOptions): CheckedOptions {
   let resolved: Pick<ResolvedOptions, keyof CheckedOptions>;
   if (isReplica('Holdfast.check', options)) {
     resolved = { ...resolveDiscovery(options).node, address: options.advertise ?? '' };
+    replicaTls(options);
   } else {
     const named = namedOptions('Holdfast.check', options);
     if (named.stateMachine !== undefined) checkMachine(named.stateMachine);
     resolved = resolveOptions(named);
+    memberTls(named);
     httpBinding(named.http, named.listen);
   }
   registrySettings(options.registry ?? {});

@@ -16,15 +16,10 @@ import { registrySettings, type RegistrySettings } from '../client/values/settin
 import type { Metric } from '../metrics/index.ts';
 import type { OpenChannel } from '../protocol/index.ts';
 import type { HttpNode } from '../gateways/http/index.ts';
-import type { RenewableTls } from '../transport/index.ts';
+import { renewable, type RenewableTls } from '../transport/index.ts';
 import type { LoginKeys } from '../wire/index.ts';
 import { shownConfiguration } from './configuration.ts';
-import {
-  NodeControls,
-  type EmbeddedNode,
-  type NodeContext,
-  renewableTls,
-} from './embedded-node.ts';
+import { NodeControls, type EmbeddedNode, type NodeContext, memberTls } from './embedded-node.ts';
 import { diagnosticsOf } from './diagnostics.ts';
 import type { EtcdApiServer } from '../gateways/etcd/index.ts';
 import { etcdServer, etcdView, withEtcdNames } from './etcd-gateway.ts';
@@ -124,15 +119,16 @@ export async function openListeners(
 ): Promise<Listeners> {
   const etcd = await etcdServer(options.etcd);
   const listener = await openHttpListener(options, limits, log, etcd);
-  return { tls: renewableTls(options.tls), log, http: listener, etcd };
+  return { tls: options.tls && renewable(options.tls), log, http: listener, etcd };
 }
 
 export async function startRegistryNode(given: RegistryNodeSetup): Promise<ServedRegistry> {
-  const tls = renewableTls(given.tls);
   const log = new NodeLogger(given);
+  const { serviceLimits } = resolveOptions(given);
+  const tls = memberTls(given, log);
   const options = { ...given, ...(tls && { tls }) };
   const settings = registrySettings(options.registry ?? {});
-  const listeners = await openListeners(options, resolveOptions(options).serviceLimits, log);
+  const listeners = await openListeners(options, serviceLimits, log);
   const { http: listener } = listeners;
   const served = await serveRegistry(options, settings, listeners).catch((error: unknown) => {
     listener.close();

@@ -7,7 +7,7 @@ import {
   type EmbeddedNode,
   type NodeContext,
   type WaitOptions,
-  renewableTls,
+  memberTls,
 } from './embedded-node.ts';
 import {
   createNode,
@@ -96,14 +96,14 @@ export function checkMachine(machine: StateMachine): void {
 }
 
 export async function startStateMachineNode(given: Options): Promise<StateMachineNode> {
-  const tls = renewableTls(given.tls);
-  const options = { ...given, ...(tls && { tls }) };
-  const { signal, stateMachine } = options;
+  const { signal, stateMachine } = given;
   checkMachine(stateMachine);
   checkNotAborted(signal);
-  const resolved = await resolvePort(resolveOptions(options));
+  const resolved = await resolvePort(resolveOptions(given));
   checkNotAborted(signal);
-  const log = new NodeLogger(options);
+  const log = new NodeLogger(given);
+  const tls = memberTls(given, log);
+  const options = { ...given, ...(tls && { tls }) };
   const listener = await openHttpListener(options, resolved.serviceLimits, log);
   const leaderships = new Leaderships(resolved.id);
   const around = { leaderships, tls, log, connections: listener.connections };

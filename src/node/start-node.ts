@@ -54,6 +54,8 @@ export async function startNode(context: StartContext): Promise<RunningNode> {
   const isNew = seed !== undefined || isBlank(recovered);
   const seeksCluster = seed !== undefined || !knowsCluster(recovered);
   if (seeksCluster) {
+    // This start waits for peers, and no certificate can be renewed before it ends.
+    if (peers.size !== 1) transport.checkCertificate?.();
     await transport.start(wiring.handlers());
     progress.throwIfAborted();
     recovered = await findCluster(context, wiring.peers, recovered, seed, isNew);

@@ -41,5 +41,5 @@ export {
   parseCreate,
   parseSwitch,
   serverNameSchema,
-  tlsFault,
 } from './validation.ts';
+export { loadTls, pemText, type PemTexts } from '../wire/index.ts';

@@ -1,8 +1,7 @@
 /** Validation of names, addresses and ranges that users type. The error names the broken rule. */
 import { isIP } from 'node:net';
-import { createSecureContext } from 'node:tls';
 import { z } from 'zod';
-import { HoldfastError, messageOf, oneLine, unknownOptions, unreachable } from '../base/index.ts';
+import { HoldfastError, oneLine, unknownOptions, unreachable } from '../base/index.ts';
 import { hostOf } from '../wire/index.ts';
 import {
   MAX_ADDRESS_BYTES,
@@ -56,32 +55,6 @@ export function parseCreate(typed: string): boolean | Date | undefined {
   const withSeconds = typed.replace(/(T\d\d:\d\d)(?=[Z+-])/, '$1:00');
   const date = z.union([z.iso.date(), z.iso.datetime({ offset: true })]);
   return date.safeParse(withSeconds).success ? new Date(withSeconds) : parseSwitch(typed);
-}
-
-type Pem = string | Uint8Array | undefined;
-
-/** Returns why these PEM texts cannot be used for TLS; undefined if they can. */
-export function tlsFault(pems: {
-  readonly ca?: Pem;
-  readonly cert?: Pem;
-  readonly key?: Pem;
-}): string | undefined {
-  const { ca, cert, key } = pems;
-  const given: Record<string, Buffer> = {};
-  for (const [name, pem] of Object.entries({ ca, cert, key })) {
-    if (pem === undefined) continue;
-    given[name] = Buffer.from(pem);
-    if (!given[name].includes('-----BEGIN ')) return `tls.${name} is not a PEM text`;
-  }
-  try {
-    createSecureContext(given);
-    return undefined;
-  } catch (error) {
-    const reason = messageOf(error);
-    const isForeign = reason.includes('key values mismatch');
-    const plain = isForeign ? 'the key belongs to another certificate: ' : '';
-    return `tls cannot be used: ${plain}${reason}`;
-  }
 }
 
 const changeSchema = z.discriminatedUnion('type', [

@@ -259,6 +259,8 @@ export interface Transport {
    * served before `start`.
    */
   listenEarly?(): void;
+  /** Throws `invalid-argument` if peers will reject this node until its certificate is renewed. */
+  checkCertificate?(): void;
   /** Begins to listen; rejects with `address-in-use` or a similar error. */
   start(handlers: TransportHandlers): Promise<void>;
   /**

@@ -7,7 +7,7 @@ export type * from './offer.ts';
 export { OfferClient } from './tcp/offer-streams.ts';
 export { ReplicaPort } from './tcp/replica-port.ts';
 export { DEFAULT_TCP_LIMITS } from './tcp/options.ts';
-export { renewable, RenewableTls, type CertificateTexts } from './tcp/renewable-tls.ts';
+export { provenTls, renewable, RenewableTls, type CertificateTexts } from './tcp/renewable-tls.ts';
 export type {
   ClientCertificates,
   ClientConnection,

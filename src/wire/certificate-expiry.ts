@@ -1,7 +1,7 @@
 /** Finds out when a node's certificate stops being accepted: its CA may expire before it. */
 import type { X509Certificate } from 'node:crypto';
 import { oneLine } from '../base/index.ts';
-import { certificatesIn } from './join-token.ts';
+import { certificatesIn } from './pem.ts';
 
 export interface CertificateExpiry {
   /** The time of expiry, in ms since 1970. */
@@ -37,6 +37,15 @@ export function firstExpiry(cert: string, ca: string = ''): CertificateExpiry | 
   return [{ at: endOf(own), authority: undefined }, ...ends].reduce((first, one) => {
     return one.at < first.at ? one : first;
   });
+}
+
+/** Returns the last issuer that the chain in `cert` names, unless the chain leads to `ca`. */
+export function missingIssuer(cert: string, ca: string): string | undefined {
+  const [own, ...sent] = certificatesIn(cert);
+  const trusted = certificatesIn(ca);
+  const chain = [own!, ...authoritiesOf(own!, [...trusted, ...sent])];
+  const isTrusted = chain.some((one) => trusted.some(({ raw }) => raw.equals(one.raw)));
+  return isTrusted ? undefined : nameOf({ subject: chain.at(-1)!.issuer });
 }
 
 /**
@@ -80,6 +89,6 @@ function endOf({ validTo }: X509Certificate): number {
   return Date.parse(validTo);
 }
 
-function nameOf({ subject }: X509Certificate): string {
+function nameOf({ subject = '' }: { readonly subject?: string }): string {
   return oneLine(subject.replaceAll('\n', ', '));
 }

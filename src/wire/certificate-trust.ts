@@ -6,8 +6,8 @@
 import { randomBytes } from 'node:crypto';
 import type { DetailedPeerCertificate, Server, TLSSocket } from 'node:tls';
 import { clearTimeout, dateNow, setTimeout } from '../system/index.ts';
-import { certificatesIn } from './join-token.ts';
-import type { RenewableTexts } from './renewable-pem.ts';
+import { certificatesIn } from './pem.ts';
+import type { RenewableTexts } from './secure-context.ts';
 
 type Authorities = Pick<RenewableTexts, 'ca' | 'onRenewal'>;
 

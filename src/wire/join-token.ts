@@ -4,6 +4,7 @@
  */
 import { sign, verify, X509Certificate, type KeyObject } from 'node:crypto';
 import { dateNow } from '../system/index.ts';
+import { certificatesIn } from './pem.ts';
 
 export const TOKEN_TTL_MS = 3_600_000;
 
@@ -26,12 +27,6 @@ export interface ReadToken extends TokenClaims {
 
 const VERSION = 'hfjoin1';
 const MAX_CERTIFICATES = 8;
-/** Matches one certificate in a PEM text, which may contain several. */
-const PEM = /-----BEGIN CERTIFICATE-----[^-]+-----END CERTIFICATE-----/g;
-
-export function certificatesIn(pem: string): X509Certificate[] {
-  return (pem.match(PEM) ?? []).map((one) => new X509Certificate(one));
-}
 
 /**
  * Creates a signed join token. `cert` is the issuing member's PEM certificate, `key` its private

@@ -239,7 +239,7 @@ test('[CONF-8] config --check prints nothing, and reads the certificates as well
   assert.deepEqual(await config([...OWN, '--check']), { code: 0, stdout: '', stderr: '' });
   const tls = ['--tls-cert', 'package.json', '--tls-key', 'package.json'];
   assert.equal((await config([...OWN, ...tls])).code, 0);
-  await rejected(/tls.cert is not a PEM text/, [...OWN, ...tls, '--check']);
+  await rejected(/tls.cert \('.+'\) is not a PEM text/, [...OWN, ...tls, '--check']);
 });
 
 test('[CONF-9] serve takes the limits that a new cluster begins with', async () => {

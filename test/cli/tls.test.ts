@@ -99,11 +99,11 @@ test('[CLI-32] unusable TLS files are bad usage, for commands and nodes', async 
       'nothing.pem',
     );
     const noPem = ['--tls-cert', 'package.json', ...key];
-    await rejected(2, /tls.cert is not a PEM text/, ...command, ...noPem);
+    await rejected(2, /tls.cert \('package.json'\) is not a PEM text/, ...command, ...noPem);
     const foreign = ['--tls-cert', `${FIXTURES}/stranger.pem`, ...key];
     await rejected(
       2,
-      /the key belongs to another certificate: .*key values mismatch/,
+      /tls.key \('.*cluster.key'\) belongs to another certificate .*stranger.pem'/,
       ...command,
       ...foreign,
     );

@@ -105,17 +105,18 @@ test('[CONF-13] a certificate that others would reject is not taken, and the old
   const owner = { id: 'a', address: '127.0.0.1:7400' };
   const outsider = { key: read('stranger.key'), cert: read('stranger.pem') };
   const cases: readonly (readonly [RegExp, CertificateTexts])[] = [
-    [/the key belongs to another one/, { ...second, key: first.key }],
-    [/it is not a PEM text/, { ...second, cert: 'x' }],
-    [/cannot be used: .*(DECODER|decode|no start line)/i, { ...second, key: 'x' }],
-    [/the authority has not signed it/, outsider],
-    [/it does not name a, as the present one does/, pair('other-id')],
-    [/it does not name 127\.0\.0\.1/, pair('other-host')],
-    [/it has ended, on /, pair('ended')],
+    [/tls.key belongs to another certificate/, { ...second, key: first.key }],
+    [/tls.cert is not a PEM text/, { ...second, cert: 'x' }],
+    [/cannot be used: tls.key is not a PEM text/, { ...second, key: 'x' }],
+    [/tls.cert leads to .*, which is not in tls.ca/, outsider],
+    [/tls.cert does not name a, as the present one does/, pair('other-id')],
+    [/tls.cert does not name 127\.0\.0\.1/, pair('other-host')],
+    [/tls.cert expired on /, pair('ended')],
   ];
+  const before = [tls.cert, tls.key, tls.ca];
   for (const [rule, texts] of cases) {
     assert.throws(() => tls.renew(texts, owner), rule);
-    assert.deepEqual([tls.cert, tls.key, tls.ca], [first.cert, first.key, ca]);
+    assert.deepEqual([tls.cert, tls.key, tls.ca], before);
   }
   assert.throws(
     () => new RenewableTls(first).renew({ ...second, ca }, owner),

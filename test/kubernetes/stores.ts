@@ -9,7 +9,7 @@ import { promisify } from 'node:util';
 import type { InstalledEtcd } from '../../bench/peers/newest-etcd.ts';
 import { freePorts, ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import type { Message } from '../../src/gateways/etcd/api/index.ts';
-import { certify, type Certified } from '../etcd/credentials/certificates.ts';
+import { certify, type Certified } from '../embed/support/certificates.ts';
 import { EtcdClient } from '../etcd/support/client.ts';
 import type { Programs, Running } from './programs.ts';
 import { until } from './waits.ts';

@@ -8,6 +8,7 @@ import { globalFormat } from '../context.ts';
 import { examples } from '../help.ts';
 import { printJson, printLine, printText, table } from '../output.ts';
 import { checkHasData } from '../store-choice.ts';
+import { errorWithFileNames, tlsFiles } from '../tls-files.ts';
 
 export function addConfigCommand(program: Command): void {
   const command = program
@@ -36,7 +37,11 @@ ${examples('holdfast config --config node.yaml', 'holdfast config --config node.
         return;
       }
       const { tlsOptions } = await import('../config/start-options.ts');
-      effectiveSettings(config, await tlsOptions(config.values));
+      try {
+        effectiveSettings(config, await tlsOptions(config.values));
+      } catch (error) {
+        throw errorWithFileNames(error, tlsFiles(config.values));
+      }
     });
 }
 

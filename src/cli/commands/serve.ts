@@ -16,6 +16,7 @@ import { loadMachines, startMachines } from '../machines-file.ts';
 import { NodeLog } from '../node-log.ts';
 import { listenForStop, type StopRequest } from '../stop-request.ts';
 import { createStore, checkHasData } from '../store-choice.ts';
+import { errorWithFileNames, tlsFiles, withFileNames } from '../tls-files.ts';
 import { tuneCollector, tuneCompiler } from '../v8-options.ts';
 
 const SERVE_HELP = `
@@ -80,9 +81,13 @@ export function addServeCommand(program: Command): void {
         // Print errors as JSON too, since containers merge stderr into the same log.
         if (format === 'json') program.setOptionValue('writeOut', 'json');
         const log = new NodeLog(process.stdout, { node: id, format, level });
-        const node = await (discover === undefined
-          ? Promise.race([startNode(config, log), stopRequest.asked])
-          : startReplica(config, log, stopRequest));
+        const starting =
+          discover === undefined
+            ? Promise.race([startNode(config, log), stopRequest.asked])
+            : startReplica(config, log, stopRequest);
+        const node = await starting.catch((error: unknown) => {
+          throw errorWithFileNames(error, tlsFiles(config.values));
+        });
         // A node that is still waiting for its peers has no work to finish, so it exits at once.
         if (typeof node === 'string') process.exit(EXIT.ok);
         if (discover === undefined) dieWhenAskedAgain(stopRequest);
@@ -122,8 +127,7 @@ async function startNode(
   const { data, store: kind } = values;
   for (const notice of notices) log.note('warn', notice);
   checkHasData(values);
-  const { checkOptions, startOptions, tlsFiles, tlsOptions } =
-    await import('../config/start-options.ts');
+  const { checkOptions, startOptions, tlsOptions } = await import('../config/start-options.ts');
   const file = values.machines === undefined ? undefined : await loadMachines(values.machines);
   const machines = file === undefined ? {} : { machines: file.machines };
   const options = { ...startOptions(values), ...(await tlsOptions(values)), ...machines };
@@ -138,7 +142,8 @@ async function startNode(
     return await Holdfast.start({
       ...options,
       store,
-      log: log.write,
+      log: (level, line) =>
+        log.write(level, line.startsWith('tls.') ? withFileNames(line, tlsFiles(values)) : line),
       logLevel: values['log-level'],
       ...(signal && { signal }),
     });

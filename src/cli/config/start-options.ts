@@ -9,7 +9,7 @@ import {
   type ReplicaOptions,
   type ServerTls,
 } from '../../index.ts';
-import { readTls, type TlsFlags } from '../context.ts';
+import { readTlsFiles, tlsFiles } from '../tls-files.ts';
 import { usageError } from '../exit.ts';
 import { parseDiscover } from '../peers.ts';
 import { readText } from '../text-file.ts';
@@ -87,13 +87,6 @@ function pick(values: ConfigValues, names: readonly string[]): object {
   return Object.fromEntries(given);
 }
 
-/** Returns the paths of the PEM files in the settings `tls-ca`, `tls-cert` and `tls-key`. */
-export function tlsFiles(values: ConfigValues): TlsFlags {
-  const { 'tls-ca': tlsCa, 'tls-cert': tlsCert, 'tls-key': tlsKey } = values;
-  const files = Object.entries({ tlsCa, tlsCert, tlsKey }).filter(([, file]) => file !== undefined);
-  return Object.fromEntries(files);
-}
-
 /**
  * Reads the PEM files and the join token, and builds the option `tls`. It applies to both peers and
  * clients, which share one port.
@@ -101,7 +94,7 @@ export function tlsFiles(values: ConfigValues): TlsFlags {
 export async function tlsOptions(values: ConfigValues): Promise<{ tls?: ServerTls }> {
   const { 'peer-certificates': peerCertificates, 'token-file': tokenFile } = values;
   const { 'client-certificates': clientCertificates, 'tls-server-name': serverName } = values;
-  const tls = await readTls(tlsFiles(values));
+  const tls = await readTlsFiles(tlsFiles(values));
   if (tls?.ca === undefined) {
     if ((peerCertificates ?? values.token ?? tokenFile) !== undefined) {
       throw usageError('--peer-certificates and --token go with --tls-ca');

@@ -3,7 +3,7 @@
  * the right cluster, then carries requests and responses.
  */
 import { isIP, type Socket } from 'node:net';
-import { type ConnectionOptions as TlsOptions, TLSSocket } from 'node:tls';
+import { TLSSocket } from 'node:tls';
 import { type ErrorCode, MalformedBytesError } from '../../base/index.ts';
 import {
   type Channel,
@@ -61,8 +61,8 @@ export interface TcpEndpointOptions {
   readonly environment: ClientEnvironment;
   /** Identifies the connecting program to nodes; undefined to send no such information. */
   readonly program?: ClientProgram | undefined;
-  /** TLS settings; undefined for plain TCP. */
-  readonly tls: TlsOptions | undefined;
+  /** TLS settings, read for each connection since they may be renewed; undefined for plain TCP. */
+  readonly tls: ClientTls | undefined;
 }
 
 type Accepted = Extract<HelloResult, { type: 'accepted' }>;
@@ -265,31 +265,14 @@ class TcpEndpoint implements Channel {
   }
 }
 
-function open(target: HostAndPort, tls: TlsOptions | undefined): Socket {
-  return openSocket(target, tls && { ...servernameOf(target.host), ...tls });
-}
-
-/** Returns the TLS option `servername` for a host. It is omitted for an IP address. */
-function servernameOf(host: string): { servername?: string } {
-  return isIP(host) === 0 ? { servername: host } : {};
+function open(target: HostAndPort, tls: ClientTls | undefined): Socket {
+  // An IP address is not allowed as a server name.
+  const hostName = isIP(target.host) === 0 ? target.host : undefined;
+  return openSocket(target, tls, tls?.serverName ?? hostName);
 }
 
 /** Returns the socket's local `host:port`; undefined when the socket has just been closed. */
 function localAddressOf({ localAddress, localPort }: Socket): string | undefined {
   if (localAddress === undefined || localPort === undefined) return undefined;
   return formatAddress({ host: localAddress, port: localPort });
-}
-
-/** Converts a client's TLS settings to Node.js TLS options. */
-export function nodeTls({ serverName, ca, cert, key }: ClientTls): TlsOptions {
-  return {
-    ...(ca === undefined ? {} : { ca: asPem(ca) }),
-    ...(cert === undefined ? {} : { cert: asPem(cert) }),
-    ...(key === undefined ? {} : { key: asPem(key) }),
-    ...(serverName === undefined ? {} : { servername: serverName }),
-  };
-}
-
-function asPem(pem: string | Uint8Array): string | Buffer {
-  return typeof pem === 'string' ? pem : Buffer.from(pem);
 }

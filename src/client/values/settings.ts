@@ -8,8 +8,8 @@ import {
   optionsSchema,
   plainRules,
   serverNameSchema,
-  tlsFault,
 } from '../../protocol/index.ts';
+import { loadTls } from '../../wire/index.ts';
 import { parseDuration } from './arguments.ts';
 import { readTtl } from './ttl.ts';
 import type { Duration } from '../api/common.ts';
@@ -138,8 +138,7 @@ export function connectSettings(options: ConnectOptions | DiscoverOptions): Conn
   if (!parsed.success) throw invalid('connect options', parsed.error);
   const { endpoints = [], discover, clusterName, clusterId } = parsed.data;
   const discovery = discover === undefined ? undefined : discoveryOf(discover as Discover);
-  const fault = tlsFault(options.tls ?? {});
-  if (fault !== undefined) throw new HoldfastError('invalid-argument', fault);
+  if (options.tls !== undefined) loadTls(options.tls);
   const registry = settingsOf(parsed.data);
   return {
     endpoints,

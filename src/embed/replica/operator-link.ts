@@ -3,6 +3,7 @@ import { NEWEST_LEVEL, RELEASE } from '../../base/index.ts';
 import type { ConnectOptions } from '../../client/index.ts';
 import { NodeLogger, systemEnvironment } from '../../node/index.ts';
 import { OfferClient, type OfferResult } from '../../transport/index.ts';
+import { readTls } from '../../wire/index.ts';
 
 export type { OfferResponse, OfferResult } from '../../transport/index.ts';
 
@@ -31,7 +32,7 @@ const OPERATOR = {
 } as const;
 
 export function openOperatorLink(clusterName: string, given: ConnectOptions['tls']): OperatorLink {
-  const tls = given && ({ key: '', cert: '', ...given } as { key: string; cert: string });
+  const tls = given && ({ ...given, ...readTls(given) } as { key: string; cert: string });
   const environment = systemEnvironment(new NodeLogger({ logLevel: 'error' }));
   const offers = new OfferClient({ clusterName, tls, environment });
   return {

@@ -7,6 +7,8 @@ import { addressSchema, describeIssues, parseCreate, plainRules } from '../../pr
 import type { FixedList } from '../../replica/index.ts';
 import { httpBinding } from '../http-options.ts';
 import { resolveOptions, type ResolvedOptions } from '../../server/lifecycle/server-options.ts';
+import type { NodeLogger } from '../../node/index.ts';
+import { provenTls, type RenewableTls } from '../../transport/index.ts';
 import type { RegistryNodeSetup } from '../registry-node.ts';
 
 /** The options that replicas have instead of `id` and `peers`. */
@@ -85,6 +87,15 @@ const schema = z.object({
     .min(1, 'restore is not empty')
     .optional(),
 });
+
+/** Reads and proves the option `tls` of a replica, after `resolveDiscovery` has validated it. */
+export function replicaTls(
+  { tls, discover }: Pick<ReplicaSetup, 'tls' | 'discover'>,
+  log?: NodeLogger,
+): RenewableTls | undefined {
+  const node = Array.isArray(discover) && discover.length === 1 ? 'single' : 'replica';
+  return tls && provenTls({ ...tls, peerCertificates: 'id' }, node, log);
+}
 
 /** @throws HoldfastError `invalid-argument` */
 export function resolveDiscovery(options: ReplicaSetup): ResolvedDiscovery {

@@ -19,15 +19,15 @@ import { checkNotAborted, startError } from '../../server/lifecycle/start-error.
 import { addAbortListener, removeAbortListener } from '../../system/index.ts';
 import type { CertificateTexts } from '../../transport/index.ts';
 import { ClientNode } from '../client-node.ts';
-import {
-  callOptions,
-  renewableTls,
-  renewCertificates,
-  type WaitOptions,
-} from '../embedded-node.ts';
+import { callOptions, renewCertificates, type WaitOptions } from '../embedded-node.ts';
 import { LocalMachines } from '../local-machines.ts';
 import { openListeners, type Listeners, type HoldfastNode } from '../registry-node.ts';
-import { resolveDiscovery, type ReplicaSetup, type ResolvedDiscovery } from './options.ts';
+import {
+  replicaTls,
+  resolveDiscovery,
+  type ReplicaSetup,
+  type ResolvedDiscovery,
+} from './options.ts';
 import { openAtOwnAddress } from './own-address.ts';
 import { ReplicaProcess } from './replica-process.ts';
 
@@ -41,7 +41,7 @@ export async function startReplica(given: ReplicaSetup): Promise<HoldfastNode> {
   const registry = registrySettings(given.registry ?? {});
   const log = new NodeLogger(given);
   const environment = systemEnvironment(log);
-  const tls = renewableTls(given.tls && { ...given.tls, peerCertificates: 'id' });
+  const tls = replicaTls(given, log);
   const idle = new IdleStore(given.store, environment);
   let node: ReplicaNode | undefined;
   const abort = (): void => void node?.stop();

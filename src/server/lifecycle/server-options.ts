@@ -17,7 +17,6 @@ import {
   optionsSchema,
   plainRules,
   serverNameSchema,
-  tlsFault,
 } from '../../protocol/index.ts';
 import { limitsAt, resolveLimits, type RegistryLimits } from '../../registry/index.ts';
 import type { ClientCertificates, PeerCertificates } from '../../transport/index.ts';
@@ -220,8 +219,6 @@ const serverOptions = z.object({
 export function resolveOptions(options: ServerOptions): ResolvedOptions {
   const parsed = serverOptions.safeParse(options, plainRules);
   if (!parsed.success) throw invalid(describeIssues(parsed.error));
-  const fault = tlsFault(options.tls ?? {});
-  if (fault !== undefined) throw invalid(fault);
   const peers = new Map(Object.entries(options.peers)) as Map<NodeId, string>;
   const id = options.id as NodeId;
   const settings = checkSettings({ ...defaultSettings, ...givenSettings(options.settings) });

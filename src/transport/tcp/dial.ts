@@ -21,14 +21,7 @@ export function dial(address: string, tls: TlsOptions | undefined, connected: ()
 function connect(address: string, tls: TlsOptions | undefined, connected: () => void): Socket {
   const target = parseAddress(address);
   if (tls === undefined) return openSocket(target, undefined).once('connect', connected);
-  const { key, cert, ca, serverName } = tls;
-  const settings = {
-    key,
-    cert,
-    ...(ca === undefined ? {} : { ca }),
-    ...(serverName === undefined ? {} : { servername: serverName }),
-  };
-  const socket = openSocket(target, settings) as TLSSocket;
+  const socket = openSocket(target, tls, tls.serverName) as TLSSocket;
   return socket.once('secureConnect', () => {
     whenTrustEnds(socket, trustOf(socket, tls), tls, (why) => socket.destroy(new Error(why)));
     connected();

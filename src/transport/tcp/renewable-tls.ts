@@ -1,20 +1,21 @@
 /** The TLS options of a running node, whose certificate can be replaced. */
-import { createPrivateKey, type X509Certificate } from 'node:crypto';
-import { createSecureContext } from 'node:tls';
+import type { X509Certificate } from 'node:crypto';
 import { HoldfastError, messageOf, oneLine } from '../../base/index.ts';
 import { dateNow } from '../../system/index.ts';
 import {
   certificatesIn,
+  damageIn,
   expiryWarning,
   firstExpiry,
   type CertificateExpiry,
   haveSameNames,
   hostOf,
-  isIssuedBy,
   namesHost,
   namesId,
+  readTls,
 } from '../../wire/index.ts';
 import type { ClientCertificates, PeerCertificates, TlsOptions } from './options.ts';
+import { defectsOf, type DefectKind } from './tls-defects.ts';
 
 /** PEM texts that replace those in use. */
 export interface CertificateTexts {
@@ -37,7 +38,21 @@ interface Owner {
    * same names as their own, so a renewal must keep the names.
    */
   readonly isReplica?: boolean;
+  /** Whether the node is the only member of its cluster. */
+  readonly isAlone?: boolean;
 }
+
+/**
+ * The defects that fail a start, since they keep this kind of node from ever working. All others
+ * are warnings: peers and clients may trust other CAs than this node, a clock may be set late, and
+ * a running node can be given a new certificate.
+ */
+const FATAL_DEFECTS = {
+  single: ['server'],
+  member: ['server', 'client'],
+  // Replicas share their certificate, so each has to accept its own.
+  replica: ['server', 'client', 'issuer', 'authority', 'expired'],
+} as const;
 
 /**
  * TLS options whose certificate can be replaced. Each new connection, inbound or outbound, reads
@@ -54,11 +69,14 @@ export class RenewableTls implements TlsOptions {
   readonly clientCertificates?: ClientCertificates;
   readonly #listeners = new Set<() => void>();
   #knownExpiry: CertificateExpiry | undefined;
+  /** The `ca` of the start as it was given, whose damage a renewal may repeat. */
+  readonly #firstCa: string | undefined;
 
   constructor(tls: GivenTls) {
     this.key = tls.key;
     this.cert = tls.cert;
-    Object.assign(this, tls);
+    this.#firstCa = tls.ca;
+    Object.assign(this, tls, readTls(tls));
   }
 
   get requestClientCertificate(): boolean {
@@ -94,63 +112,76 @@ export class RenewableTls implements TlsOptions {
    * changes then
    */
   renew(next: CertificateTexts, owner: Owner): void {
-    const fault = this.#faultOf(next, owner);
-    if (fault !== undefined) {
-      throw new HoldfastError('invalid-argument', `the new certificate cannot be used: ${fault}`);
+    try {
+      Object.assign(this, this.#proven(next, owner));
+    } catch (cause) {
+      const message = `the new certificate cannot be used: ${messageOf(cause)}`;
+      throw new HoldfastError('invalid-argument', message, { cause });
     }
-    this.key = next.key;
-    this.cert = next.cert;
-    if (next.ca !== undefined) this.ca = next.ca;
     this.#knownExpiry = undefined;
     for (const listener of this.#listeners) listener();
   }
 
-  #faultOf({ key, cert, ca }: CertificateTexts, owner: Owner): string | undefined {
+  /** Returns the texts encoded anew. Throws unless they work wherever the present ones do. */
+  #proven({ key, cert, ca }: CertificateTexts, owner: Owner): CertificateTexts {
     if (ca !== undefined && this.ca === undefined) {
-      return 'this node was started without an authority: start it anew to add one';
+      throw new Error('this node was started without an authority: start it anew to add one');
     }
-    let chain: X509Certificate[];
-    try {
-      chain = certificatesIn(cert);
-      const [first] = chain;
-      if (first === undefined) return 'it is not a PEM text';
-      if (!first.checkPrivateKey(createPrivateKey(key))) return 'the key belongs to another one';
-      createSecureContext({ key, cert, ...(ca === undefined ? {} : { ca }) });
-    } catch (error) {
-      return messageOf(error);
-    }
-    const [next] = chain;
-    const before = certificatesIn(this.cert);
-    const [present] = before;
-    if (next === undefined || present === undefined) return undefined;
-    if (Date.parse(next.validTo) <= dateNow()) return `it has ended, on ${next.validTo}`;
-    if (Date.parse(next.validFrom) > dateNow()) return `it begins later, on ${next.validFrom}`;
-    // Require the CA's signature only if the current certificate has it, since peers may not verify
-    // this node's certificate against that CA.
-    const wasIssued = isIssuedBy(before, certificatesIn(this.ca ?? ''), 0);
-    if (wasIssued && !isIssuedBy(chain, certificatesIn(ca ?? this.ca ?? ''), dateNow())) {
-      return 'the authority has not signed it';
-    }
-    return this.#faultOfNames(present, next, owner);
+    const next = readTls({ key, cert, ca: ca ?? this.ca }) as CertificateTexts;
+    const found = defectsOf(next);
+    const present = found.size === 0 ? found : defectsOf(this);
+    const isHarmless = (kind: DefectKind): boolean => {
+      if (kind === 'expired' || kind === 'early') return false;
+      // A single node whose `ca` is only for its clients is never a client itself.
+      return present.has(kind) || (kind === 'client' && !!owner.isAlone && present.has('issuer'));
+    };
+    const defects = [...found].filter(([kind]) => !isHarmless(kind));
+    const fault =
+      (ca === this.#firstCa ? undefined : damageIn('ca', ca ?? '')) ??
+      defects[0]?.[1] ??
+      this.#faultOfNames(certificatesIn(this.cert)[0]!, certificatesIn(next.cert)[0]!, owner);
+    if (fault !== undefined) throw new Error(fault);
+    return next;
   }
 
   #faultOfNames(present: X509Certificate, next: X509Certificate, owner: Owner): string | undefined {
     const { id, address, isReplica = false } = owner;
     if (isReplica && this.ca !== undefined && !haveSameNames(present, next)) {
       const rule = 'replicas admit only the same subject and alternative names, in the same order';
-      return `it has ${namesOf(next)}, and the present one ${namesOf(present)}: ${rule}`;
+      return `tls.cert has ${namesOf(next)}, and the present one ${namesOf(present)}: ${rule}`;
     }
     const hosts = [hostOf(address), this.serverName].filter((host) => host !== undefined);
     const lacking =
       namesId(present, id) && !namesId(next, id)
         ? id
         : hosts.find((host) => namesHost(present, host) && !namesHost(next, host));
-    return lacking && `it does not name ${lacking}, as the present one does`;
+    return lacking && `tls.cert does not name ${lacking}, as the present one does`;
   }
 }
 
 function namesOf({ subject, subjectAltName }: X509Certificate): string {
   return `'${oneLine([subject, subjectAltName].join(' ').trim())}'`;
+}
+
+/**
+ * Reads and proves the TLS options of a node that starts, and logs the tolerated defects.
+ * @throws HoldfastError `invalid-argument` that names the option and its defect
+ */
+export function provenTls(
+  given: GivenTls,
+  node: keyof typeof FATAL_DEFECTS,
+  log?: { write(level: 'warn', line: string): void },
+): RenewableTls {
+  const tls = new RenewableTls(given);
+  const defects = defectsOf(tls);
+  const fatal = FATAL_DEFECTS[node].flatMap((kind) => defects.get(kind) ?? []);
+  if (fatal.length > 0) throw new HoldfastError('invalid-argument', fatal.join('; '));
+  // Without a CA and without peers, only clients verify the certificate, with their own CAs.
+  if (node === 'single' && tls.ca === undefined) defects.delete('issuer');
+  for (const line of [damageIn('ca', given.ca ?? ''), ...defects.values()]) {
+    if (line !== undefined) log?.write('warn', line);
+  }
+  return tls;
 }
 
 /** Wraps TLS options in a `RenewableTls`, unless they already are one. */

@@ -15,6 +15,7 @@ import { PeerVerifier } from './peer-verifier.ts';
 import { PeerLink } from './peer-link.ts';
 import { RejectionLog } from './rejection-log.ts';
 import { tlsCertificates } from './tls-certificates.ts';
+import { expiryOf } from './tls-defects.ts';
 import { tryConnection } from './trial-connection.ts';
 
 /**
@@ -185,6 +186,12 @@ export class TcpTransport implements Transport {
     if (this.#closing !== undefined) return;
     this.#inbound?.reverify();
     for (const link of this.#links.values()) link.reconnect();
+  }
+
+  checkCertificate(): void {
+    const { tls } = this.#options;
+    const expired = tls && expiryOf(tls.cert);
+    if (expired !== undefined) throw new HoldfastError('invalid-argument', expired);
   }
 
   /**

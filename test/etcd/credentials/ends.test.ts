@@ -9,7 +9,7 @@ import { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { readStoredRegistry } from '../../../src/server/lifecycle/stored-registry.ts';
 import { openAuthToken, sealAuthToken } from '../../../src/server/auth/auth-tokens.ts';
 import { until } from '../../embed/support/cluster.ts';
-import { certify, type Certified } from './certificates.ts';
+import { certify, type Certified } from '../../embed/support/certificates.ts';
 import { ADA, OTHER_ROOT, OWN, ROOT, Site } from './site.ts';
 import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { connect } from '../../../src/index.ts';
 import { until } from '../../embed/support/cluster.ts';
-import { certify } from './certificates.ts';
+import { certify } from '../../embed/support/certificates.ts';
 import { ADA, OWN, ROOT, Site } from './site.ts';
 import { WAYS_IN, type Credential, type WayName } from './ways-in.ts';
 

@@ -19,7 +19,7 @@ import { RegistryStateMachine } from '../../../src/registry/index.ts';
 import { TcpTransport } from '../../../src/transport/index.ts';
 import { parseAddress } from '../../../src/wire/index.ts';
 import { freeAddresses, SETTINGS, until } from '../../embed/support/cluster.ts';
-import { certify, type Certified } from './certificates.ts';
+import { certify, type Certified } from '../../embed/support/certificates.ts';
 import { https, type Credential, type Target } from './ways-in.ts';
 
 export const ROOT: Certified = await certify('root');

@@ -17,6 +17,10 @@ interface Terms {
   readonly by?: Certified;
   readonly isAuthority?: boolean;
   readonly alternativeNames?: string;
+  /** Lines of OpenSSL's configuration, such as `extendedKeyUsage = serverAuth`. */
+  readonly extensions?: string;
+  /** RSA in place of an elliptic curve. */
+  readonly rsaBits?: number;
   /** Ms since 1970; in a day by default. */
   readonly endsAt?: number;
 }
@@ -43,10 +47,11 @@ export async function certify(commonName: string, terms: Terms = {}): Promise<Ce
   try {
     const constraints = `basicConstraints = critical,CA:${isAuthority ? 'TRUE' : 'FALSE'}`;
     const names = `subjectAltName = ${terms.alternativeNames ?? 'IP:127.0.0.1'}`;
-    const config = `${CONFIG}${constraints}\n${names}\n`;
+    const config = `${CONFIG}${constraints}\n${names}\n${terms.extensions ?? ''}\n`;
     const files = { config, index: '', 'by.pem': by?.cert ?? '', 'by.key': by?.key ?? '' };
     for (const [name, text] of Object.entries(files)) await writeFile(join(cwd, name), text);
-    const newKey = '-newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes';
+    const kind = terms.rsaBits ? `rsa:${terms.rsaBits}` : 'ec -pkeyopt ec_paramgen_curve:P-256';
+    const newKey = `-newkey ${kind} -nodes`;
     await openssl(`req ${newKey} -subj /CN=${commonName} -keyout key -out request`);
     const signer = by === undefined ? '-selfsign -keyfile key' : '-cert by.pem -keyfile by.key';
     const end = new Date(endsAt).toISOString().replace(/^\d\d|[-:T]|\.\d+/g, '');

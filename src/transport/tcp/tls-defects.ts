@@ -1,0 +1,77 @@
+/** Finds the reasons for which peers and clients would reject a node's certificate. */
+import { rootCertificates } from 'node:tls';
+import { oneLine } from '../../base/index.ts';
+import { dateNow } from '../../system/index.ts';
+import {
+  certificatesIn,
+  firstExpiry,
+  handshakeErrors,
+  missingIssuer,
+  permitsRole,
+  TLS_ROLES,
+  type PemTexts,
+  type TlsRole,
+} from '../../wire/index.ts';
+
+/**
+ * - `expired`, `early`: the certificate is not valid now.
+ * - `authority`: a CA above it has expired.
+ * - `issuer`: its chain does not lead to a trusted CA.
+ * - `server`, `client`: it is rejected in this role.
+ */
+export type DefectKind = 'expired' | 'early' | 'authority' | 'issuer' | TlsRole;
+
+const NEEDED_FOR = { server: 'accept connections', client: 'connect to its peers' } as const;
+
+/** Returns a message if the certificate itself has expired. */
+export function expiryOf(cert: string): string | undefined {
+  const { validTo } = certificatesIn(cert)[0]!;
+  return Date.parse(validTo) <= dateNow() ? `tls.cert expired on ${validTo}` : undefined;
+}
+
+/**
+ * Returns a message for each kind of defect. A handshake decides whether there is any. It reports
+ * only one error for each role, and no names, so the causes come from the certificates.
+ * @throws HoldfastError `invalid-argument` if TLS cannot load the texts at all
+ */
+export function defectsOf(tls: PemTexts & { readonly cert: string }): Map<DefectKind, string> {
+  const { cert, ca } = tls;
+  const own = certificatesIn(cert)[0]!;
+  const errors = handshakeErrors(tls);
+  // Without a CA, a node requests no certificate from the side that connects.
+  const roles = TLS_ROLES.filter((role) => role === 'server' || ca !== undefined);
+  const defects = new Map<DefectKind, string>();
+  const now = dateNow();
+  const expired = expiryOf(cert);
+  if (expired !== undefined) defects.set('expired', expired);
+  if (Date.parse(own.validFrom) > now) {
+    defects.set('early', `tls.cert is not valid before ${own.validFrom}, or this clock is wrong`);
+  }
+  if (roles.some((role) => errors[role] !== undefined)) {
+    const { at, authority } = firstExpiry(cert, ca)!;
+    if (authority !== undefined && at <= now) {
+      const when = new Date(at).toISOString();
+      defects.set(
+        'authority',
+        `tls.cert depends on the CA (${authority}), which expired at ${when}`,
+      );
+    }
+    const issuer = missingIssuer(cert, ca ?? rootCertificates.join('\n'));
+    if (issuer !== undefined) {
+      const trusted = ca === undefined ? "the system's CAs" : 'tls.ca';
+      const remedy = 'append any intermediate CA to the certificate, or trust the issuer';
+      defects.set('issuer', `tls.cert leads to (${issuer}), which is not in ${trusted}: ${remedy}`);
+    }
+  }
+  const isExplained = defects.size > 0;
+  for (const role of roles) {
+    const error = errors[role];
+    if (!permitsRole(own, role)) {
+      const why = `which a node needs to ${NEEDED_FOR[role]}`;
+      defects.set(role, `tls.cert lacks the extended key usage ${role}Auth, ${why}`);
+    } else if (error !== undefined && !isExplained) {
+      defects.set(role, `tls.cert fails a handshake as a ${role}: ${oneLine(error.message)}`);
+    }
+  }
+  return defects;
+}

@@ -1,0 +1,182 @@
+/**
+ * The only reader of keys and certificates. OpenSSL skips what it cannot parse without an error, so
+ * TLS gets only texts that were encoded here.
+ */
+import { createPrivateKey, X509Certificate, type KeyObject } from 'node:crypto';
+import { HoldfastError } from '../base/index.ts';
+
+/** Keys and certificates as a user gives them. */
+export interface TlsInput {
+  readonly key?: string | Uint8Array | undefined;
+  readonly cert?: string | Uint8Array | undefined;
+  readonly ca?: string | Uint8Array | undefined;
+}
+
+/** Keys and certificates in canonical PEM. */
+export interface PemTexts {
+  readonly key?: string;
+  /** The certificate of `key`, then its issuers in order. */
+  readonly cert?: string;
+  readonly ca?: string;
+}
+
+interface Block {
+  /** Empty for base64 or DER without a BEGIN line. */
+  readonly label: string;
+  readonly body: string;
+  /** Empty if the block is truncated, or is not base64. */
+  readonly der: Buffer;
+  readonly certificates: readonly X509Certificate[];
+}
+
+const BLOCK = /(#[ \t]*)?-----BEGIN\s([A-Z0-9\s]+)-----(.*?)(-----END|(?=-----BEGIN)|$)/gs;
+const CERTIFICATE_LABEL = /^(?:(?:TRUSTED |X509 )?CERTIFICATE|PKCS7|)$/;
+const KEY_LABELS = ['PRIVATE KEY', 'RSA PRIVATE KEY', 'EC PRIVATE KEY'];
+/** Escapes by their last character. All others stand for white space. */
+const ESCAPED: Readonly<Record<string, string>> = { '/': '/', b: '+', B: '+' };
+/** The start of a PKCS #12 file in hex: a sequence, and version 3. */
+const PKCS12 = /^30(?:80|82....)020103/;
+
+/**
+ * Parses keys and certificates, and encodes them anew.
+ * @throws HoldfastError `invalid-argument` that names the option and its defect
+ */
+export function readTls(given: TlsInput): PemTexts {
+  const ca = given.ca === undefined ? {} : { ca: readAuthorities(given.ca) };
+  if (given.cert === undefined && given.key === undefined) return ca;
+  const rest = certificateBlocks('cert', given.cert ?? '').flatMap((one) => one.certificates);
+  const key = readKey(given.key ?? '');
+  const chain: X509Certificate[] = [];
+  let next = rest.find((one) => one.checkPrivateKey(key));
+  if (next === undefined) throw invalid('tls.key belongs to another certificate than tls.cert');
+  while (next !== undefined) {
+    const last: X509Certificate = next;
+    chain.push(...rest.splice(rest.indexOf(last), 1));
+    next = rest.find((one) => last.checkIssued(one));
+  }
+  const cert = [...new Set([...chain, ...rest].map(String))].join('');
+  return { ...ca, cert, key: String(key.export({ type: 'pkcs8', format: 'pem' })) };
+}
+
+/** Returns the readable certificates of a text, in its order. */
+export function certificatesIn(text: string): X509Certificate[] {
+  return blocksIn(text).flatMap(({ certificates }) => certificates);
+}
+
+/** Describes the first certificate that is damaged; undefined if all are whole. */
+export function damageIn(name: 'ca' | 'cert', input: string | Uint8Array): string | undefined {
+  const blocks = blocksIn(input).filter(({ label }) => label && CERTIFICATE_LABEL.test(label));
+  const at = blocks.findIndex(({ certificates }) => certificates.length === 0);
+  return at < 0 ? undefined : `tls.${name} is truncated or damaged in its certificate ${at + 1}`;
+}
+
+/** Converts a file's bytes to a text that `readTls` reads in the same way. */
+export function pemText(input: string | Uint8Array): string {
+  if (typeof input === 'string') return input;
+  const bytes = Buffer.from(input);
+  const isDer = bytes[0] === 0x30 && !bytes.includes('-----BEGIN');
+  return bytes.toString(isDer ? 'base64' : 'utf8');
+}
+
+export function encodePem(label: string, der: Buffer): string {
+  const lines = der.toString('base64').replaceAll(/.{1,64}/g, '$&\n');
+  return `-----BEGIN ${label}-----\n${lines}-----END ${label}-----\n`;
+}
+
+function blocksIn(input: string | Uint8Array): Block[] {
+  const text = pemText(input)
+    // What UTF-16 and byte order marks leave in a text that was decoded as UTF-8.
+    .replaceAll(/[\0\ufeff\ufffd]/g, '')
+    // The escapes of JSON and of env files, also if they were applied twice.
+    .replaceAll(/\\{1,4}(?:u002b|[nrt/])/gi, (escape) => ESCAPED[escape.at(-1)!] ?? '\n');
+  if (text.includes('-----BEGIN')) {
+    return [...text.matchAll(BLOCK)]
+      .filter(([, comment]) => comment === undefined)
+      .map(([, , label = '', body = '', end]) => blockOf(label, end ? body : ''));
+  }
+  // DER, or a whole PEM file in base64, as in a secret of Kubernetes.
+  const whole = blockOf('', text.replaceAll(/["']/g, ''));
+  if (whole.der.length === 0) return [];
+  return whole.der[0] === 0x30 ? [whole] : blocksIn(whole.der.toString());
+}
+
+function blockOf(words: string, body: string): Block {
+  const label = words.replaceAll(/\s+/g, ' ');
+  const digits = body.replaceAll(/\s/g, '');
+  const der = Buffer.from(/^[A-Za-z0-9+/]*={0,2}$/.test(digits) ? digits : '', 'base64');
+  const certificates = CERTIFICATE_LABEL.test(label) ? certificatesInDer(der) : [];
+  return { label, body, der, certificates };
+}
+
+/** Finds the certificates in DER: one, several in a row, or those inside a PKCS #7 bundle. */
+function certificatesInDer(der: Buffer): X509Certificate[] {
+  const found: X509Certificate[] = [];
+  for (let at = 0; at < der.length; at++) {
+    // A certificate is a sequence of more than 127 bytes that begins with a sequence.
+    const lengthBytes = (der[at + 1] ?? 0) - 0x80;
+    if (der[at] !== 0x30 || lengthBytes < 1 || der[at + 2 + lengthBytes] !== 0x30) continue;
+    try {
+      found.push(new X509Certificate(der.subarray(at)));
+      at += found.at(-1)!.raw.length - 1;
+    } catch {
+      // Another structure, which may contain certificates.
+    }
+  }
+  return found;
+}
+
+/**
+ * Returns the blocks with certificates. A `ca` may have a damaged one beside whole ones, since such
+ * a file has always worked for the whole ones: see `damageIn`.
+ */
+function certificateBlocks(name: 'ca' | 'cert', input: string | Uint8Array): Block[] {
+  const blocks = blocksIn(input).filter(({ certificates }) => certificates.length > 0);
+  const damage = name === 'cert' || blocks.length === 0 ? damageIn(name, input) : undefined;
+  if (damage !== undefined) throw invalid(damage);
+  if (blocks.length === 0) throw lacks(name, input);
+  return blocks;
+}
+
+function readAuthorities(input: string | Uint8Array): string {
+  const texts = certificateBlocks('ca', input).flatMap(({ label, der, certificates }) =>
+    // This form carries its own trust settings, which may also forbid a use.
+    label === 'TRUSTED CERTIFICATE' ? encodePem(label, der) : certificates.map(String),
+  );
+  return [...new Set(texts)].join('');
+}
+
+function readKey(input: string | Uint8Array): KeyObject {
+  const block = blocksIn(input).find(({ label }) => label === '' || label.endsWith('PRIVATE KEY'));
+  if (block === undefined) throw lacks('key', input);
+  const { label, body, der } = block;
+  for (const one of label === '' ? KEY_LABELS : [label]) {
+    try {
+      // An explicit passphrase keeps OpenSSL from asking for one at the terminal.
+      return createPrivateKey({ key: encodePem(one, der), passphrase: '' });
+    } catch {
+      // The defect is named below.
+    }
+  }
+  if (label.startsWith('ENCRYPTED') || body.includes('ENCRYPTED')) {
+    throw invalid('tls.key is encrypted: decrypt it with `openssl pkey -in FILE -out NEW`');
+  }
+  if (KEY_LABELS.includes(label)) throw invalid('tls.key is truncated or damaged');
+  throw lacks('key', input);
+}
+
+function lacks(name: keyof TlsInput, input: string | Uint8Array): HoldfastError {
+  if (pemText(input).trim() === '') return invalid(`tls.${name} is empty`);
+  const blocks = blocksIn(input);
+  if (blocks.some(({ der }) => PKCS12.test(der.toString('hex', 0, 8)))) {
+    const remedy = 'convert it with `openssl pkcs12 -in FILE -nodes -out NEW`';
+    return invalid(`tls.${name} is a PKCS #12 (.pfx) file: ${remedy}`);
+  }
+  const labels = [...new Set(blocks.map(({ label }) => label))].join(', ');
+  const wanted = name === 'key' ? 'private key for TLS' : 'certificate';
+  const defect = labels === '' ? `is not a PEM text with a ${wanted}` : `has no ${wanted}`;
+  return invalid(`tls.${name} ${defect}${labels && `, only ${labels}`}`);
+}
+
+function invalid(message: string): HoldfastError {
+  return new HoldfastError('invalid-argument', message);
+}

@@ -1,0 +1,221 @@
+/** Keys and certificates as people have them: in any form, and with the usual defects. */
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { createPrivateKey } from 'node:crypto';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { after, test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createRandom, RandomSource } from '../../jepsen-lite/simulation/random.ts';
+import {
+  connect,
+  FileLogStore,
+  Holdfast,
+  MemoryLogStore,
+  type CertificateTexts,
+  type HoldfastNode,
+  type RegistryNodeOptions,
+} from '../../src/index.ts';
+import { readTls, type TlsInput } from '../../src/wire/index.ts';
+import { certify, type Certified } from './support/certificates.ts';
+import { freeAddresses } from './support/cluster.ts';
+import { CARRIERS, keyForms, LAYOUTS, windowsForms } from './support/pem-forms.ts';
+
+const isLong = process.env['HOLDFAST_LONG'] !== undefined;
+const directory = mkdtempSync(join(tmpdir(), 'holdfast-tls-'));
+after(() => rmSync(directory, { recursive: true }));
+
+const texts = ({ cert, key }: Certified): CertificateTexts => ({ cert, key });
+const leafOf = ({ cert }: Certified): string => cert.slice(0, cert.indexOf('-----BEGIN', 1));
+const [root, otherRoot] = await Promise.all([certify('root'), certify('other')]);
+const authority = (name: string, more = {}): Promise<Certified> =>
+  certify(name, { by: root, isAuthority: true, ...more });
+const [team, sister, oldTeam] = await Promise.all([
+  authority('team'),
+  authority('sister'),
+  authority('old', { endsAt: Date.now() - 60_000 }),
+]);
+const issue = (more = {}): Promise<Certified> => certify('node', { by: team, ...more });
+const [own, rsa, outsider, serverOnly, clientOnly, expired, signsNothing, orphan] =
+  await Promise.all([
+    issue(),
+    issue({ rsaBits: 2048 }),
+    issue({ by: sister }),
+    issue({ extensions: 'extendedKeyUsage = serverAuth' }),
+    issue({ extensions: 'extendedKeyUsage = clientAuth' }),
+    issue({ endsAt: Date.now() - 60_000 }),
+    issue({ extensions: 'keyUsage = keyEncipherment' }),
+    issue({ by: oldTeam }),
+  ]);
+const good = { ...texts(own), ca: otherRoot.cert + root.cert };
+
+function start(tls: CertificateTexts, more: Partial<RegistryNodeOptions> = {}) {
+  const options = { id: 'a', store: new MemoryLogStore(), log: (): void => undefined, tls };
+  return Holdfast.start({ ...options, ...(more.peers ? {} : { listen: '127.0.0.1:0' }), ...more });
+}
+
+async function write({ address }: HoldfastNode, given: TlsInput): Promise<void> {
+  const tls = given as CertificateTexts;
+  await using client = await connect({ endpoints: [address], tls, requestTimeout: '30s' });
+  await client.registry.put('k', 'v');
+}
+
+/** The order of CAs has no meaning. */
+function meaningOf(tls: TlsInput): unknown {
+  const { ca = '', ...pair } = readTls(tls);
+  return { ...pair, ca: ca.split(/(?=-----BEGIN)/).toSorted() };
+}
+
+test('[NET-900] every layout and carrier is read like the clean file', () => {
+  const clean = meaningOf(good);
+  for (const [layout, lay] of Object.entries(LAYOUTS)) {
+    for (const [carrier, carry] of Object.entries(CARRIERS)) {
+      if (!isLong && layout !== 'clean' && carrier !== 'file') continue;
+      const changed = Object.entries(good).map(([name, text]) => [name, carry(lay(text))]);
+      assert.deepEqual(meaningOf(Object.fromEntries(changed)), clean, `${layout}, ${carrier}`);
+    }
+  }
+});
+
+test('[NET-900] binary forms and traditional keys are read like the clean file', () => {
+  for (const one of [own, rsa]) {
+    for (const key of keyForms(one.key)) assert.deepEqual(readTls({ ...one, key }), texts(one));
+  }
+  for (const name of ['cert', 'ca'] as const) {
+    const file = join(directory, name);
+    writeFileSync(file, good[name]);
+    for (const form of windowsForms(good[name], file)) {
+      assert.deepEqual(meaningOf({ ...good, [name]: form }), meaningOf(good));
+    }
+  }
+  const disabled = otherRoot.cert.replace('-----BEGIN', '# $&');
+  assert.deepEqual(readTls({ ca: disabled + root.cert }), { ca: root.cert });
+});
+
+test('[NET-900] starts, renewals and clients work with seeded mixtures of forms', async () => {
+  const seeds = isLong ? 100 : 2;
+  for (let seed = 1; seed <= seeds; seed++) {
+    const random = new RandomSource(createRandom(seed));
+    const change = (text: string): string =>
+      random.pick(Object.values(CARRIERS))(random.pick(Object.values(LAYOUTS))(text));
+    const mixture = (): CertificateTexts => {
+      const { cert, key } = random.pick([own, rsa]);
+      return { cert: change(cert), key: change(key), ca: change(good.ca) };
+    };
+    await assert.doesNotReject(async () => {
+      await using node = await start(mixture());
+      await write(node, mixture());
+      node.renewCertificates(mixture());
+      await write(node, mixture());
+    }, `seed ${seed}`);
+  }
+});
+
+test('[NET-901] an intermediate CA is trusted without its root, but not its sister', async () => {
+  const tls = { key: own.key, cert: leafOf(own), ca: team.cert };
+  await using node = await start(tls);
+  await write(node, tls);
+  await write(node, good);
+  const rejected = { code: 'wrong-certificate' };
+  await assert.rejects(write(node, { ...texts(outsider), ca: team.cert }), rejected);
+  await assert.rejects(write(node, { ...tls, ca: sister.cert }), rejected);
+});
+
+test('[NET-901] an intermediate CA is trusted only until it expires', async () => {
+  // A slow machine may miss the first write. Then the test repeats with more time.
+  for (let lifetimeMs = 2_500; ; lifetimeMs *= 2) {
+    const endsAt = Date.now() + lifetimeMs;
+    const brief = await authority('brief', { endsAt });
+    const client = { ...texts(await issue({ by: brief })), ca: root.cert };
+    await using node = await start({ ...good, ca: team.cert + brief.cert });
+    const error: unknown = await write(node, client).catch((thrown: unknown) => thrown);
+    if (error !== undefined && Date.now() > endsAt - 1_000) continue;
+    assert.ifError(error);
+    await sleep(endsAt - Date.now());
+    return await assert.rejects(write(node, client), { code: 'wrong-certificate' });
+  }
+});
+
+function encrypted(type: 'pkcs8' | 'sec1'): string {
+  const secret = { cipher: 'aes-256-cbc', passphrase: 'secret' };
+  return String(createPrivateKey(own.key).export({ type, format: 'pem', ...secret }));
+}
+
+function pkcs12(): string {
+  const file = join(directory, 'both');
+  writeFileSync(file, own.key + own.cert);
+  const args = ['pkcs12', '-export', '-in', file, '-passout', 'pass:'];
+  return execFileSync('openssl', args).toString('base64');
+}
+
+/** Each defect with its message, and whether it fails the start of a node that has peers. */
+const DEFECTS: readonly (readonly [Partial<CertificateTexts>, RegExp, boolean])[] = [
+  [{ key: rsa.key }, /tls.key belongs to another certificate than tls.cert/, true],
+  [{ key: encrypted('pkcs8') }, /tls.key is encrypted/, true],
+  [{ key: encrypted('sec1') }, /tls.key is encrypted/, true],
+  [{ key: own.key.slice(0, 100) }, /tls.key is truncated/, true],
+  [{ key: '\n' }, /tls.key is empty/, true],
+  [{ key: own.cert }, /tls.key has no private key for TLS, only CERTIFICATE/, true],
+  [{ ca: own.key }, /tls.ca has no certificate, only PRIVATE KEY/, true],
+  [{ cert: pkcs12() }, /tls.cert is a PKCS #12/, true],
+  [{ cert: own.cert.slice(0, -100) }, /tls.cert is truncated .* certificate 2/, true],
+  [texts(serverOnly), /tls.cert lacks the extended key usage clientAuth/, true],
+  [texts(clientOnly), /tls.cert lacks the extended key usage serverAuth/, true],
+  // Only the handshake finds this one.
+  [texts(signsNothing), /tls.cert fails a handshake as a client/, true],
+  [texts(expired), /tls.cert expired on /, false],
+  [texts(orphan), /tls.cert depends on the CA \(CN=old\), which expired/, false],
+  [{ cert: leafOf(own) }, /tls.cert leads to \(CN=team\), which is not in tls.ca/, false],
+  [{ ca: otherRoot.cert }, /tls.cert leads to \(CN=root\), which is not in tls.ca/, false],
+  [{ ca: root.cert + team.cert.slice(0, 200) }, /tls.ca is truncated .* certificate 2/, false],
+];
+
+test('[NET-902] [NET-903] each defect is named, and a running cluster goes on', async () => {
+  const [a = '', b = ''] = await freeAddresses(2);
+  const peers = { a, b };
+  const lines: string[] = [];
+  const log = (level: string, line: string): void => void lines.push(`${level} ${line}`);
+  const startB = (tls: CertificateTexts): Promise<HoldfastNode> =>
+    start(tls, { id: 'b', peers, log, store: new FileLogStore({ path: join(directory, 'b') }) });
+  const [first, second] = await Promise.all([start(good, { peers }), startB(good)]);
+  await using node = first;
+  await second.stop();
+  for (const [defect, message, isFatal] of DEFECTS) {
+    const tls = { ...good, ...defect };
+    assert.throws(() => node.renewCertificates(tls), { code: 'invalid-argument', message });
+    if (isFatal) await assert.rejects(startB(tls), { code: 'invalid-argument', message });
+    else {
+      lines.length = 0;
+      await (await startB(tls)).stop();
+      assert.match(lines.filter((line) => line.startsWith('warn')).join('\n'), message);
+    }
+  }
+  // A node that restarts with an expired certificate returns as soon as it is renewed.
+  await using returned = await startB({ ...good, ...texts(expired) });
+  returned.renewCertificates(good);
+  await write(node, good);
+});
+
+test('[NET-903] a start that could only wait for ever is rejected', async () => {
+  const [a = '', b = ''] = await freeAddresses(2);
+  const tls = { ...good, ...texts(expired) };
+  await assert.rejects(start(tls, { peers: { a, b } }), /tls.cert expired on /);
+  const replica = { discover: [a, b], create: true, store: new MemoryLogStore() };
+  await assert.rejects(Holdfast.start({ ...replica, tls }), /tls.cert expired on /);
+  const unlinked = { ...good, cert: leafOf(own) };
+  assert.throws(() => Holdfast.check({ ...replica, tls: unlinked }), /leads to \(CN=team\)/);
+});
+
+test('[NET-902] a damaged CA that the start has tolerated does not block renewals', async () => {
+  const ca = root.cert + team.cert.slice(0, 200);
+  await using node = await start({ ...good, ca });
+  assert.doesNotThrow(() => node.renewCertificates({ ...texts(rsa), ca }));
+});
+
+test('[NET-903] a single node serves with a server certificate from another CA', async () => {
+  await using node = await start({ ...texts(own), ca: sister.cert });
+  node.renewCertificates(texts(serverOnly));
+  await using fresh = await start({ ...texts(serverOnly), ca: sister.cert });
+  for (const one of [node, fresh]) await write(one, { ...texts(outsider), ca: root.cert });
+});
