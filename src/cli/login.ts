@@ -3,9 +3,9 @@ import type { Command } from 'commander';
 import { HoldfastError } from '../base/index.ts';
 import type { ConnectOptions, LoginOptions } from '../client/index.ts';
 import { usageError } from './exit.ts';
-import { askPassword } from './passwords.ts';
+import { readSecret } from './passwords.ts';
 import { pathInVariable } from './paths.ts';
-import { encodingFault, secretIn, type Secret } from './secret-text.ts';
+import { encodingFault, type Secret } from './secret-text.ts';
 import { checkNoPassword } from './user-names.ts';
 
 interface LoginFlags {
@@ -40,14 +40,14 @@ export async function readLogin(command: Command, target: ConnectOptions): Promi
   }
   const isGiven = flags.user !== undefined || flags.userTokenFile !== undefined;
   const { user, userTokenFile } = isGiven ? flags : fromEnvironment();
-  if (userTokenFile !== undefined) return { token: (await secretIn(userTokenFile, 'token')).text };
+  if (userTokenFile !== undefined) return { token: (await readSecret(userTokenFile)).text };
   if (user === undefined) {
     if (flags.passwordFile === undefined) return {};
     throw usageError('--password-file takes --user, whose password it is');
   }
   const file = flags.passwordFile ?? pathInVariable('HOLDFAST_PASSWORD_FILE');
   if (file === undefined) checkNoPassword(user, '--password-file');
-  const secret = await (file === undefined ? askPassword(user) : secretIn(file, 'password'));
+  const secret = await readSecret(file, user);
   return { user, password: await storedForm(secret, { ...target, user }) };
 }
 

@@ -1,55 +1,87 @@
 /** Asks for passwords and confirmations on the terminal. */
-import { createInterface } from 'node:readline';
-import { Writable } from 'node:stream';
+import { createInterface, type Interface } from 'node:readline';
 import { composed } from '../base/index.ts';
 import { ExitError, usageError } from './exit.ts';
-import { typedSecret, type Secret } from './secret-text.ts';
+import { secretIn, typedSecret, type Secret } from './secret-text.ts';
+import { isStandard } from './standard-streams.ts';
 
 /** The exit code that shells report for a program ended by Ctrl-C. */
 const INTERRUPTED = 130;
 
-/** Prompts for an existing password. */
-export async function askPassword(user: string): Promise<Secret> {
-  return typedSecret(await ask(`password of ${user}: `));
+/**
+ * The terminal while its echo is off. All prompts of a command share it, so that it keeps the lines
+ * that were pasted or typed before their prompt.
+ */
+let hidden: { readonly terminal: Interface; readonly lines: AsyncIterator<string> } | undefined;
+let isNewPasswordExpected = false;
+
+/**
+ * Reads a password or token from `file`, or else prompts for it.
+ * @param user the owner of a password
+ */
+export async function readSecret(file: string | undefined, user?: string): Promise<Secret> {
+  if (isInFile(file)) return secretIn(file, user === undefined ? 'token' : 'password');
+  try {
+    return await ask(user === undefined ? 'token' : `password of ${user}`);
+  } finally {
+    if (!isNewPasswordExpected) restoreEcho();
+  }
 }
 
-/** Prompts twice, since the input is hidden. */
-export async function askNewPassword(user: string): Promise<Secret> {
-  const first = typedSecret(await ask(`new password of ${user}: `));
-  if (first.text === '') throw usageError('a password has at least one character');
-  const second = typedSecret(await ask('the same again: '));
-  if (composed(second.text) === composed(first.text)) return first;
-  throw usageError('these two passwords differ: nothing was changed');
+/** Reads a new password from `file`, or else prompts twice, since the input is hidden. */
+export async function readNewPassword(file: string | undefined, user: string): Promise<Secret> {
+  if (isInFile(file)) return secretIn(file, 'password');
+  try {
+    const first = await ask(`new password of ${user}`);
+    if (first.text === '') throw usageError('a password has at least one character');
+    if (composed((await ask('the same again')).text) === composed(first.text)) return first;
+    throw usageError('these two passwords differ: nothing was changed');
+  } finally {
+    restoreEcho();
+  }
+}
+
+/** Runs a command that logs in and then reads a new password. The echo stays off in between. */
+export async function expectingNewPassword(
+  file: string | undefined,
+  command: () => Promise<void>,
+): Promise<void> {
+  isNewPasswordExpected = !isInFile(file);
+  await command().finally(restoreEcho);
+}
+
+/** A terminal is no file: reading it as one would show the secret, and wait for Ctrl-D. */
+function isInFile(file: string | undefined): file is string {
+  return file !== undefined && !(isStandard('stdin', file) && process.stdin.isTTY);
 }
 
 /**
  * Reads a line from the terminal without echo. The prompt goes to stderr, so that stdout can be
  * redirected.
  */
-async function ask(question: string): Promise<string> {
+async function ask(what: string): Promise<Secret> {
   const { stdin, stderr } = process;
   if (!stdin.isTTY) {
-    const what = question.replace(/: $/, '');
     const remedy = 'give --password-file FILE, or `-` for standard input';
     throw usageError(`there is no terminal to ask for the ${what}: ${remedy}`);
   }
-  const silence = new Writable({ write: (_chunk, _encoding, done) => done() });
-  const terminal = createInterface({ input: stdin, output: silence, terminal: true });
-  // Prompt only now that echo is off, so that nothing typed after the prompt is shown.
-  stderr.write(question);
-  const input = new Promise<string>((resolve, reject) => {
-    terminal.once('line', resolve);
-    // Treat Ctrl-C (`SIGINT`) and Ctrl-D (`close`) as an interruption.
-    for (const end of ['SIGINT', 'close']) {
-      terminal.once(end, () => reject(new ExitError(INTERRUPTED)));
-    }
-  });
-  try {
-    return await input;
-  } finally {
-    terminal.close();
-    stderr.write('\n');
+  if (hidden === undefined) {
+    // Without an output, readline shows nothing. It closes at Ctrl-C and Ctrl-D.
+    const terminal = createInterface({ input: stdin, terminal: true, historySize: 0 });
+    hidden = { terminal, lines: terminal[Symbol.asyncIterator]() };
   }
+  // Prompt only now that echo is off, so that nothing typed after the prompt is shown.
+  stderr.write(`${what}: `);
+  const line = await hidden.lines.next();
+  stderr.write('\n');
+  if (line.done === true) throw new ExitError(INTERRUPTED);
+  return typedSecret(line.value);
+}
+
+function restoreEcho(): void {
+  hidden?.terminal.close();
+  hidden = undefined;
+  isNewPasswordExpected = false;
 }
 
 /** Asks for confirmation by `y` or `yes`. Returns false without a terminal. */

@@ -155,7 +155,7 @@ test("[CLI-524] own and other users' passwords are distinguished by position", a
   await rejected(2, /takes no prefix/, 'role', 'grant', 'billing', 'admin', 'jobs/');
 });
 
-/** Types two lines on a terminal, each after a question, and prints what the terminal showed. */
+/** Types each of the inputs on a terminal after a question, and prints what the terminal showed. */
 const ON_TERMINAL = `
 import os, pty, sys
 pid, terminal = pty.fork()
@@ -177,8 +177,9 @@ sys.exit(os.waitstatus_to_exitcode(os.waitpid(pid, 0)[1]))
 `;
 
 async function typed(lines: string, ...args: readonly string[]): Promise<string> {
-  const program = [process.execPath, MAIN, '--endpoints', cluster.endpoint, ...OPS, ...args];
-  const child = spawn('python3', ['-c', ON_TERMINAL, lines, ...program]);
+  const login = args.some((arg) => arg.startsWith('--user')) ? [] : OPS;
+  const program = [process.execPath, MAIN, '--endpoints', cluster.endpoint, ...login, ...args];
+  const child = spawn('python3', ['-c', ON_TERMINAL, lines, ...program], { timeout: 60_000 });
   let said = '';
   for await (const chunk of child.stdout) said += String(chunk);
   return said;
@@ -191,4 +192,13 @@ test('[CLI-525] a new password is asked for twice, and never shown', async () =>
   assert.match(same, /the same again: \s+OK/);
   assert.doesNotMatch(different + same, /first|second|third/);
   assert.match(await ok('whoami', '--user', 'bob', '--password-file', file('3', 'third')), /^bob/);
+});
+
+test('[CLI-525] pasted passwords all count, and `-` at a terminal asks', async () => {
+  const change = ['user', 'password', 'bob', '--user', 'bob'];
+  const pasted = await typed('third\rfourth\r\nfourth', ...change);
+  assert.match(pasted, /^password of bob: \s+new password of bob: \s+the same again: \s+OK/);
+  const dash = await typed('fourth', 'whoami', '--user', 'bob', '--password-file', '-');
+  assert.match(dash, /^password of bob: \s+bob, /);
+  assert.doesNotMatch(pasted + dash, /third|fourth/);
 });

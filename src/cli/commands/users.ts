@@ -13,9 +13,9 @@ import { usageError } from '../exit.ts';
 import { examples } from '../help.ts';
 import { dateText } from '../point-in-time.ts';
 import { printJson, printResult, printText, table, type Row } from '../output.ts';
-import { askNewPassword } from '../passwords.ts';
+import { expectingNewPassword, readNewPassword } from '../passwords.ts';
 import { ANONYMOUS_LABEL, rightRows } from '../right-text.ts';
-import { newPasswordOf, secretIn } from '../secret-text.ts';
+import { newPasswordOf } from '../secret-text.ts';
 import { checkNewName, checkNoPassword } from '../user-names.ts';
 
 /**
@@ -34,9 +34,7 @@ interface PasswordFlag {
 }
 
 async function newPassword(user: string, { newPasswordFile: file }: PasswordFlag): Promise<string> {
-  return newPasswordOf(
-    await (file === undefined ? askNewPassword(user) : secretIn(file, 'password')),
-  );
+  return newPasswordOf(await readNewPassword(file, user));
 }
 
 const WHOSE = `
@@ -103,15 +101,18 @@ ${examples(
         checkNoPassword(name, '--password-file, --certificate or --no-password');
       }
       checkNewName('user', name);
-      await changeAccess(command, { user: name, roles, change: 'added' }, async (access) => {
-        const options: NewUserOptions = {
-          roles,
-          ...limitsIn(flags),
-          ...(certificate === undefined ? {} : { certificate }),
-          ...(needsNone && !hasFile ? {} : { password: await newPassword(name, flags) }),
-        };
-        await access.addUser(name, options);
-      });
+      const hasPassword = !needsNone || hasFile;
+      const add = (): Promise<void> =>
+        changeAccess(command, { user: name, roles, change: 'added' }, async (access) => {
+          const options: NewUserOptions = {
+            roles,
+            ...limitsIn(flags),
+            ...(certificate === undefined ? {} : { certificate }),
+            ...(hasPassword && { password: await newPassword(name, flags) }),
+          };
+          await access.addUser(name, options);
+        });
+      await (hasPassword ? expectingNewPassword(flags.newPasswordFile, add) : add());
     });
 }
 
@@ -147,8 +148,10 @@ function addLogins(user: Command): void {
     .addOption(newPasswordFile())
     .addHelpText('after', `${WHOSE}\n${examples('holdfast user password ada --user ada')}`)
     .action(async (name: string, flags: PasswordFlag, command: Command) => {
-      await changeAccess(command, { user: name, change: 'password' }, async (access) =>
-        access.setPassword(name, await newPassword(name, flags)),
+      await expectingNewPassword(flags.newPasswordFile, () =>
+        changeAccess(command, { user: name, change: 'password' }, async (access) =>
+          access.setPassword(name, await newPassword(name, flags)),
+        ),
       );
     });
   user
