@@ -57,7 +57,7 @@ export function etcdView(server: RunningServer, usesTls: boolean, version?: stri
     version: reportedEtcdVersion(version),
     condition: () => conditionOf(server.node.status()),
     get isQuarantined() {
-      return server.service.quarantined !== undefined;
+      return (server.service.quarantined ?? server.registry.view.divergence) !== undefined;
     },
     limits: () => ({
       maxTxnOps: server.registry.view.limits.maxTxnOps,

@@ -76,9 +76,10 @@ export interface TypedMachine<I, R, Q, A, V = never, E = unknown> extends Backlo
    * For operators: accepts a divergence. A node stops serving the machine when its `apply` gives a
    * different result for a log entry than when that entry was first applied. After this call, such
    * nodes serve the machine again, with the state that they have. If the divergence prevents a
-   * program from starting, call this first in its startup, for one start only.
+   * program from starting, call this first in its startup, for one start only. From level 5 on,
+   * later revisions and fencing tokens are above `revision`.
    */
-  accept(options?: CallOptions): Promise<void>;
+  accept(options?: CallOptions, revision?: number): Promise<void>;
 }
 
 export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
@@ -124,7 +125,7 @@ export class MachineCalls<S extends object, I, C, R, Q, A, E, V>
     return this.#machine.watch(options) as MachineWatch<V>;
   }
 
-  accept(options?: CallOptions): Promise<void> {
-    return this.#machine.accept(options);
+  accept(options?: CallOptions, revision?: number): Promise<void> {
+    return this.#machine.accept(options, revision);
   }
 }

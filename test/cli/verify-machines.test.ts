@@ -4,7 +4,7 @@ import { test } from 'node:test';
 import { connect, defineStateMachine, StateMap } from '../../src/index.ts';
 import { runCli } from './run-cli.ts';
 import { SETTINGS, startCluster, until } from '../embed/support/cluster.ts';
-import { Cluster, edited, ordersWith, right } from '../embed/support/orders.ts';
+import { Cluster, edited, emitting, ordersWith, right } from '../embed/support/orders.ts';
 import { Service } from '../embed/support/replicas.ts';
 
 /** A large order gets its date from the clock of the node's machine. */
@@ -134,6 +134,31 @@ test('[SM-855] [CLI-68] all three differ, and the state of the leader is kept', 
   assert.match((await verify(cluster, '--repair')).stderr, FROM);
   await repair(cluster, '--from', 'a');
   await cluster.isHealthy(prices);
+});
+
+test('[SM-859] fencing tokens rise after a repair from a node with a lower revision', async () => {
+  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
+  await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '20s' });
+  const token = () => client.registry.withLock('job', {}, (lock) => Promise.resolve(lock.token));
+  await cluster.order(10, 10, 10, 10, 10);
+  for (const id of 'bc') await cluster.messageOf(id);
+  const before = await token();
+  await cluster.restart('a', right);
+  await repair(cluster, '--from', 'b');
+  assert.ok((await token()) > before);
+  await cluster.isHealthy([11, 11, 11, 11, 11]);
+});
+
+test('[SM-855] [CLI-68] a repair works although no node serves keys', async () => {
+  await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? right : emitting), {
+    stopTimeoutMs: 1,
+  });
+  await cluster.order(10);
+  for (const id of 'bc') await cluster.messageOf(id);
+  await cluster.restart('a', emitting);
+  await cluster.messageOf('a');
+  await repair(cluster, '--from', 'b');
+  await cluster.isHealthy([11]);
 });
 
 test('[CLI-68] no machine is accepted while a node cannot be compared', async () => {

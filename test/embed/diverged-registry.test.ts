@@ -4,6 +4,7 @@ import { describe, test } from 'node:test';
 import { connect, inspectBackup, type HoldfastError, type Registry } from '../../src/index.ts';
 import { until } from './support/cluster.ts';
 import { Cluster, edited, emitting, right } from './support/orders.ts';
+import { Service } from './support/replicas.ts';
 
 const SOON = { timeout: '1500ms' } as const;
 
@@ -29,6 +30,8 @@ describe('a diverged node', { concurrency: 2 }, () => {
         .then(String, (error: HoldfastError) => error.code);
     }
     assert.equal(code, 'quarantined');
+    const url = `http://${cluster.node('b').address}/v3/maintenance/status`;
+    assert.match(await (await fetch(url, { method: 'POST', body: '{}' })).text(), /quarantine/);
     await cluster.restart('b', right);
     await cluster.isHealthy([11]);
     assert.equal((await cluster.node('b').registry.get('key'))?.text(), 'value');
@@ -40,6 +43,47 @@ describe('a diverged node', { concurrency: 2 }, () => {
     await cluster.messageOf('b');
     await cluster.node('b').registry.put('key', 'value');
     assert.equal((await cluster.node('b').registry.get('key'))?.text(), 'value');
+  });
+
+  test('[SM-856] lets its program release a lock and finish a job', async () => {
+    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    const { registry, jobs } = cluster.node('b');
+    const session = await registry.openSession({ ttl: '1m' });
+    const lock = await registry.lock('job', { session });
+    const job = { hasBegun: false, mayEnd: false };
+    jobs.queue('mails').work(async () => {
+      job.hasBegun = true;
+      await until('the end of the job', () => job.mayEnd);
+    });
+    await cluster.node('a').jobs.queue('mails').add(1);
+    await until('the job', () => job.hasBegun);
+    await cluster.order(10);
+    await cluster.messageOf('b');
+    job.mayEnd = true;
+    await lock.unlock();
+    await tokenFrom(cluster.node('a').registry);
+    await until('its result', async () => (await cluster.node('a').jobs.list()).length === 0);
+  });
+
+  test('[SM-852] gets the state although the machine was dropped', async () => {
+    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await cluster.order(10);
+    await cluster.messageOf('b');
+    await cluster.node('a').registry.dropMachine('orders');
+    await cluster.restart('b', right);
+    await until('b to be ready', () => cluster.node('b').status().ready === true);
+    await cluster.node('b').registry.put('key', 'value');
+  });
+
+  test('[SM-858] diverges again after accept if its revision differs', async () => {
+    await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
+    await cluster.order(10);
+    const first = await cluster.messageOf('b');
+    await cluster.node('a').machine(right).accept();
+    await until('a later entry', () => {
+      const [index] = /index \d+/.exec(cluster.node('b').status().machineFault ?? '') ?? [];
+      return index !== undefined && !first.includes(`${index} `);
+    });
   });
 
   test('[SM-857] gives a backup only if asked for exactly that', async () => {
@@ -84,4 +128,31 @@ describe('a diverged leader', { concurrency: 2 }, () => {
     await cluster.node('b').machine(right).accept({ timeout: '30s' });
     await cluster.node('c').registry.put('key', 'value');
   });
+
+  test('[SM-859] accept raises the revision by more than one command does', async () => {
+    await using cluster = await new Cluster().begin('ab', () => right);
+    await cluster.node('b').machine(right).accept({ timeout: '30s' }, 12_000);
+    assert.ok((await tokenFrom(cluster.node('a').registry)) > 12_000);
+    await cluster.isHealthy([]);
+  });
+});
+
+test('[SM-855] a rollback heals replicas that have all diverged in a deploy', async () => {
+  await using service = new Service();
+  const start = (orders: typeof right) => service.start({ machines: { orders } });
+  const old = [await start(right), await start(right)];
+  const wrong = [await start(emitting), await start(emitting)];
+  await old[0]!.machine(right).propose(10);
+  await until('the divergence', () =>
+    wrong.every((node) => /diverged/.test(node.status().machineFault ?? '')),
+  );
+  for (const node of old) await service.stop([node]);
+  for (const node of wrong) {
+    await start(right);
+    await service.stop([node]);
+  }
+  for (const node of service.running) {
+    assert.deepEqual(await node.machine(right).query(undefined, { timeout: '30s' }), [11]);
+    await node.registry.put('key', 'value', { timeout: '30s' });
+  }
 });

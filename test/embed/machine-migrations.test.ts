@@ -18,10 +18,11 @@ interface Seats {
   readonly taken: StateMap<number, string>;
 }
 
-const seatsWith = (migration?: (state: Seats) => void) =>
+const seatsWith = (migration?: (state: Seats) => void, newest = migration ? 2 : 1) =>
   defineStateMachine({
     name: 'seats',
-    ...(migration && { version: 2, migrate: { 2: migration } }),
+    version: newest,
+    ...(migration && { migrate: { 2: migration } }),
     state: () => ({ taken: new StateMap<number, string>() }),
     apply: ({ taken }, seat: number, { version }) => taken.set(seat, `version ${version}`),
     query: ({ taken }) => [...taken.values()],
@@ -200,6 +201,40 @@ test('[SM-891] after a rollback of all nodes during a migration, accept helps', 
   await assert.rejects(cluster.seats(), /lacks the migration/);
   await cluster.nodes[0]!.machine(first).accept({ timeout: '30s' });
   assert.deepEqual(await cluster.seats(), ['version 1']);
+});
+
+test('[SM-858] a node that alone has a migration for the version diverges', async () => {
+  await using cluster = await deployment({ holdLevel: true });
+  await cluster.deploy(seatsWith(convert), [2]);
+  await cluster.deploy(seatsWith(undefined, 2), [0, 1]);
+  await until('a to lead', () =>
+    cluster.nodes[0]!.transfer('a').then(
+      () => true,
+      () => false,
+    ),
+  );
+  await cluster.all('the approval', ({ waitsFor }) => /holds the level/.test(waitsFor ?? ''));
+  await cluster.nodes[0]!.raiseLevel();
+  await until('c to diverge', () => /diverged/.test(cluster.nodes[2]!.status().machineFault ?? ''));
+});
+
+test('[SM-858] a replay diverges if it runs a migration that all nodes lacked', () => {
+  const [lacking, replaying] = [first, seatsWith(convert)].map((seats) => {
+    const machines = new Map([['seats', seats.guest() as HostedMachine]]);
+    return new RegistryStateMachine({ machines });
+  }) as [RegistryStateMachine, RegistryStateMachine];
+  const commands = [
+    { type: 'setMachines', versions: new Map([['seats', 1]]), mayGrow: true },
+    { type: 'migrateMachine', machine: 'seats', version: 2 },
+    { type: 'acceptMachine', machine: 'seats' },
+  ] as const;
+  for (const registry of [lacking, replaying]) {
+    registry.levelRaised(5, at(1));
+    commands.forEach((one, i) => registry.apply(encodeCommand(BARE_HEADER, one), at(2 + i)));
+  }
+  const digests = lacking.leaderSide.machines.due(0)!;
+  for (const registry of [lacking, replaying]) registry.apply(digests, at(5));
+  assert.deepEqual([lacking.isSuspect, replaying.isSuspect], [false, true]);
 });
 
 test('[SM-891] a migration waits for level 5', () => {

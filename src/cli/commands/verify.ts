@@ -3,7 +3,7 @@
  * differ.
  */
 import type { Command } from 'commander';
-import { HoldfastError, unreachable, printable } from '../../base/index.ts';
+import { HoldfastError, supports, unreachable, printable } from '../../base/index.ts';
 import type {
   HoldfastClient,
   MachineDifferences,
@@ -131,9 +131,11 @@ async function quarantineAndRepair(
   }
   if (flags.repair !== true) return found;
   // Accept first: a leader that does not serve a machine sends its log instead of its state.
+  const revision = toAccept.size > 0 ? await highestRevision(client, options) : 0;
   for (const name of toAccept) {
     const { inspectorOf } = await import('../../client/machines/inspector.ts');
-    await client.machine(inspectorOf(name, { consistency: 'linearizable' })).raw.accept();
+    const { raw } = client.machine(inspectorOf(name, { consistency: 'linearizable' }));
+    await raw.accept({ timeout: options.timeout! }, revision);
     say(`machine ${name}: accepted the state of ${found.reference}`);
   }
   for (const id of wrong) {
@@ -144,6 +146,18 @@ async function quarantineAndRepair(
   const again = await verifyWithProgress(client, options);
   if (format !== 'json') print(format, again);
   return again;
+}
+
+/**
+ * The highest revision of any member, which fencing tokens must not fall below; 0 if the cluster
+ * cannot raise its revision. Call it after the quarantine: until then a wrong leader issues tokens.
+ */
+async function highestRevision(client: HoldfastClient, options: VerifyOptions): Promise<number> {
+  const levels = (await client.status()).map(({ status }) => status?.level?.level ?? 0);
+  if (!supports(Math.max(...levels), 'netDigests')) return 0;
+  const now = await verifyWithProgress(client, { ...options, quick: true, maxDifferences: 0 });
+  checkCompared(now, 'no machine was accepted, since');
+  return Math.max(...now.members.map(({ revision = 0 }) => revision));
 }
 
 /** Why only the operator can choose the right state; undefined if it is the majority's. */

@@ -45,7 +45,7 @@ export interface RawMachine {
   operation(command: RawMachineCommand): Operation<Uint8Array>;
   watch(options?: MachineWatchOptions): MachineWatch;
   work(kind: 'timers' | 'deadLetters', options?: RawWorkOptions): AsyncIterable<RawWork>;
-  accept(options?: CallOptions): Promise<void>;
+  accept(options?: CallOptions, revision?: number): Promise<void>;
 }
 
 /** A state machine that clients call by its name, as `defineStateMachine` returns it. */

@@ -3,7 +3,7 @@ import { resultOf } from '../calls/results.ts';
 import type { Applied, RegistryCalls } from '../calls/registry-calls.ts';
 import type { MachineCommand } from '../../registry/schema/index.ts';
 import { machineOperation } from '../transactions/operations.ts';
-import { consistencyOf } from '../values/arguments.ts';
+import { consistencyOf, wholeNumber } from '../values/arguments.ts';
 import type { CallOptions } from '../api/common.ts';
 import type { ReadOptions, WriteOptions } from '../api/keys.ts';
 import type { MachineWatch, MachineWatchOptions } from '../api/machine-events.ts';
@@ -79,9 +79,14 @@ class NetworkMachine implements RawMachine {
     return readWork(this.#calls, this.#name, kind, options);
   }
 
-  async accept(options?: CallOptions): Promise<void> {
-    const command = { type: 'acceptMachine', machine: this.#name } as const;
-    await this.#calls.propose(command, undefined, this.#calls.deadline(options, 'call'), false);
+  async accept(options?: CallOptions, revision = 0): Promise<void> {
+    const raise = wholeNumber(revision, 'revision') > 0 && { revision };
+    const command = { type: 'acceptMachine', machine: this.#name, ...raise } as const;
+    const deadline = this.#calls.deadline(options, 'call');
+    for (let reached = -1; reached < revision;) {
+      const { result } = await this.#calls.propose(command, undefined, deadline, false);
+      reached = resultOf(result, 'done').revision;
+    }
     // Make the connected node catch up, by a linearizable read. A follower may return the result of
     // `acceptMachine` before it has applied that command, and would then reject the next call.
     await this.#calls.revision(options ?? {});

@@ -243,7 +243,7 @@ export class SnapshotSaver {
 
   /** Whether hosted machines call for a fresh snapshot, and a right one can be saved at once. */
   get canRefresh(): boolean {
-    if (!this.hasMachines || this.#failure !== undefined) return false;
+    if (!(this.hasMachines || this.#drops > 0) || this.#failure !== undefined) return false;
     const position = this.#applied();
     return this.#stateMachine.isSuspect !== true && (!position || this.#isAllowedAt(position));
   }

@@ -2,7 +2,11 @@
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { REGISTRY } from '../machine-digests.ts';
 import type { RegistryResult } from '../schema/types.ts';
+import { noteVersion, recordMachines } from './machine-versions.ts';
 import { checkActive } from './machines.ts';
+
+/** The most revisions that one command makes to raise the revision. History has no gaps. */
+const MAX_RAISE = 5_000;
 
 export function checkMachines(
   { state }: ExecutionContext,
@@ -20,13 +24,19 @@ export function checkMachines(
 }
 
 export function acceptMachine(
-  { state }: ExecutionContext,
-  { machine }: CommandOf<'acceptMachine'>,
+  context: ExecutionContext,
+  { machine, revision = 0 }: CommandOf<'acceptMachine'>,
 ): RegistryResult {
+  const { state } = context;
   const rejection = checkActive(state, machine);
   if (rejection !== undefined) return rejection;
+  for (let left = MAX_RAISE; state.store.revision < revision; state.commit()) {
+    if (left-- === 0) return { type: 'done', revision: state.store.revision };
+    recordMachines(state);
+  }
   if (state.machines.digests.diverged.has(machine)) state.machines.observer?.accepted(machine);
   state.machines.digests.reset(machine);
   if (state.machines.digests.diverged.size === 1) state.machines.digests.reset(REGISTRY);
+  noteVersion(context, machine);
   return { type: 'done', revision: state.commit() };
 }

@@ -1,8 +1,9 @@
 /** Activates hosted state machines, each in a version that every member has. */
+import { supports } from '../../base/index.ts';
 import type { ExecutionContext, CommandOf } from '../execution-context.ts';
 import { activeText } from '../active-machines.ts';
 import { MACHINES_KEY } from '../schema/reserved-keys.ts';
-import { NO_SESSION } from '../schema/basics.ts';
+import { NO_SESSION, type ByteString } from '../schema/basics.ts';
 import type { ActiveMachines } from '../schema/machine-types.ts';
 import type { RegistryResult } from '../schema/types.ts';
 import { checkName, registryError, show } from '../limit-checks.ts';
@@ -15,9 +16,10 @@ import type { RegistryState } from '../state.ts';
  * lacks an activated version.
  */
 export function setMachines(
-  { state }: ExecutionContext,
+  context: ExecutionContext,
   command: CommandOf<'setMachines'>,
 ): RegistryResult {
+  const { state } = context;
   const { machines } = state;
   const versions = new Map(machines.inForce.versions);
   for (const [name, version] of command.versions) {
@@ -30,15 +32,34 @@ export function setMachines(
   }
   const active = { versions, mayGrow: command.mayGrow };
   machines.checkProgram(active);
+  const upgraded = [...command.versions.keys()].filter((name) =>
+    machines.inForce.versions.has(name),
+  );
   useMachines(state, active);
+  for (const name of upgraded) noteVersion(context, name);
   return { type: 'done', revision: state.commit() };
 }
 
+/**
+ * Makes the replicas compare a machine's version and the revision. Both depend on the migrations
+ * that a node's code has, which no digest of a command need show.
+ */
+export function noteVersion({ state, index }: ExecutionContext, machine: ByteString): void {
+  const { machines, store, level } = state;
+  if (!supports(level, 'netDigests')) return;
+  const digest = Math.imul(store.revision, 31) + machines.inForce.versions.get(machine)!;
+  machines.digests.note(machine, index, digest, level);
+  machines.digests.committed(index, true);
+}
+
 /** Records the active machines, as part of the pending revision. */
-export function useMachines({ machines, store }: RegistryState, active: ActiveMachines): void {
-  const stored = activeText(active);
-  if (stored === activeText(machines.inForce)) return;
-  machines.inForce = active;
-  const session = NO_SESSION;
-  store.put({ key: MACHINES_KEY, stored, session, expiresAt: undefined, node: '' });
+export function useMachines(state: RegistryState, active: ActiveMachines): void {
+  if (activeText(active) === activeText(state.machines.inForce)) return;
+  state.machines.inForce = active;
+  recordMachines(state);
+}
+
+export function recordMachines({ machines, store }: RegistryState): void {
+  const stored = activeText(machines.inForce);
+  store.put({ key: MACHINES_KEY, stored, session: NO_SESSION, expiresAt: undefined, node: '' });
 }

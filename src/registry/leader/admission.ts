@@ -5,11 +5,12 @@ import { checkNotDiverged } from '../commands/machines.ts';
 import { REGISTRY } from '../machine-digests.ts';
 import type { ByteString } from '../schema/basics.ts';
 import { decodeWithin, type DecodedCommand } from '../schema/codec/command.ts';
+import { JOBS } from '../schema/job-types.ts';
 import type { RegistryCommand, TxnOp } from '../schema/types.ts';
 import type { RegistryState } from '../state.ts';
 
-/** What an operator needs to accept a state. No result of these depends on revisions. */
-const ALWAYS_SERVED = new Set<string | undefined>(['openSession', 'closeSession', 'acceptMachine']);
+/** What an operator needs to compare states and accept one. These issue no fencing token. */
+const ALWAYS_SERVED = ['openSession', 'closeSession', 'lockTree', 'releaseTree', 'acceptMachine'];
 
 /**
  * Returns how many bytes a command may add to the state: 0 if it is allowed in a full state, and
@@ -48,7 +49,11 @@ function growthOfAll(
 }
 
 /** Returns an error if the command uses what has diverged on this node; see `MachineDigests`. */
-export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastError | undefined {
+export function checkServed(
+  state: RegistryState,
+  bytes: Uint8Array,
+  isLeader: boolean,
+): HoldfastError | undefined {
   const decoded = state.machines.digests.diverged.size === 0 ? undefined : decode(state, bytes);
   if (decoded === undefined) return undefined;
   const { command } = decoded;
@@ -62,8 +67,16 @@ export function checkServed(state: RegistryState, bytes: Uint8Array): HoldfastEr
     }
   }
   const rejection = checkNotDiverged(state, REGISTRY);
-  if (!rejection || parts.every((part) => ALWAYS_SERVED.has(part?.command.type))) return undefined;
+  if (!rejection || parts.every((part) => part && isServed(part.command, isLeader)))
+    return undefined;
   return new HoldfastError('quarantined', rejection.message);
+}
+
+/** A follower's program renews its sessions, so it must be able to end their locks and jobs. */
+function isServed(command: RegistryCommand, isLeader: boolean): boolean {
+  const endsWork =
+    command.type === 'unlock' || (command.type === 'machine' && command.machine === JOBS);
+  return ALWAYS_SERVED.includes(command.type) || (endsWork && !isLeader);
 }
 
 function machinesIn(command: RegistryCommand | TxnOp): readonly ByteString[] {

@@ -211,8 +211,8 @@ export class RegistryLeaderSide {
    * See `LeaderSide.reject` of the node. The server that receives a command calls this too, because
    * a follower's machine may have diverged while the leader's has not.
    */
-  reject(command: Uint8Array): HoldfastError | undefined {
-    return checkServed(this.#state(), command);
+  reject(command: Uint8Array, isLeader = true): HoldfastError | undefined {
+    return checkServed(this.#state(), command, isLeader);
   }
 
   /** See `LeaderSide.growthWithin` of the node. */

@@ -60,8 +60,11 @@ export type MachineMaintenanceCommand =
       readonly runtime?: number | undefined;
     }
   | { readonly type: 'migrateMachine'; readonly machine: ByteString; readonly version: number }
-  /** An operator accepts the state of a diverged machine, so that nodes serve it again. */
-  | { readonly type: 'acceptMachine'; readonly machine: ByteString }
+  /**
+   * An operator accepts the state of a diverged machine, so that nodes serve it again. It first
+   * rises towards `revision`, and is to be repeated until its result has reached that.
+   */
+  | { readonly type: 'acceptMachine'; readonly machine: ByteString; readonly revision?: number }
   /** An operator resets the machines' date to the leader's clock. */
   | { readonly type: 'resetMachineDate'; readonly clientDate: number };
 

@@ -88,7 +88,7 @@ export function checkForLog(
   if (needed > registry.level) return tooEarly(needed, registry.level);
   const rejection = bytes.length <= MAX_PART_BYTES ? undefined : registry.checkItems(bytes);
   return rejection === undefined
-    ? stateMachine.leaderSide.reject(bytes)
+    ? stateMachine.leaderSide.reject(bytes, false)
     : errorOfRejection(rejection);
 }
 

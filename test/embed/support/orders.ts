@@ -95,7 +95,15 @@ export class Cluster implements AsyncDisposable {
       ...this.#more,
     };
     const store = new FileLogStore({ path: join(this.#path, id) });
-    const options = { id, peers: this.#peers, store, settings, http: true, log: () => undefined };
+    const options = {
+      id,
+      peers: this.#peers,
+      store,
+      settings,
+      http: true,
+      etcd: true,
+      log: () => undefined,
+    };
     this.nodes.set(id, await Holdfast.start({ ...options, machines: { orders } }));
   }
 

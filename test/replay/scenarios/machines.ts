@@ -173,6 +173,7 @@ function digests(log: Recorder): void {
     log.each([call(['assign', 1]), { type: 'checkMachines', machines: [wrong] }, call()]);
   });
   for (const machine of [MIGRATING, MACHINE]) log.send({ type: 'acceptMachine', machine });
+  if (log.level >= 5) log.send({ type: 'acceptMachine', machine: MACHINE, revision: 100 });
 }
 
 export const MACHINES: readonly Scenario[] = [

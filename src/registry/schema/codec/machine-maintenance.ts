@@ -52,10 +52,16 @@ export const machineMaintenanceForms: CommandForms<MachineMaintenanceCommand> = 
     level: levelFor('machineDigests'),
     isLogged: true,
     bufferHint: ({ machine }) => machine.length,
-    write(writer, { machine }) {
+    levelOf: ({ revision }) => levelFor(revision === undefined ? 'machineDigests' : 'netDigests'),
+    write(writer, { machine, revision }) {
       writer.byteString(machine);
+      if (revision !== undefined) writer.varint(revision);
     },
-    read: (reader) => ({ type: 'acceptMachine', machine: reader.byteString() }),
+    read: (reader, level) => ({
+      type: 'acceptMachine',
+      machine: reader.byteString(),
+      ...(reader.remaining > 0 && supports(level, 'netDigests') && { revision: reader.varint() }),
+    }),
   },
   resetMachineDate: {
     number: 55,
