@@ -140,13 +140,13 @@ test('[SM-859] fencing tokens rise after a repair from a node with a lower revis
   await using cluster = await new Cluster().begin('abc', (id) => (id === 'a' ? emitting : right));
   await using client = await connect({ endpoints: cluster.endpoints, requestTimeout: '20s' });
   const token = () => client.registry.withLock('job', {}, (lock) => Promise.resolve(lock.token));
-  await cluster.order(10, 10, 10, 10, 10);
+  await cluster.order(...Array.from({ length: 30 }, () => 10));
   for (const id of 'bc') await cluster.messageOf(id);
   const before = await token();
   await cluster.restart('a', right);
   await repair(cluster, '--from', 'b');
   assert.ok((await token()) > before);
-  await cluster.isHealthy([11, 11, 11, 11, 11]);
+  await cluster.isHealthy(Array.from({ length: 30 }, () => 11));
 });
 
 test('[SM-855] [CLI-68] a repair works although no node serves keys', async () => {
@@ -157,7 +157,12 @@ test('[SM-855] [CLI-68] a repair works although no node serves keys', async () =
   for (const id of 'bc') await cluster.messageOf(id);
   await cluster.restart('a', emitting);
   await cluster.messageOf('a');
-  await repair(cluster, '--from', 'b');
+  const { code, stderr } = await verify(cluster, '--repair', '--from', 'b');
+  assert.match(stderr, /fencing tokens may repeat/);
+  assert.equal(code, 0);
+  const endpoints = cluster.endpoints.join();
+  await runCli(['machine', 'accept', 'orders', '--revision', '500', '--endpoints', endpoints]);
+  assert.ok((await cluster.node('a').registry.revision()) >= 500);
   await cluster.isHealthy([11]);
 });
 

@@ -174,16 +174,20 @@ function addAccept(machine: Command): void {
   machine
     .command('accept <machine>')
     .description('make nodes that have diverged serve the machine again, with their current state')
+    .option('--revision <number>', 'first raise the revision, and so all later tokens, to this')
     .addHelpText(
       'after',
       `
 This repairs nothing: each node keeps its current state. First inspect the state with
-\`holdfast machine show\`, and compare the nodes with \`holdfast verify\`.
+\`holdfast machine show\`, and compare the nodes with \`holdfast verify\`. If they reject keys,
+fencing tokens may repeat, unless --revision is above the highest that your resources have seen.
 ${examples('holdfast machine accept seats')}`,
     )
-    .action(async (name: string, _flags: object, command: Command) => {
+    .action(async (name: string, flags: { readonly revision?: string }, command: Command) => {
+      const revision =
+        flags.revision === undefined ? 0 : numberOption('--revision', flags.revision);
       await withMachine(command, name, async ({ raw }, format) => {
-        await raw.accept();
+        await raw.accept({}, revision);
         printResult(format, { machine: name, accepted: true }, 'OK');
       });
     });

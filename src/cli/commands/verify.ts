@@ -132,6 +132,8 @@ async function quarantineAndRepair(
   if (flags.repair !== true) return found;
   // Accept first: a leader that does not serve a machine sends its log instead of its state.
   const revision = toAccept.size > 0 ? await highestRevision(client, options) : 0;
+  const isKnown = revision > 0 && found.members.some(({ unserved }) => unserved === undefined);
+  if (toAccept.size > 0 && !isKnown) process.stderr.write(`warning: ${TOKENS_MAY_REPEAT}\n`);
   for (const name of toAccept) {
     const { inspectorOf } = await import('../../client/machines/inspector.ts');
     const { raw } = client.machine(inspectorOf(name, { consistency: 'linearizable' }));
@@ -205,6 +207,9 @@ function progressLine({ step, ready, members }: VerifyProgress): string {
 const UNEQUAL_RULES =
   'the `apply` of a state machine uses a clock, chance or something else outside its arguments, ' +
   'or the nodes have different code or Node.js. Correct that, then run';
+const TOKENS_MAY_REPEAT =
+  'if the machine changes keys, events or timers, fencing tokens may repeat. Before you use ' +
+  'locks again, see `holdfast machine accept --help`';
 const REPAIR_FROM =
   '`holdfast verify --repair --from ID` with the node whose state you want to keep';
 
