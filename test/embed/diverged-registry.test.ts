@@ -64,7 +64,9 @@ describe('a diverged node', { concurrency: 2 }, () => {
     await tokenFrom(cluster.node('a').registry);
     await until('its result', async () => (await cluster.node('a').jobs.list()).length === 0);
   });
+});
 
+describe('a diverged node, after an operator has acted', { concurrency: 2 }, () => {
   test('[SM-852] gets the state although the machine was dropped', async () => {
     await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
     await cluster.order(10);
