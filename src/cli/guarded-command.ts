@@ -3,11 +3,11 @@
  * sends it the lock's deadline after each renewal.
  */
 import { spawn, type ChildProcess } from 'node:child_process';
-import { once } from 'node:events';
 import { fileURLToPath } from 'node:url';
 import type { Session } from '../client/index.ts';
 import type { ClientSession } from '../client/sessions/client-session.ts';
 import { elapsedMs, readClocks, type ClockReading } from '../system/index.ts';
+import { EXIT, ExitError } from './exit.ts';
 import type { LockedProcesses } from './locked-processes.ts';
 
 export interface GuardOrder {
@@ -19,6 +19,9 @@ export interface GuardOrder {
 }
 
 const GUARD = fileURLToPath(new URL('lock-guard.js', import.meta.url));
+const READY = 'the guard is ready\n';
+const ENDED = "the command's watchdog process has ended";
+const ADVICE = 'check what NODE_OPTIONS preloads';
 const RENEWALS_PER_TTL = 6;
 /** The fraction of the TTL for which the lock counts as held. The rest allows for clock drift. */
 const SAFE_TTL_SHARE = 0.95;
@@ -47,9 +50,15 @@ export class CommandGuard {
       stdio: ['pipe', 'pipe', 'ignore'],
     });
     guard.stdin.on('error', () => undefined);
-    await once(guard.stdout, 'data');
+    // A module that NODE_OPTIONS preloads runs in the guard, too. It may print, or fail.
+    let printed = '';
+    for await (const chunk of guard.stdout) if ((printed += chunk).includes(READY)) break;
+    if (!printed.includes(READY)) throw new ExitError(EXIT.rejected, `${ENDED}: ${ADVICE}`);
+    guard.once('exit', (code) => {
+      if (code === 0 || guard.killed) return;
+      process.stderr.write(`warning: ${ENDED}, so the command can outlive holdfast: ${ADVICE}\n`);
+    });
     guard.unref();
-    guard.stdout.destroy();
     const made = new CommandGuard(guard, session, openedAt);
     await made.#renew();
     return made;

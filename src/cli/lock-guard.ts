@@ -38,4 +38,5 @@ setInterval(() => {
   // `elapsedMs` includes time in system suspend, during which the lock can expire.
   if (order !== undefined && elapsedMs(order.renewedAt) > order.heldForMs) endCommand();
 }, CHECK_INTERVAL_MS);
-process.stdout.write('ready\n');
+// `holdfast` closes the pipe after this line, and a preloaded module may write later.
+process.stdout.on('error', () => undefined).write('the guard is ready\n');

@@ -11,11 +11,10 @@ export interface LockedProcesses {
   /**
    * The POSIX session id of the terminal; undefined if the command has its own process group. On a
    * terminal the command shares the group of `holdfast`, so its processes must be searched for:
-   * those in this session that have the marker or descend from the command. Daemons are not found,
-   * since they have their own session.
+   * those in this session that have the marker or descend from the command.
    */
   readonly terminalSession: string | undefined;
-  /** The processes that the last signal reached. It may have ended the parent that led to them. */
+  /** The processes found for the last signal. It may have ended the parent that led to them. */
   readonly known: readonly ProcessId[];
 }
 
@@ -46,8 +45,17 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
   const { pid, terminalSession } = target;
   const isDetached = pid !== undefined && terminalSession === undefined;
   const signalled = new Map<number, ProcessId>();
-  const scan = (): ProcessId[] =>
-    isDetached ? inOtherGroups(pid) : processesOf(target, [...target.known, ...signalled.values()]);
+  // The search takes time, in which a command that must end is suspended.
+  if (isDetached && signal === 'SIGKILL' && process.platform === 'linux') send(-pid, 'SIGSTOP');
+  const sessions = new Set<string>();
+  const apart = inOtherSessions(target, sessions);
+  const scan = (): ProcessId[] => [
+    ...(isDetached
+      ? inOtherGroups(pid)
+      : processesOf(target, [...target.known, ...signalled.values()])),
+    // Their parents pass other signals on, as `su` and a nested `holdfast lock` do.
+    ...(signal === 'SIGKILL' && sessions.size > 0 ? inOtherSessions(target, sessions) : []),
+  ];
   // A signal that can be handled must not reach the processes that its handlers start.
   const present = signal === 'SIGKILL' || signal === 'SIGSTOP' ? undefined : scan();
   if (isDetached) send(process.platform === 'win32' ? pid : -pid, signal);
@@ -59,7 +67,7 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
       send(one.pid, signal);
     }
   }
-  return [...signalled.values()];
+  return [...signalled.values(), ...apart];
 }
 
 function send(pid: number, signal: NodeJS.Signals): void {
@@ -78,6 +86,34 @@ function inOtherGroups(command: number): ProcessId[] {
   if (process.platform !== 'linux') return [];
   const id = String(command);
   return liveProcesses().filter(({ session, group }) => session === id && group !== id);
+}
+
+/**
+ * The processes in the POSIX sessions that the command's descendants have begun, as under `su -c`.
+ * Adds those to `sessions`. A daemon is not found, since its parent has exited. Only on Linux.
+ */
+function inOtherSessions(target: LockedProcesses, sessions: Set<string>): ProcessId[] {
+  const { pid: command, terminalSession, known } = target;
+  if (process.platform !== 'linux' || command === undefined) return [];
+  const home = terminalSession ?? String(command);
+  const all = liveProcesses();
+  const isKnown = ({ pid, startedAt }: ProcessId): boolean =>
+    known.some((one) => one.pid === pid && one.startedAt === startedAt);
+  const atHome =
+    terminalSession === undefined
+      ? all.filter(({ session }) => session === home)
+      : processesOf(target, known);
+  const found = new Set([...atHome, ...all.filter(isKnown)].map(({ pid }) => pid));
+  for (let size = -1; size !== found.size + sessions.size;) {
+    size = found.size + sessions.size;
+    for (const { pid, parent, session } of all) {
+      if (found.has(parent) || sessions.has(session)) found.add(pid);
+      if (found.has(pid) && session !== home) sessions.add(session);
+    }
+  }
+  return all
+    .filter(({ session }) => sessions.has(session))
+    .map(({ pid, startedAt }) => ({ pid, startedAt }));
 }
 
 function processesOf(target: LockedProcesses, known: readonly ProcessId[]): ProcessId[] {

@@ -10,6 +10,7 @@ import { statOf } from '../../src/cli/locked-processes.ts';
 import { createProgram } from '../../src/cli/program.ts';
 import { until } from '../embed/support/cluster.ts';
 import { oneNode } from './one-node.ts';
+import type { RunningCli } from './run-cli.ts';
 
 const node = oneNode();
 const MAIN = fileURLToPath(new URL('../../src/cli/main.js', import.meta.url));
@@ -27,6 +28,55 @@ for (const verb of [['lock'], ['elect', 'value']] as const) {
     await running.result;
   });
 }
+
+for (const signal of ['SIGKILL', 'SIGTERM'] as const) {
+  const name = `[CLI-183] a child in a POSIX session of its own ends after ${signal}`;
+  test(name, { skip: NO_TERMINAL }, async () => {
+    const job = '(sleep 20 && echo orphan &); echo begun; sleep 20; echo child';
+    const running = node.start('lock', signal, '--', 'setsid', '-fw', 'sh', '-c', job);
+    await running.printed(/begun/);
+    running.kill(signal);
+    assert.equal((await running.result).stdout, 'begun\n');
+  });
+}
+
+test('[CLI-183] a daemon outlives its command', { skip: NO_TERMINAL }, async () => {
+  const work = `setsid -w sh -c '(sleep 1; echo daemon) &'`;
+  assert.equal(
+    (await node.start('lock', 'daemon', '--', 'sh', '-c', work).result).stdout,
+    'daemon\n',
+  );
+});
+
+/** Starts `holdfast lock` with a preloaded module that runs `source` in the guard. */
+function lockWithPreload(source: string, name: string, work: string): RunningCli {
+  const module = `if (process.argv[1].endsWith('lock-guard.js')) { ${source} }`;
+  const before = process.env['NODE_OPTIONS'] ?? '';
+  process.env['NODE_OPTIONS'] =
+    `${before} --import=data:text/javascript,${encodeURIComponent(module)}`;
+  const running = node.start('lock', name, '--', 'sh', '-c', work);
+  process.env['NODE_OPTIONS'] = before;
+  return running;
+}
+
+test('[CLI-183] the guard survives a preloaded module that prints', async () => {
+  const prints = `process.stdout.write('loaded'); await new Promise((go) => setTimeout(go, 200));`;
+  const running = lockWithPreload(prints, 'prints', 'sleep 0.5; echo begun; sleep 20; echo late');
+  await running.printed(/begun/);
+  running.kill('SIGKILL');
+  assert.equal((await running.result).stdout, 'begun\n');
+});
+
+test('[CLI-183] a guard that ends is reported', async () => {
+  const early = await lockWithPreload('process.exit(1)', 'early', 'echo begun').result;
+  assert.deepEqual([early.code, early.stdout], [1, '']);
+  assert.match(early.stderr, /watchdog process has ended/);
+  const source = `process.stdin.once('data', () => process.exit(1))`;
+  const running = lockWithPreload(source, 'later', 'exec sleep 20');
+  await running.printed(/warning: .* watchdog process has ended/);
+  running.kill('SIGTERM');
+  await running.result;
+});
 
 test('[CLI-184] a stopped command goes on with the one that holds its lock', async () => {
   const work = ['sh', '-c', 'echo begun; sleep 1; echo done'];

@@ -41,6 +41,17 @@ function acquireOptions({ shared, permits, limit, delay, metadata }: LockFlags):
   };
 }
 
+const COMMAND_HELP = `\
+A command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN in its environment.
+It can use the terminal; Ctrl-Z suspends it and \`fg\` resumes it. It is killed before another
+session can acquire the lock, even if \`holdfast\` itself was killed, or suspended for longer than
+--ttl. Processes that it leaves running are killed when it exits, except daemons with a POSIX
+session of their own. On a terminal, a process is missed if its parent has exited and its
+environment lacks HOLDFAST_LOCK_MARKS. Work under sudo, ssh or docker is out of reach. Nothing is
+killed on a frozen host, or if the watchdog process is killed along with \`holdfast\`. So pass the
+fencing token to the resource that the lock guards. Each holder gets a higher token than the
+previous one: a resource is safe if it rejects a token lower than the highest it has seen.`;
+
 function addLock(program: Command): void {
   program
     .command('lock <name> [command...]')
@@ -63,14 +74,7 @@ for \`holdfast unlock\`, and exits. The lock stays held until it is unlocked or 
 Everything after the name, from the first word that is not an option, is the command. Its exit code
 is returned, or 127 if there is no such program, and 126 if it cannot be run.
 
-A command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN in its environment.
-It can use the terminal; Ctrl-Z suspends it and \`fg\` resumes it. It is killed before another
-session can acquire the lock, even if \`holdfast\` itself was killed, or suspended for longer than
---ttl. Processes that it leaves running are killed when it exits, except daemons with a POSIX
-session of their own. On a terminal, a process is missed if its parent has exited and its
-environment lacks HOLDFAST_LOCK_MARKS. On a frozen host nothing can be killed. So pass the fencing
-token to the resource that the lock guards. Each holder gets a higher token than the previous one: a
-resource is safe if it rejects a token lower than the highest it has seen.
+${COMMAND_HELP}
 ${examples(
   'holdfast lock jobs/nightly --wait 5s -- ./backup.sh',
   'holdfast lock jobs/nightly --try -E 75 -- ./backup.sh   # 75: the lock is already held',
