@@ -98,6 +98,33 @@ test('[LOCK-203] a nested hold does not release the lock of a put in doubt', asy
   assert.equal((await time.until(registry.put('k', 'plain'))).lock, undefined);
 });
 
+/** A put in doubt whose lock is broken after a nested hold, while the client's inquiry pauses. */
+async function brokenInDoubt(): Promise<Harness> {
+  const one = await putInDoubt({ type: 'held' });
+  const { time, cluster, registry, another } = one;
+  cluster.fateOf = ({ type }) => ({ type: type === 'propose' ? 'lost' : 'served' });
+  await time.advance(20_200);
+  cluster.fateOf = () => ({ type: 'served' });
+  const inner = await time.until(registry.lock('k'));
+  await time.until(inner.unlock());
+  await time.until(another().breakLock('k', inner.token, 'test'));
+  return one;
+}
+
+test('[LOCK-203] a put in doubt stays fenced after a nested hold', async () => {
+  const { time, registry } = await brokenInDoubt();
+  assert.equal((await time.until(failure(registry.put('k', 'stale')))).code, 'not-held');
+});
+
+test('[LOCK-203] the late result of a put in doubt replaces no later hold', async () => {
+  const { time, registry } = await brokenInDoubt();
+  const { lock } = await time.until(registry.put('k', 'again', { lock: true }));
+  await time.advance(2_000);
+  await time.until((await time.until(registry.lock('k'))).unlock());
+  await time.advance(500);
+  assert.deepEqual((await time.until(registry.put('k', 'still mine'))).lock, lock);
+});
+
 test('[LOCK-203] a put in doubt that did not arrive is cancelled', async () => {
   const { time, registry, deliver } = await putInDoubt({ type: 'lost' });
   await time.advance(1_000);

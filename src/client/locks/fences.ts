@@ -47,8 +47,8 @@ export class Fence implements QueueEntryRef {
   ownsSession = false;
   /** Set once the queue entry is known to be gone. */
   removal: HoldfastError | undefined = undefined;
-  /** The token of the later grant that has ended this fence. */
-  replacedBy: FencingToken | undefined = undefined;
+  /** For the fence of a put in doubt: the largest token that its session has got since. */
+  latestToken = 0;
   /** Whether the program has received the rejection of a write, which reports the loss. */
   wasReported = false;
   readonly #opened: ClientSession | undefined;
@@ -102,7 +102,7 @@ export class Fences {
 
   /**
    * Returns the fence of a grant, in which the caller must count its hold. The grant ends the
-   * earlier fences of its session, unless they are binding.
+   * earlier fences of its session, unless they are binding or belong to a put in doubt.
    */
   granted(entry: QueueEntryRef, acting: ActingSession): Fence {
     if (this.#count >= this.#sweepAt) this.#sweep();
@@ -119,8 +119,11 @@ export class Fences {
     for (const other of others) {
       const isReplaced = other.session === fence.session || (other.isOwn && fence.isOwn);
       if (!isReplaced || other.token > fence.token) continue;
+      if (other.token === ANY_TOKEN && other.session === fence.session) {
+        other.latestToken = Math.max(other.latestToken, fence.token);
+        continue;
+      }
       other.removal ??= new HoldfastError('not-held', `token ${fence.token} has replaced it`);
-      other.replacedBy = fence.token;
       if (!other.isBinding) this.#endHolds(other);
     }
     return fence;
@@ -248,14 +251,17 @@ export class Fences {
 
   /**
    * Returns the oldest fence in the session of a write. A write in another session is not the
-   * holder's: it fails with `locked` while the lock is held, and needs no fence afterwards.
+   * holder's: it fails with `locked` while the lock is held, and needs no fence afterwards. A fence
+   * with a token is stricter than that of a put in doubt, so it comes first.
    */
   #find(key: ByteString, ref: SessionRef | undefined): Fence | undefined {
+    let inDoubt: Fence | undefined;
     for (const fence of this.#byName.get(key) ?? NONE) {
       const isOfSession = ref === undefined ? fence.isOwn : fence.session === sessionIdOf(ref);
-      if (isOfSession) return fence;
+      if (isOfSession && fence.token !== ANY_TOKEN) return fence;
+      if (isOfSession) inDoubt ??= fence;
     }
-    return undefined;
+    return inDoubt;
   }
 
   #withToken(name: ByteString, token: FencingToken | undefined): Fence | undefined {

@@ -245,10 +245,10 @@ export class LockCalls {
     fence.handles++;
     const result = await this.locks.resultInDoubt(attempt, 'cancelled');
     const lock = result?.type === 'key' ? result.view.lock : undefined;
-    // Another caller that got the same queue entry has ended this fence, but not the put's hold.
-    const isHold = fence.handles > 0 || fence.replacedBy === lock?.token;
+    // The put's hold is over after an `unlock`, or if its session has locked again after a loss.
+    const isHold = lock !== undefined && fence.handles > 0 && lock.token >= fence.latestToken;
     if (result !== undefined || !fence.hasSessionEnded) this.fences.leave(fence, 'handles');
-    if (lock === undefined || !isHold) claim.leave();
+    if (!isHold) claim.leave();
     else this.#heldByPut({ name, ...lock }, acting, claim);
   }
 
