@@ -46,11 +46,12 @@ A command gets HOLDFAST_LOCK_NAME, HOLDFAST_LOCK_SESSION and HOLDFAST_LOCK_TOKEN
 It can use the terminal; Ctrl-Z suspends it and \`fg\` resumes it. It is killed before another
 session can acquire the lock, even if \`holdfast\` itself was killed, or suspended for longer than
 --ttl. Processes that it leaves running are killed when it exits, except daemons with a POSIX
-session of their own. On a terminal, a process is missed if its parent has exited and its
-environment lacks HOLDFAST_LOCK_MARKS. Work under sudo, ssh or docker is out of reach. Nothing is
-killed on a frozen host, or if the watchdog process is killed along with \`holdfast\`. So pass the
-fencing token to the resource that the lock guards. Each holder gets a higher token than the
-previous one: a resource is safe if it rejects a token lower than the highest it has seen.`;
+session of their own. A child under setsid counts as one if Ctrl-C, a hang-up or a crash ends its
+parent. On a terminal, a process is missed if its parent has exited and its environment lacks
+HOLDFAST_LOCK_MARKS. Work under sudo, ssh or docker is out of reach. Nothing is killed on a frozen
+host, or if the watchdog process is killed along with \`holdfast\`. So pass the fencing token to the
+resource that the lock guards. Each holder gets a higher token than the previous one: a resource is
+safe if it rejects a token lower than the highest it has seen.`;
 
 function addLock(program: Command): void {
   program
