@@ -72,7 +72,7 @@ class FakeJobs extends ClientJobs implements TestJobs {
     const end = host.date + durationOrZero(by, 'the time to advance');
     host.resume();
     for (let timer; await this.#settle(), (timer = host.nextTimer(end));) timer.callback();
-    host.date = end;
+    host.date = Math.max(host.date, end);
     host.hold();
   }
 
@@ -94,7 +94,8 @@ class FakeJobs extends ClientJobs implements TestJobs {
       );
       this.#host.nextTimer(this.#host.date)?.callback();
       const isPatient = machineClock.now() < this.#host.claimedAtMs + this.#patienceMs;
-      if (!worker.isSending && !(worker.isRunning && isPatient)) return;
+      const isBusy = worker.isRunning || this.#host.proposals > 0;
+      if (!worker.isSending && !(isBusy && isPatient)) return;
     }
   }
 }
@@ -103,6 +104,8 @@ class FakeHost implements JobsHost {
   date: number;
   /** The real time at which a run began last. */
   claimedAtMs = 0;
+  /** The program's commands that are on their way. A handler need not await its `add`. */
+  proposals = 0;
   readonly label = 'test';
   readonly requestTimeoutMs = 1_000;
   readonly #rules = new JobsMachine();
@@ -110,15 +113,22 @@ class FakeHost implements JobsHost {
   readonly #events = new EventEmitter();
   /** The worker's commands wait for this, so that no handler runs outside of `advance`. */
   #resumed!: Promise<void>;
-  resume!: () => void;
+  #release!: () => void;
+  /** The calls of `resume` that no `hold` has followed. */
+  #movers = 1;
 
   constructor(date: number) {
     this.date = date;
     this.hold();
   }
 
+  resume(): void {
+    this.#movers += 1;
+    this.#release();
+  }
+
   hold(): void {
-    this.#resumed = new Promise((resolve) => (this.resume = resolve));
+    if (--this.#movers === 0) this.#resumed = new Promise((resolve) => (this.#release = resolve));
   }
 
   readonly environment: JobsHost['environment'] = {
@@ -134,7 +144,9 @@ class FakeHost implements JobsHost {
   readonly machine: JobsHost['machine'] = {
     propose: async ({ body }, options) => {
       if (options?.session !== undefined) return { payload: await this.#sync(body), revision: 0 };
+      this.proposals += 1;
       await nextIteration();
+      this.proposals -= 1;
       return { payload: this.#apply(body), revision: 0 };
     },
     query: async (body) => {

@@ -210,3 +210,21 @@ test('[JOB-18] a subscriber passes its trace context from the add to the run', a
   await jobs.advance();
   assert.deepEqual(events, ['added', 'run 00-1-2-01', 'Error: it failed']);
 });
+
+test('[JOB-1] advance runs a job that a handler has added without waiting', async () => {
+  const jobs = testJobs({ now });
+  const queue = jobs.queue('mails');
+  const dates: Date[] = [];
+  queue.work(() => dates.push(jobs.now));
+  jobs.cron('report', '0 13 * * *', () => void queue.add(1));
+  await jobs.advance('1h');
+  assert.deepEqual(dates, [new Date('2030-03-29T13:00Z')]);
+});
+
+test('[JOB-1] calls of advance may overlap', { timeout: 20_000 }, async () => {
+  const jobs = testJobs({ now });
+  let runs = 0;
+  jobs.cron('report', '0 * * * *', () => (runs += 1));
+  await Promise.all([jobs.advance('5h'), jobs.advance('1h')]);
+  assert.deepEqual([runs, jobs.now], [5, new Date('2030-03-29T17:00Z')]);
+});
