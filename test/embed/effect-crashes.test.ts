@@ -9,8 +9,13 @@ import { counter } from './support/thread-parts.ts';
 
 const PARTS = new URL('support/thread-parts.js', import.meta.url).href;
 
+const CRASHES = {
+  during: 'process.exit(7)',
+  after: "{ setTimeout(() => process.exit(7), 300); throw new Error('it failed'); }",
+};
+
 /** A replica whose handler ends its process at the first attempt of the first effect. */
-function replica(listen: string, discover: readonly string[], attempts: number): Program {
+function replica(listen: string, discover: string[], attempts: number, crash: string): Program {
   return new Program(`
     import { counter } from '${PARTS}';
     const node = await Holdfast.start({
@@ -19,15 +24,19 @@ function replica(listen: string, discover: readonly string[], attempts: number):
     });
     void node.machine(counter).effects((count, { attempt }) => {
       say('call ' + count + '.' + attempt);
-      if (count === 1 && attempt === 1) process.exit(7);
-    }, { attempts: ${attempts} });
+      if (count === 1 && attempt === 1) ${crash};
+    }, { attempts: ${attempts}, retryDelay: '1h' });
     say('started');`);
 }
 
-for (const attempts of [1, Infinity]) {
-  test(`[SM-902] [SM-903] a crash costs one replica, with ${attempts} attempts`, async () => {
+for (const [attempts, when] of [
+  [1, 'during'],
+  [Infinity, 'during'],
+  [2, 'after'],
+] as const) {
+  test(`[SM-902] [SM-903] a crash ${when} call 1 of ${attempts} costs one replica`, async () => {
     const addresses = await freeAddresses(3);
-    const all = addresses.map((listen) => replica(listen, addresses, attempts));
+    const all = addresses.map((listen) => replica(listen, addresses, attempts, CRASHES[when]));
     const said = (part: string): string[] =>
       all.flatMap(({ lines }) => lines.filter((line) => line.includes(part)));
     const calls = (): string[] =>
@@ -45,7 +54,7 @@ for (const attempts of [1, Infinity]) {
       await sleep(500);
       assert.deepEqual(calls(), ['call 1.1']);
 
-      all.push(replica(addresses[crashed]!, addresses, attempts));
+      all.push(replica(addresses[crashed]!, addresses, attempts, CRASHES[when]));
       await all.at(-1)!.said('started');
       const expected = ['call 1.1', ...(attempts === 1 ? [] : ['call 1.2']), 'call 2.1'];
       await until('the other calls', () => calls().length === expected.length);
@@ -78,4 +87,23 @@ test('[SM-902] a call that a transfer or a stop aborts uses up no attempt', asyn
   await second.stop();
   await until('the third call', () => attempts.length === 3);
   assert.deepEqual(attempts, [1, 1, 1]);
+});
+
+test('[SM-903] a stop during the delay of a retry holds no effect back', async () => {
+  await using cluster = await startCluster(() => ({ machines: { counter } }));
+  const attempts: number[] = [];
+  for (const node of cluster.nodes) {
+    void node.machine(counter).effects(
+      (_count, { attempt }) => {
+        if (attempts.push(attempt) === 1) throw new Error('it failed');
+      },
+      { retryDelay: '1h' },
+    );
+  }
+  const first = await cluster.leader();
+  await first.machine(counter).propose(null);
+  await until('the first call', () => attempts.length === 1);
+  await first.stop();
+  await until('the second call', () => attempts.length === 2);
+  assert.deepEqual(attempts, [1, 2]);
 });

@@ -21,7 +21,7 @@ export interface PendingEffect<E> {
  * A pending effect as queries list it. From cluster level 4 it includes its date and failed
  * attempts.
  */
-export type ListedEffect<E> = PendingEffect<E> & Partial<Omit<EffectNote, 'calls'>>;
+export type ListedEffect<E> = PendingEffect<E> & Partial<Omit<EffectNote, 'calls' | 'isSuspect'>>;
 
 /** The metadata that the state stores for an effect, from cluster level 4. */
 export interface EffectNote {
@@ -34,6 +34,8 @@ export interface EffectNote {
   readonly error?: string;
   /** The number of calls that began. Those beyond `attempts` still run, or were lost. */
   readonly calls?: number;
+  /** Whether the last call has failed so recently that it may still end its process. */
+  readonly isSuspect?: true;
 }
 
 /** An effect's id with the number of a call that begins, or the negated number to refund it. */
@@ -46,6 +48,8 @@ export interface EffectFailure {
   readonly error: string;
   /** Whether the effect has no attempts left. */
   readonly isLast: boolean;
+  /** See `EffectNote`. */
+  readonly isSuspect?: true;
 }
 
 /** Access to the pending effects in this node's copy of a state machine. */
@@ -69,9 +73,9 @@ export { MAX_BATCH } from '../../registry/index.ts';
 /** `apply` rejects a report of a failure with a longer text, so changing this needs a new level. */
 export const MAX_ERROR_CHARS = 500;
 
-/** The number of calls since the last recorded failure that have no outcome. */
+/** The number of calls since the last recorded failure that have no outcome, or are suspect. */
 export function unfinishedCalls(note: EffectNote | undefined): number {
-  return (note?.calls ?? 0) - (note?.attempts ?? 0);
+  return note?.isSuspect ? 1 : (note?.calls ?? 0) - (note?.attempts ?? 0);
 }
 
 /** `origin` is the index of the command, or what `originOf` returns. */

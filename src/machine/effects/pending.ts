@@ -27,7 +27,8 @@ export function listedEffect(
   id: string,
   effect: unknown,
 ): ListedEffect<unknown> {
-  const { calls: _calls, ...note } = (tables.effectNotes.get(id) ?? {}) as Partial<EffectNote>;
+  const stored = (tables.effectNotes.get(id) ?? {}) as Partial<EffectNote>;
+  const { calls: _calls, isSuspect: _isSuspect, ...note } = stored;
   return { ...pendingEffect(id, effect), ...note };
 }
 

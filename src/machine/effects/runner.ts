@@ -30,6 +30,8 @@ const UNSERVED_MS = 1_000;
 /** How long effects wait for missing voters after a lost call. Each further loss doubles it. */
 const HOLD_MS = 60_000;
 const HOLD_POLL_MS = 500;
+/** How long a call that has failed may still end the process, as by a promise that rejects. */
+const SUSPECT_MS = 30_000;
 const LOST = 'the node ended or was cut off during the call, so its outcome is unknown';
 
 export interface RunnerParts<E> {
@@ -53,6 +55,7 @@ interface Job<E> {
   /** The number of failed handler calls. The field `error` describes the last failure. */
   attempts: number;
   error: string;
+  isSuspect?: boolean;
 }
 
 /** Calls the handler for each effect while this node leads. Each leadership has its own runner. */
@@ -109,8 +112,9 @@ export class EffectRunner<E> {
     this.#later(HOLD_POLL_MS, () => this.#hold(ids, heldMs + HOLD_POLL_MS));
   }
 
-  /** Refunds the calls that this node gives up, so that they use up no attempt. */
+  /** Refunds the calls that this node gives up, and reports that it has survived those before. */
   refund(): void {
+    for (const job of this.#failing.values()) if (job.isSuspect) this.#report(job, false);
     for (const {
       pending: { id },
       attempts,
@@ -298,17 +302,29 @@ export class EffectRunner<E> {
 
   /** Reports the failure, and schedules a retry. Other effects continue during the delay. */
   #retryLater(job: Job<E>): void {
-    const { settings, source, failed } = this.#parts;
+    const { settings, counter } = this.#parts;
+    const isLast = !this.#hasAttemptsLeft(job);
+    this.#report(job, !isLast && counter?.isSupported === true);
+    const wait = (ms: number): void => {
+      if (job.isSuspect && ms > SUSPECT_MS) this.#later(SUSPECT_MS, () => this.#report(job, false));
+      this.#queueLater(job, ms);
+    };
+    const delayMs = isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(job.attempts);
+    if (typeof delayMs === 'number') wait(delayMs);
+    else void delayMs.then(wait);
+  }
+
+  #report(job: Job<E>, isSuspect: boolean): void {
+    const { source, failed } = this.#parts;
     const { pending, attempts, error } = job;
     const isLast = !this.#hasAttemptsLeft(job);
+    job.isSuspect = isSuspect;
     // An effect without an `EffectNote` was requested below level 4, so the cluster may still
     // reject failure reports. Report only its last failure.
     if (isLast || source.noteOf(pending.id) !== undefined) {
-      failed?.add(pending.id, { id: pending.id, attempts, error, isLast });
+      const failure = { id: pending.id, attempts, error, isLast };
+      failed?.add(pending.id, isSuspect ? { ...failure, isSuspect } : failure);
     }
-    const delayMs = isLast ? REPORT_AGAIN_MS : settings.retryDelayMs(attempts);
-    if (typeof delayMs === 'number') this.#queueLater(job, delayMs);
-    else void delayMs.then((ms) => this.#queueLater(job, ms));
   }
 
   #queueLater(job: Job<E>, ms: number): void {

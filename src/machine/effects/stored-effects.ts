@@ -90,19 +90,22 @@ export class StoredEffects<E> implements EffectSource<E> {
    * pending if the registry has no capacity for one.
    */
   fail(failures: readonly EffectFailure[], call: MachineCall): void {
-    for (const { id, attempts, error, isLast } of failures) {
+    for (const { id, attempts, error, isLast, isSuspect } of failures) {
       if (!this.has(id)) continue;
-      const due = this.noteOf(id)?.date ?? call.date;
+      const { isSuspect: _before, ...note } = this.noteOf(id) ?? { date: call.date };
+      const due = note.date;
+      // Only a counted call is suspect, so nothing changes below level 5.
+      const suspicion = isSuspect === true && note.calls === attempts && { isSuspect };
       const header = { isEffect: true, due, attempts, error: utf8ToByteString(error) } as const;
       if (isLast && call.addDeadLetter(id, { header, body: this.#jsonOf(id) })) this.remove(id);
-      else this.#note(id, { ...this.noteOf(id), date: due, attempts, error });
+      else this.#note(id, { ...note, attempts, error, ...suspicion });
     }
   }
 
   /** Counts calls. A refund is ignored if a later call has begun. */
   count(counts: readonly CallCount[], { date }: MachineCall): void {
     for (const [id, call] of counts) {
-      const { calls: before = 0, ...note } = this.noteOf(id) ?? { date };
+      const { calls: before = 0, isSuspect: _before, ...note } = this.noteOf(id) ?? { date };
       const calls = call === -before ? before - 1 : Math.max(before, call);
       if (this.has(id)) this.#note(id, calls > 0 ? { ...note, calls } : note);
     }
