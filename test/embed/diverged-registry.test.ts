@@ -45,24 +45,28 @@ describe('a diverged node', { concurrency: 2 }, () => {
     assert.equal((await cluster.node('b').registry.get('key'))?.text(), 'value');
   });
 
-  test('[SM-856] lets its program release a lock and finish a job', async () => {
+  test('[SM-856] lets its program release a lock and finish a job, but claim none', async () => {
     await using cluster = await new Cluster().begin('abc', (id) => (id === 'b' ? emitting : right));
     const { registry, jobs } = cluster.node('b');
     const session = await registry.openSession({ ttl: '1m' });
     const lock = await registry.lock('job', { session });
-    const job = { hasBegun: false, mayEnd: false };
-    jobs.queue('mails').work(async () => {
-      job.hasBegun = true;
+    const job = { runs: 0, mayEnd: false };
+    const send = async (): Promise<void> => {
+      job.runs += 1;
       await until('the end of the job', () => job.mayEnd);
-    });
+    };
+    jobs.queue('mails').work(send, { concurrency: 1 });
     await cluster.node('a').jobs.queue('mails').add(1);
-    await until('the job', () => job.hasBegun);
+    await until('the job', () => job.runs > 0);
     await cluster.order(10);
     await cluster.messageOf('b');
+    await cluster.node('a').jobs.queue('mails').add(2);
     job.mayEnd = true;
     await lock.unlock();
     await tokenFrom(cluster.node('a').registry);
-    await until('its result', async () => (await cluster.node('a').jobs.list()).length === 0);
+    await until('its result', async () => (await cluster.node('a').jobs.list()).length < 2);
+    const [left] = await cluster.node('a').jobs.list();
+    assert.deepEqual([left?.state, job.runs], ['waiting', 1]);
   });
 });
 

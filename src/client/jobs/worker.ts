@@ -41,6 +41,8 @@ export class JobWorker {
   #since = Infinity;
   /** Whether a failed command may have claimed jobs. */
   #isInDoubt = false;
+  /** Whether the node rejects claims. One that has diverged still takes results without them. */
+  #isRejected = false;
   #pumping: Promise<void> | undefined;
   #cancelPump: (() => void) | undefined;
   #stopping: Promise<void> | undefined;
@@ -177,7 +179,8 @@ export class JobWorker {
 
   #nextCommand(session: WorkerSession): SyncJobsCommand | undefined {
     const isLeaving = this.#stopping !== undefined && !this.#hasLeft;
-    const queues = this.#stopping ? [] : Array.from(this.#queues.values());
+    const onlyReports = this.#stopping || (this.#isRejected && this.#ended.length > 0);
+    const queues = onlyReports ? [] : Array.from(this.#queues.values());
     const wants = queues.flatMap((queue) => queue.takeRequest(session) ?? []);
     const ended = this.#ended.slice(0, MAX_ENDED);
     if (wants.length + ended.length === 0 && !isLeaving && !this.#isInDoubt) return undefined;
@@ -196,10 +199,12 @@ export class JobWorker {
       .propose(encodeRequest(command), options)
       .catch((error: unknown) => {
         this.#isInDoubt ||= (error as HoldfastError).outcome !== 'not-applied';
+        this.#isRejected ||= (error as HoldfastError).code === 'quarantined';
         return explainLevel(this.#host, error);
       });
     this.#ended.splice(0, command.ended.length);
     this.#isInDoubt = false;
+    this.#isRejected &&= command.wants.length === 0;
     this.#hasLeft ||= command.isLeaving === true;
     for (const [i, claims] of (decodeResult(payload) as JobClaims[]).entries()) {
       const queue = this.#queues.get(command.wants[i]!.queue)!;

@@ -1,5 +1,5 @@
 /** Admission control for the log, while the state is nearly full or a machine has diverged. */
-import { HoldfastError, MalformedBytesError } from '../../base/index.ts';
+import { bytesToByteString, HoldfastError, MalformedBytesError } from '../../base/index.ts';
 import { fitsSessionReserve, growthOf, shareFor } from '../commands/growth-estimate.ts';
 import { checkNotDiverged } from '../commands/machines.ts';
 import { REGISTRY } from '../machine-digests.ts';
@@ -72,10 +72,15 @@ export function checkServed(
   return new HoldfastError('quarantined', rejection.message);
 }
 
-/** A follower's program renews its sessions, so it must be able to end their locks and jobs. */
+/**
+ * A follower's program renews its sessions, so it must be able to end their locks and jobs. It must
+ * not claim jobs: handlers that use this node would fail at once, and so use up a whole backlog.
+ */
 function isServed(command: RegistryCommand, isLeader: boolean): boolean {
-  const endsWork =
-    command.type === 'unlock' || (command.type === 'machine' && command.machine === JOBS);
+  const isOfJobs = command.type === 'machine' && command.machine === JOBS;
+  const endsWork = isOfJobs
+    ? !bytesToByteString(command.body).includes('"wants":[{')
+    : command.type === 'unlock';
   return ALWAYS_SERVED.includes(command.type) || (endsWork && !isLeader);
 }
 
