@@ -45,3 +45,22 @@ jobs:
         if: matrix.part == 'long'
         run: apt-get update && apt-get install --yes iproute2
       - run: .ci/run ${{ matrix.part }}
+
+  # The cases that the part `debian` runs under Wine, on the real systems.
+  systems:
+    name: ${{ matrix.os }}
+    strategy:
+      fail-fast: false
+      matrix:
+        os: [windows-2025, macos-15]
+    runs-on: ${{ matrix.os }}
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          persist-credentials: false
+      - uses: actions/setup-node@v5
+        with:
+          node-version: 22
+      - run: npm ci
+      - run: npm run test:windows

@@ -23,8 +23,11 @@ const READY = 'the guard is ready\n';
 const ENDED = "the command's watchdog process has ended";
 const ADVICE = 'check what NODE_OPTIONS preloads';
 const RENEWALS_PER_TTL = 6;
-/** The fraction of the TTL for which the lock counts as held. The rest allows for clock drift. */
-const SAFE_TTL_SHARE = 0.95;
+/**
+ * The fraction of the TTL for which the lock counts as held. The rest allows for clock drift, and
+ * on Windows for the time that listing the processes takes.
+ */
+const SAFE_TTL_SHARE = process.platform === 'win32' ? 0.7 : 0.95;
 
 export class CommandGuard {
   readonly #process: ChildProcess;

@@ -1,6 +1,7 @@
 /** Finds and signals all processes of a command that runs under a lock. */
 import { execFileSync } from 'node:child_process';
 import { readdirSync, readFileSync } from 'node:fs';
+import { findFamily } from './windows-processes.ts';
 
 /** Identifies the processes of a command. */
 export interface LockedProcesses {
@@ -12,6 +13,7 @@ export interface LockedProcesses {
    * The POSIX session id of the terminal; undefined if the command has its own process group. On a
    * terminal the command shares the group of `holdfast`, so its processes must be searched for:
    * those in this session that have the marker or descend from the command.
+   * On Windows the command always shares the console, and is searched for from `known`.
    */
   readonly terminalSession: string | undefined;
   /** The processes found for the last signal. It may have ended the parent that led to them. */
@@ -26,11 +28,11 @@ export function ownTerminalSession(): string {
 /** A process. Its start time distinguishes it from a later one with the same pid. */
 export interface ProcessId {
   readonly pid: number;
+  readonly parent: number;
   readonly startedAt: string | undefined;
 }
 
 interface Process extends ProcessId {
-  readonly parent: number;
   readonly isMarked: boolean;
 }
 
@@ -58,12 +60,12 @@ export function signalAll(target: LockedProcesses, signal: NodeJS.Signals): Proc
   ];
   // A signal that can be handled must not reach the processes that its handlers start.
   const present = signal === 'SIGKILL' || signal === 'SIGSTOP' ? undefined : scan();
-  if (isDetached) send(process.platform === 'win32' ? pid : -pid, signal);
+  if (isDetached) send(-pid, signal);
   for (let round = 0; round < MAX_ROUNDS; round++) {
     const found = (present ?? scan()).filter((one) => !signalled.has(one.pid));
     if (found.length === 0) break;
     for (const one of found) {
-      signalled.set(one.pid, { pid: one.pid, startedAt: one.startedAt });
+      signalled.set(one.pid, { pid: one.pid, parent: one.parent, startedAt: one.startedAt });
       send(one.pid, signal);
     }
   }
@@ -113,12 +115,13 @@ function inOtherSessions(target: LockedProcesses, sessions: Set<string>): Proces
   }
   return all
     .filter(({ session }) => sessions.has(session))
-    .map(({ pid, startedAt }) => ({ pid, startedAt }));
+    .map(({ pid, parent, startedAt }) => ({ pid, parent, startedAt }));
 }
 
-function processesOf(target: LockedProcesses, known: readonly ProcessId[]): ProcessId[] {
+function processesOf(target: LockedProcesses, known: readonly ProcessId[]): readonly ProcessId[] {
+  if (process.platform === 'win32') return findFamily(known);
   const { pid: command, mark, terminalSession } = target;
-  const all = process.platform === 'linux' ? fromKernel(mark, terminalSession) : fromPs();
+  const all = process.platform === 'linux' ? fromKernel(mark, terminalSession) : fromPs(mark);
   const isRoot = ({ pid, startedAt, isMarked }: Process): boolean =>
     isMarked ||
     pid === command ||
@@ -168,12 +171,21 @@ export function statOf(name: string): Stat | undefined {
   return { isZombie, parent: Number(parent), group, session, startedAt, isForeground };
 }
 
-function fromPs(): Process[] {
+function fromPs(mark: string): Process[] {
+  // On macOS, -E appends the environment to the command. In the C locale a time has five words.
+  const args = [
+    process.platform === 'darwin' ? '-AEww' : '-A',
+    '-o',
+    'pid=,ppid=,tty=,lstart=,command=',
+  ];
+  const env = { ...process.env, LC_ALL: 'C' };
   try {
-    const table = execFileSync('ps', ['-A', '-o', 'pid=,ppid=,lstart='], { encoding: 'utf8' });
+    const table = execFileSync('ps', args, { encoding: 'utf8', env, maxBuffer: Infinity });
     return table.split('\n').map((line) => {
-      const [pid, parent, ...time] = line.trim().split(/\s+/);
-      return { pid: Number(pid), parent: Number(parent), startedAt: time.join(), isMarked: false };
+      const [pid, parent, terminal, ...time] = line.trim().split(/\s+/, 8);
+      // A daemon has no terminal.
+      const isMarked = terminal !== '??' && line.includes(mark);
+      return { pid: Number(pid), parent: Number(parent), startedAt: time.join(), isMarked };
     });
   } catch {
     return [];

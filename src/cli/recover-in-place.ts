@@ -9,10 +9,11 @@
  * No node starts in the first two steps, and both can be undone.
  */
 import { accessSync, constants, existsSync, mkdirSync, readdirSync } from 'node:fs';
-import { lstatSync, renameSync, statSync } from 'node:fs';
+import { lstatSync, statSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { dirname, join } from 'node:path';
 import { inPlaceRecoveryPaths, isPartOfStore } from '../log-store/data-directory.ts';
+import { renameSync } from '../system/rename.ts';
 import { STORE_NAMES, type DurableKind } from '../log-store/data-directory.ts';
 import { syncDirectory } from '../log-store/directory.ts';
 import type { StillLocked } from './data-lock.ts';

@@ -1,9 +1,10 @@
 /** Restores a backup into a data directory, or into one that then replaces the data directory. */
 import { randomUUID } from 'node:crypto';
 import { existsSync, readdirSync } from 'node:fs';
-import { rename, rm } from 'node:fs/promises';
+import { rm } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError } from '../base/index.ts';
+import { rename } from '../system/rename.ts';
 import type { BackupSource, LogStore, RestoredBackup } from '../index.ts';
 import {
   isPartOfStore,

@@ -1,8 +1,6 @@
 /** The signals, and the end of the parent process, that ask `serve` to stop. */
-import { SAME_REQUEST_MS } from '../system/index.ts';
+import { SAME_REQUEST_MS, STOP_SIGNALS } from '../system/index.ts';
 import { ignoresHangUp } from './nohup.ts';
-
-const SIGNALS = ['SIGTERM', 'SIGINT'] as const;
 
 export interface StopRequest {
   /** Resolves to the reason to stop: a signal, or the end of the parent process. */
@@ -32,7 +30,7 @@ export function listenForStop(): StopRequest {
   const disconnected = (): void => stop('its parent is gone');
   // Under `nohup`, ignore SIGHUP.
   const hangUp = ignoresHangUp() ? (): void => undefined : stop;
-  for (const signal of SIGNALS) process.once(signal, stop);
+  for (const signal of STOP_SIGNALS) process.once(signal, stop);
   process.on('SIGHUP', hangUp);
   if (process.connected) process.once('disconnect', disconnected);
   return {
@@ -41,11 +39,11 @@ export function listenForStop(): StopRequest {
     }),
     signal: abort.signal,
     askedAgain: () => {
-      for (const signal of SIGNALS) process.on(signal, repeated);
+      for (const signal of STOP_SIGNALS) process.on(signal, repeated);
       return new Promise((resolve) => (resolveAgain = resolve));
     },
     end: () => {
-      for (const signal of SIGNALS) process.off(signal, stop).off(signal, repeated);
+      for (const signal of STOP_SIGNALS) process.off(signal, stop).off(signal, repeated);
       process.off('SIGHUP', hangUp);
       process.off('disconnect', disconnected);
     },

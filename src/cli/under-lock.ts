@@ -1,7 +1,8 @@
 /** Runs a command while a lock is certainly held, and lets signals end a wait for the lock. */
-import { spawn } from 'node:child_process';
+import { spawn, type ChildProcess } from 'node:child_process';
 import { randomUUID } from 'node:crypto';
 import { closeSync, openSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { HoldfastError } from '../base/index.ts';
 import type { HeldLock, Registry, Session } from '../client/index.ts';
 import { readClocks } from '../system/index.ts';
@@ -9,10 +10,14 @@ import { EXIT, errorLine, exitCodeOfSignal, ExitError } from './exit.ts';
 import { CommandGuard } from './guarded-command.ts';
 import { ownTerminalSession, signalAll, statOf, type LockedProcesses } from './locked-processes.ts';
 import { ignoresHangUp } from './nohup.ts';
+import { familyOf, watchProcesses, type WindowsProcess } from './windows-processes.ts';
 
 const STOP_SIGNALS = ['SIGINT', 'SIGTERM', 'SIGHUP', 'SIGQUIT'] as const;
 /** The timeout for closing a session. After that it is left to expire. */
 const CLOSE_MS = 500;
+/** Windows takes the start time of a process from a clock that may be this much behind. */
+const CLOCK_TICK_MS = 100;
+const IS_WINDOWS = process.platform === 'win32';
 
 function ignoreSignal(): void {}
 
@@ -99,7 +104,8 @@ export function runUnderLock(
   args: readonly string[],
 ): Promise<number> {
   return new Promise((resolve, reject) => {
-    const onTerminal = hasTerminal();
+    // On Windows a detached command would lose the console, and open a window of its own.
+    const onTerminal = IS_WINDOWS || hasTerminal();
     const mark = randomUUID();
     const terminalSession = onTerminal ? ownTerminalSession() : undefined;
     let target: LockedProcesses = { pid: undefined, mark, terminalSession, known: [] };
@@ -110,38 +116,60 @@ export function runUnderLock(
     };
     // Listen first: the command may already run, and signals may arrive, before spawn returns.
     const stopListening = forwardSignals(held, guard, onTerminal, signalCommand);
+    const ended = new AbortController();
     const finish = (): void => {
+      ended.abort();
       stopListening();
       // Kill the processes that the command left running, which would continue without the lock.
       signalCommand('SIGKILL');
     };
-    const [program = '', ...rest] = ignoresHangUp()
-      ? [...IGNORING, file, ...args]
-      : [file, ...args];
-    const env = lockEnvironment(held, mark);
-    // Send the marker that identifies the command's processes to the watchdog before the spawn, so
-    // that it can find them even if this process dies right afterwards.
-    guard.protect(target);
-    const child = spawn(program, rest, { stdio: 'inherit', detached: !onTerminal, env });
-    target = { ...target, pid: child.pid };
-    guard.protect(target);
-    child.once('error', (error: NodeJS.ErrnoException) => {
+    const fail = (error: NodeJS.ErrnoException): void => {
       finish();
       const code = error.code === 'ENOENT' ? EXIT.notFound : EXIT.notExecutable;
       reject(new ExitError(code, `cannot run '${file}': ${error.message}`));
-    });
+    };
+    // Send the marker that identifies the command's processes to the watchdog before the spawn, so
+    // that it can find them even if this process dies right afterwards.
+    guard.protect(target);
+    const startedAt = new Date(Date.now() - CLOCK_TICK_MS).toISOString();
+    let child: ChildProcess;
+    try {
+      child = start([file, ...args], !onTerminal, lockEnvironment(held, mark));
+    } catch (error) {
+      return fail(error as Error);
+    }
+    const { pid } = child;
+    const known = IS_WINDOWS && pid !== undefined ? [{ pid, parent: process.pid, startedAt }] : [];
+    guard.protect((target = { ...target, pid, known }));
+    const listed = (all: readonly WindowsProcess[]): void =>
+      guard.protect((target = { ...target, known: familyOf(target.known, all) }));
+    if (IS_WINDOWS) void watchProcesses(listed, ended.signal);
+    child.once('error', fail);
     child.once('exit', (code, signal) => {
+      // Windows reports a kill by the guard as an exit code.
+      const isKilled = IS_WINDOWS ? code !== 0 : signal === 'SIGKILL';
+      const isLost = held.signal.aborted || (isKilled && !guard.isHeld);
       finish();
-      if (held.signal.aborted || (signal === 'SIGKILL' && !guard.isHeld)) {
+      if (isLost) {
         guard.lose();
-        const reason: unknown = held.signal.reason;
-        const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
-        reject(new ExitError(EXIT.unknown, `the lock is lost, so the command was killed: ${why}`));
+        reject(lockLost(held.signal.reason));
       } else {
         resolve(code ?? exitCodeOfSignal(signal!));
       }
     });
   });
+}
+
+function lockLost(reason: unknown): ExitError {
+  const why = reason instanceof Error ? errorLine(reason) : 'it could not be renewed';
+  return new ExitError(EXIT.unknown, `the lock is lost, so the command was killed: ${why}`);
+}
+
+/** On Windows, cross-spawn finds `npm.cmd` for `npm`, and quotes its arguments for cmd.exe. */
+function start(words: string[], detached: boolean, env: NodeJS.ProcessEnv): ChildProcess {
+  const [program = '', ...args] = !IS_WINDOWS && ignoresHangUp() ? [...IGNORING, ...words] : words;
+  const run: typeof spawn = IS_WINDOWS ? createRequire(import.meta.url)('cross-spawn') : spawn;
+  return run(program, args, { stdio: 'inherit', detached, env });
 }
 
 /**

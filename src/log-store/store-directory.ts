@@ -11,13 +11,13 @@ import {
   openSync,
   readdirSync,
   readFileSync,
-  renameSync,
   rmSync,
   rmdirSync,
   writeFileSync,
 } from 'node:fs';
 import { join } from 'node:path';
 import { HoldfastError, needsNewerRelease, NewerFormatError } from '../base/index.ts';
+import { renameSync } from '../system/rename.ts';
 import { checkStoreKind, isSystemFile, STORE_MARKER } from './data-directory.ts';
 import { makeDirectory, syncDirectory, unusablePlace } from './directory.ts';
 

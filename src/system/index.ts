@@ -14,7 +14,7 @@ export {
   setImmediate,
   setTimeout,
 } from './timers.ts';
-export { SAME_REQUEST_MS } from './signals.ts';
+export { SAME_REQUEST_MS, STOP_SIGNALS } from './signals.ts';
 export { printToStderr } from './stderr.ts';
 export { warnOnce } from './warnings.ts';
 export { systemTimers, type TimerSource } from './timer-source.ts';

@@ -63,7 +63,8 @@ for (const rule of RULES) {
     await cluster.votes(...INITIAL_MEMBERS);
   });
 
-  test(`[NODE-115] a node comes back from another host with its certificate, ${by}`, async () => {
+  test(`[NODE-115] a node comes back from another host with its certificate, ${by}`, async (t) => {
+    if (process.platform === 'darwin') return t.skip('macOS has no 127.0.0.2');
     await using cluster = await bootstrapped(rule);
     await cluster.kill('b');
     await cluster.move('b', '127.0.0.2');

@@ -29,7 +29,7 @@ export function createProject() {
 }
 
 /** Copies the present build, and bundles it as `npm pack` does: users run the bundle. */
-function installBuild(folder) {
+export function installBuild(folder) {
   for (const path of PACKAGE) cpSync(join(checkout, path), join(folder, path), { recursive: true });
   symlinkSync(join(checkout, 'node_modules'), join(folder, 'node_modules'));
   execFileSync('npm', ['run', '-s', 'build:bundle'], { cwd: folder, stdio: 'inherit' });

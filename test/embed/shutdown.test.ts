@@ -176,6 +176,21 @@ test('[SHUTDOWN-5] a signal gives up starts that wait, and none of them settles'
   assert.doesNotMatch(program.errors, /Error/);
 });
 
+test("[SHUTDOWN-8] pm2's message begins the shutdown, if pm2 is set to send it", async () => {
+  await using program = new Program(`
+    const plain = await Holdfast.start({ ...alone(), shutdown: true });
+    say('listeners', process.listenerCount('message'));
+    process.env.shutdown_with_message = 'true';
+    await Holdfast.start({ ...alone(), shutdown: { drain: () => say('draining') } });
+    process.emit('message', 'other');
+    await plain.registry.increment('count');
+    say('running');
+    process.emit('message', 'shutdown');
+  `);
+  assert.equal(await program.ended, 0);
+  assert.deepEqual(program.lines, ['listeners 0', 'running', 'draining']);
+});
+
 test('[SHUTDOWN-6] a worker of node:cluster exits after a signal or disconnect', async () => {
   await using program = new Program(`
     const { default: cluster } = await import('node:cluster');

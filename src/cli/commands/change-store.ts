@@ -1,9 +1,10 @@
 /** The command change-store: moves the data of a stopped node to another kind of store. */
-import { existsSync, mkdirSync, readdirSync, renameSync } from 'node:fs';
+import { existsSync, mkdirSync, readdirSync } from 'node:fs';
 import { rm } from 'node:fs/promises';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError, invariant } from '../../base/index.ts';
+import { renameSync } from '../../system/rename.ts';
 import { isPartOfStore } from '../../log-store/data-directory.ts';
 import { syncDirectory } from '../../log-store/directory.ts';
 import type { LogStore } from '../../log-store/index.ts';

@@ -1,9 +1,9 @@
 /** The command recover: a new cluster from the data directory of a surviving node. */
-import { existsSync, renameSync, rmSync } from 'node:fs';
-import { rename } from 'node:fs/promises';
+import { existsSync, rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import type { Command } from 'commander';
 import { HoldfastError, WrongProgramError } from '../../base/index.ts';
+import { rename, renameSync } from '../../system/rename.ts';
 import {
   cutOffInPlace,
   inPlaceRecoveryPaths,

@@ -85,7 +85,9 @@ export class NodeProcess {
     clearTimeout(this.#restart);
     const child = this.#child;
     if (child === undefined) return;
-    child.kill('SIGTERM');
+    // On Windows every signal kills at once.
+    if (process.platform === 'win32' && child.connected) child.disconnect();
+    else child.kill('SIGTERM');
     const timer = setTimeout(() => child.kill('SIGKILL'), timeoutMs);
     await this.#ended;
     clearTimeout(timer);

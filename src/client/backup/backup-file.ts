@@ -1,8 +1,9 @@
 /** Writes and reads backup files. A file gets its final name only once it is complete. */
 import { randomUUID } from 'node:crypto';
-import { open, rename, unlink, type FileHandle } from 'node:fs/promises';
+import { open, unlink, type FileHandle } from 'node:fs/promises';
 import { dirname, resolve } from 'node:path';
 import { HoldfastError, lacksDirectorySync, messageOf } from '../../base/index.ts';
+import { rename } from '../../system/rename.ts';
 import { unawaited } from '../../system/index.ts';
 import type { ReadSnapshot, SnapshotSummary } from '../../registry/schema/index.ts';
 import { knownOptions } from '../values/option-names.ts';

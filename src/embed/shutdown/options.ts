@@ -3,6 +3,7 @@ import { constants } from 'node:os';
 import { isMainThread } from 'node:worker_threads';
 import { checkKnownOptions, HoldfastError, oneLine, optionNames } from '../../base/index.ts';
 import { parseDuration, type Duration } from '../../client/index.ts';
+import { STOP_SIGNALS } from '../../system/index.ts';
 import { checkDrain, type Drain } from './drains.ts';
 
 /** How a signal ends the process. docs/shutdown.md describes the steps and the exit codes. */
@@ -14,7 +15,7 @@ export interface ShutdownOptions {
   readonly drain?: Drain | undefined;
   /** How long the service may drain; 10 s by default. Then the node stops in any case. */
   readonly drainTimeout?: Duration | undefined;
-  /** The signals that begin the shutdown; `SIGTERM` and `SIGINT` by default. */
+  /** The signals that begin the shutdown: `SIGTERM`, `SIGINT`, and on Windows `SIGBREAK`. */
   readonly signals?: readonly NodeJS.Signals[] | undefined;
 }
 
@@ -46,7 +47,7 @@ export function resolveShutdown(
       'shutdown: only the main thread gets signals, so give it to Holdfast.start there',
     );
   }
-  const { drain, drainTimeout = '10s', signals = ['SIGTERM', 'SIGINT'] }: ShutdownOptions = options;
+  const { drain, drainTimeout = '10s', signals = STOP_SIGNALS }: ShutdownOptions = options;
   if (drain !== undefined) checkDrain('shutdown.drain', drain);
   checkSignals(signals);
   const drainTimeoutMs = parseDuration(drainTimeout, 'shutdown.drainTimeout');

@@ -11,8 +11,11 @@ import { SAME_REQUEST_MS, setImmediate, setTimeout } from '../../system/index.ts
 import type { EmbeddedNode } from '../embedded-node.ts';
 import type { Participant } from './participant.ts';
 
-/** `disconnect` is how the primary of `node:cluster` asks a worker to end. */
-type Request = NodeJS.Signals | 'disconnect';
+/**
+ * `disconnect` is how the primary of `node:cluster` asks a worker to end. pm2 sends a `message` in
+ * place of a signal if it has the option `shutdown_with_message`, which it needs on Windows.
+ */
+type Request = NodeJS.Signals | 'disconnect' | 'message';
 
 const EXIT_FAILED = 1;
 const DISCONNECT_POLL_MS = 250;
@@ -20,7 +23,7 @@ const DISCONNECT_POLL_MS = 250;
 const CUT_OFF: ReadonlySet<ErrorCode> = new Set(['closed', 'stopped']);
 
 const participants = new Set<Participant>();
-const listeners = new Map<Request, () => void>();
+const listeners = new Map<Request, (message?: unknown) => void>();
 let isShuttingDown = false;
 /** Whether the first signal is so long ago that another one is no duplicate of it. */
 let isNextSignalSecond = false;
@@ -62,6 +65,9 @@ function forget(participant: Participant): void {
 function updateListeners(): void {
   const wanted = new Set<Request>([...participants].flatMap(({ settings }) => settings.signals));
   if (cluster.isWorker && participants.size > 0) wanted.add('disconnect');
+  // Only under pm2, since a listener takes the messages that wait for the program's own listener.
+  const hasMessage = process.env['shutdown_with_message'] === 'true';
+  if (hasMessage && participants.size > 0) wanted.add('message');
   for (const [request, listener] of listeners) {
     if (wanted.has(request)) continue;
     process.off(request, listener);
@@ -69,7 +75,9 @@ function updateListeners(): void {
   }
   for (const request of wanted) {
     if (listeners.has(request)) continue;
-    const listener = (): void => requested(request);
+    const listener = (message?: unknown): void => {
+      if (request !== 'message' || message === 'shutdown') requested(request);
+    };
     process.on(request, listener);
     listeners.set(request, listener);
     if (request === 'disconnect') pollForDisconnect(listener);
@@ -84,7 +92,7 @@ function pollForDisconnect(listener: () => void): void {
 }
 
 function requested(request: Request): void {
-  if (request !== 'disconnect') countSignal(request);
+  if (request !== 'disconnect' && request !== 'message') countSignal(request);
   if (isShuttingDown) return;
   isShuttingDown = true;
   void shutDown(request, [...participants]);

@@ -1,9 +1,10 @@
 /** The segment files of the file store's journal, each named by its segment number. */
 import { constants, fstatSync, readdirSync, readSync } from 'node:fs';
-import { open, rename, rm } from 'node:fs/promises';
+import { open, rm } from 'node:fs/promises';
 import type { FileHandle } from 'node:fs/promises';
 import { join } from 'node:path';
 import { syncNames } from '../directory.ts';
+import { rename } from '../../system/rename.ts';
 import { isFull } from '../errors.ts';
 import type { ReadBuffer } from '../read-buffer.ts';
 import { SYNCED_WRITES, writeAll } from '../synced-writes.ts';

@@ -10,6 +10,7 @@
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { closeSync, constants, existsSync, fstatSync, openSync, rmSync } from 'node:fs';
+import { constants as system } from 'node:os';
 import { delimiter, join } from 'node:path';
 import { isFull } from '../errors.ts';
 
@@ -34,9 +35,16 @@ export async function lockFile(path: string): Promise<KernelLock | undefined> {
   return process.platform === 'linux' ? lockByCommand(path) : lockByOpening(path);
 }
 
-function lockByOpening(path: string): KernelLock {
+function lockByOpening(path: string): KernelLock | undefined {
   const { O_CREAT, O_NONBLOCK, O_RDWR } = constants;
-  return held(openSync(path, O_CREAT | O_RDWR | O_NONBLOCK | O_EXLOCK, 0o600), () => undefined);
+  try {
+    return held(openSync(path, O_CREAT | O_RDWR | O_NONBLOCK | O_EXLOCK, 0o600), () => undefined);
+  } catch (error) {
+    // By number, since libuv has no name for ENOLCK, nor for the EOPNOTSUPP of macOS.
+    const { ENOTSUP, EOPNOTSUPP, ENOLCK } = system.errno;
+    if (![ENOTSUP, EOPNOTSUPP, ENOLCK].includes(-Object(error).errno)) throw error;
+    return noLock(path, 'its file system has no locks');
+  }
 }
 
 function held(file: number, beforeClosing: () => void): KernelLock {

@@ -19,7 +19,7 @@ export interface SystemName {
 
 /**
  * Binds a socket or pipe name derived from `pathId`, the device and inode of `path`. Works on Linux
- * and Windows. Does nothing on other systems, since they always have the kernel lock.
+ * and Windows. Does nothing on other systems, which have no such names.
  *
  * @throws the system's error, with the code `EADDRINUSE` when the name is taken
  */

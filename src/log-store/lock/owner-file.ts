@@ -46,7 +46,7 @@ function ownNetwork(): string {
     const boot = readFileSync('/proc/sys/kernel/random/boot_id', 'utf8').trim();
     return `${boot} ${readlinkSync('/proc/self/ns/net')} padded`;
   } catch {
-    // Outside Linux, all processes of a machine see the same name locks. On Linux the network
+    // On Windows, all processes of a machine see the same name locks. On Linux the network
     // namespace could not be read, so return an id that matches no other.
     return process.platform === 'linux' ? randomUUID() : `${process.platform} ${hostname()}`;
   }
@@ -62,8 +62,9 @@ const LOCAL: ReadonlySet<number> = new Set([
   0xef53, 0x58465342, 0x9123683e, 0x01021994, 0xf2f52010, 0x2fc12fc1, 0x794c7630, 0xca451a4e,
 ]);
 
-function isLocal(path: string): boolean {
-  return process.platform !== 'linux' || LOCAL.has(statfsSync(dirname(path)).type);
+function isLocal(path: string, { hasLock }: Claimant): boolean {
+  if (process.platform === 'linux') return LOCAL.has(statfsSync(dirname(path)).type);
+  return process.platform === 'win32' || hasLock;
 }
 
 /** A process that tries to lock a store. */
@@ -117,8 +118,9 @@ function readOwnerFile(path: string): OwnerReading | undefined {
 function hasEnded(text: string, claimant: Claimant, seesAllLocks: boolean): boolean {
   const [, network, , lock = ''] = text.split('\n');
   const hadLock = lock.startsWith(WITH_LOCK);
-  if (seesAllLocks) return network === NETWORK || (hadLock && claimant.hasLock);
-  return network === NETWORK && lock.endsWith(`, ${claimant.pathId}`);
+  const hadSameNames = network === NETWORK && ['linux', 'win32'].includes(process.platform);
+  if (seesAllLocks) return hadSameNames || (hadLock && claimant.hasLock);
+  return hadSameNames && lock.endsWith(`, ${claimant.pathId}`);
 }
 
 /**
@@ -132,7 +134,8 @@ export async function becomesSilent(
 ): Promise<boolean | undefined> {
   try {
     const before = readOwnerFile(path);
-    if (before === undefined || hasEnded(before.text, claimant, isLocal(path))) return false;
+    if (before === undefined || hasEnded(before.text, claimant, isLocal(path, claimant)))
+      return false;
     for (let waitedMs = 0; waitedMs < SILENT_MS; waitedMs += POLL_INTERVAL_MS) {
       await new Promise((resolve) => setTimeout(resolve, POLL_INTERVAL_MS));
       const now = readOwnerFile(path);
@@ -169,7 +172,7 @@ export class OwnerFile {
     this.#path = path;
     this.#text = textOf(claimant);
     this.#takenBy = takenBy;
-    this.#isLocal = isLocal(path);
+    this.#isLocal = isLocal(path, claimant);
     this.#former = readOwnerFile(path)?.text;
     this.#write();
     this.#touching = setInterval(() => this.#touch(), TOUCH_MS);

@@ -1,0 +1,3 @@
+import { FileLogStore } from 'holdfast';
+
+export const createStore = (path) => new FileLogStore({ path });
