@@ -2,8 +2,8 @@
 import { closeSync, fdatasyncSync, openSync, readFileSync, writeSync } from 'node:fs';
 import { availableParallelism, cpus, loadavg, release, totalmem } from 'node:os';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
 import { percentiles, type Percentiles } from './measure/statistics.ts';
+import type { DurableStore } from './options.ts';
 import { makeWorkspace, removeWorkspace } from './workspace.ts';
 
 const ROUNDS = 300;
@@ -31,7 +31,10 @@ const FSYNC_MODES = {
   limits: 'sqlite: synchronous=FULL; all others: one fdatasync a batch',
 } as const;
 
-export async function environment(more: Readonly<Record<string, string>>): Promise<Environment> {
+export async function environment(
+  stores: readonly DurableStore[],
+  more: Readonly<Record<string, string>>,
+): Promise<Environment> {
   return {
     date: new Date().toISOString(),
     cpu: cpus()[0]?.model.trim() ?? 'unknown',
@@ -44,9 +47,8 @@ export async function environment(more: Readonly<Record<string, string>>): Promi
     versions: {
       holdfast: versionIn(new URL('../../package.json', import.meta.url)),
       node: process.versions.node,
-      'better-sqlite3': versionOf('better-sqlite3'),
-      sqlite: sqliteVersion(),
-      'classic-level': versionOf('classic-level'),
+      ...(stores.includes('sqlite') ? await sqliteVersions() : {}),
+      ...(stores.includes('level') ? { 'classic-level': versionOf('classic-level') } : {}),
       ...more,
     },
   };
@@ -77,11 +79,13 @@ function versionIn(file: URL): string {
   return parsed.version ?? 'unknown';
 }
 
-function sqliteVersion(): string {
+/** The driver loads only in the release of Node.js for which it was compiled. */
+async function sqliteVersions(): Promise<Record<string, string>> {
+  const { default: Database } = await import('better-sqlite3');
   const db = new Database(':memory:');
   const version = db.prepare<[], string>('SELECT sqlite_version()').pluck().get();
   db.close();
-  return version ?? 'unknown';
+  return { 'better-sqlite3': versionOf('better-sqlite3'), sqlite: version ?? 'unknown' };
 }
 
 function ms(value: number): string {

@@ -4,17 +4,19 @@ import { Command } from 'commander';
 import { messageOf } from '../src/base/index.ts';
 import { ExitError } from '../src/cli/exit.ts';
 import { runProgram } from '../src/cli/run-program.ts';
+import { earlierBuild } from './earlier-build.ts';
 import { describe, environment } from './environment.ts';
 import type { Row } from './measure/figures.ts';
 import { vetted } from './measure/plausibility.ts';
-import { parseOptions, type BenchOptions, type RawOptions } from './options.ts';
+import { parseOptions, type RawOptions } from './options.ts';
 import { chooseEtcd } from './peers/choose-etcd.ts';
-import type { EtcdProgram } from './peers/etcd.ts';
 import { h2loadVersion } from './peers/h2load.ts';
+import { changesSince } from './report/against-earlier.ts';
 import { comparisonsOf, comparisonTable } from './report/comparisons.ts';
 import { page, type Results } from './report/page.ts';
-import { familyTable, goalTable } from './report/table.ts';
+import { changeTable, familyTable, goalTable } from './report/table.ts';
 import { FAMILIES } from './rows/families.ts';
+import type { Bench } from './rows/family.ts';
 import { endOnSignals, keepDataUnder } from './workspace.ts';
 
 /** The exit code when all rows were run, but some could not be measured. */
@@ -34,7 +36,10 @@ function createProgram(): Command {
     .option('--time <duration>', 'measured time for every point, like 500ms (default: 3s)')
     .option('--store <list>', 'durable stores to measure: sqlite, level, file (default: all)')
     .option('--in-flight <list>', 'calls in flight to measure, like 1,100,1000')
-    .option('--compare <peer>', 'also measure another system in the same turns: etcd, bullmq')
+    .option(
+      '--compare <list>',
+      'also measure in the same turns: etcd, bullmq, release (the last one), a version or a commit',
+    )
     .option(
       '--etcd <path>',
       'compare with this program or folder (default: the newest that installs)',
@@ -56,6 +61,7 @@ Compare only figures of the same run: they change with the machine, and with oth
 Examples:
   npm run bench -- --quick
   npm run bench -- --summary
+  npm run bench -- --compare release
   npm run bench -- --compare etcd --json results.json --html results.html
   npm run bench -- --rows put,get --store sqlite --runs 3 --time 2s`,
     )
@@ -74,27 +80,32 @@ async function act(raw: RawOptions & { readonly list?: boolean }): Promise<void>
   if (options.dataDirectory !== undefined) keepDataUnder(options.dataDirectory);
   const isCompared = options.etcd && options.profileDirectory === undefined;
   const etcd = isCompared ? chooseEtcd(options.etcdPath) : undefined;
+  const earlier = options.earlier === undefined ? undefined : earlierBuild(options.earlier);
   const here = await environment(
+    options.stores,
     etcd === undefined ? {} : { etcd: etcd.version, ...h2loadVersion() },
   );
   console.log(describe(here));
-  const { rows, failures } = await run(options, etcd);
+  const { rows, failures } = await run({ options, etcd, earlier });
   const comparisons = etcd === undefined ? [] : comparisonsOf(rows, etcd.version);
   for (const table of [goalTable(rows), comparisonTable(comparisons)]) {
     if (table !== '') console.log(table);
   }
+  const changes = earlier === undefined ? [] : changesSince(earlier.version, FAMILIES, rows);
+  if (earlier !== undefined) console.log(changeTable(earlier.version, changes));
   const { runs, measureMs } = options;
   const results: Results = { environment: here, runs, measureMs, comparisons, rows, failures };
   const { jsonFile, htmlFile } = options;
-  if (jsonFile !== undefined) await writeFile(jsonFile, `${JSON.stringify(results, null, 1)}\n`);
+  const json = JSON.stringify({ ...results, changes }, null, 1);
+  if (jsonFile !== undefined) await writeFile(jsonFile, `${json}\n`);
   if (htmlFile !== undefined) await writeFile(htmlFile, page(results));
   if (failures.length > 0) throw new ExitError(SOME_FAILED);
 }
 
 async function run(
-  options: BenchOptions,
-  etcd: EtcdProgram | undefined,
+  setup: Pick<Bench, 'options' | 'etcd' | 'earlier'>,
 ): Promise<{ readonly rows: Row[]; readonly failures: string[] }> {
+  const { options, etcd } = setup;
   const rows: Row[] = [];
   const failures: string[] = [];
   const onFailure = (what: string, error: unknown): void => {
@@ -105,7 +116,7 @@ async function run(
   for (const family of FAMILIES.filter(({ name }) => options.rows.includes(name))) {
     const measured: Row[] = [];
     try {
-      await family.run({ options, etcd, onRow: (row) => measured.push(row), onFailure });
+      await family.run({ ...setup, onRow: (row) => measured.push(row), onFailure });
     } catch (error) {
       onFailure(family.name, error);
     }

@@ -20,6 +20,8 @@ export interface BenchOptions {
   readonly etcd: boolean;
   /** Whether to measure BullMQ beside jobs. */
   readonly bullMq: boolean;
+  /** The release or commit to measure in the same rounds; `release` is the last one. */
+  readonly earlier: string | undefined;
   /** The program of etcd or its folder. By default the newest etcd is installed. */
   readonly etcdPath: string | undefined;
   /** Measures only what the table of comparisons with etcd shows. */
@@ -58,6 +60,7 @@ const MAX_TIME_MS = 600_000;
 const USUAL = { runs: '5', time: '3s' };
 const SUMMARY = { runs: '5', time: '1500ms' };
 const SUMMARY_ROWS = 'put,get,cold,idle,large,kubernetes';
+const EARLIER_ROWS = 'put,get,locks,etcd-put';
 const QUICK = { runs: '1', time: '600ms' };
 /** The warm-up as a share of the measured time; at least long enough to compile hot code. */
 const WARM_UP_SHARE = 2 / 3;
@@ -69,18 +72,22 @@ export function parseOptions(raw: RawOptions, families: readonly string[]): Benc
   const summary = raw.summary === true;
   const usual = quick ? QUICK : summary ? SUMMARY : USUAL;
   const measureMs = time(raw.time ?? usual.time);
-  if (raw.compare !== undefined && raw.compare !== 'etcd' && raw.compare !== 'bullmq') {
-    throw usageError(`--compare ${raw.compare}: the peers are etcd and bullmq`);
+  const peers = raw.compare?.split(',').map((name) => name.trim()) ?? [];
+  const [earlier, ...more] = peers.filter((name) => name !== 'etcd' && name !== 'bullmq');
+  if (more.length > 0) {
+    throw usageError(`--compare ${raw.compare}: one run takes one release or commit`);
   }
+  const fewerRows = summary ? SUMMARY_ROWS : earlier === undefined ? undefined : EARLIER_ROWS;
   return {
-    rows: listOf('--rows', raw.rows ?? (summary ? SUMMARY_ROWS : undefined), families),
+    rows: listOf('--rows', raw.rows ?? fewerRows, families),
     runs: runs(raw.runs ?? usual.runs),
     warmUpMs: Math.max(MIN_WARM_UP_MS, Math.round(measureMs * WARM_UP_SHARE)),
     measureMs,
-    stores: listOf('--store', raw.store ?? (summary ? 'file' : undefined), STORES),
+    stores: listOf('--store', raw.store ?? (fewerRows === undefined ? undefined : 'file'), STORES),
     inFlight: raw.inFlight === undefined ? undefined : inFlight(raw.inFlight),
-    etcd: raw.compare === 'etcd' || raw.etcd !== undefined || summary,
-    bullMq: raw.compare === 'bullmq',
+    etcd: peers.includes('etcd') || raw.etcd !== undefined || summary,
+    bullMq: peers.includes('bullmq'),
+    earlier,
     etcdPath: raw.etcd,
     summary,
     quick,

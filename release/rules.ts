@@ -20,6 +20,13 @@ export interface Tree extends Releases {
   readonly changedFiles: readonly string[];
 }
 
+/** A row of the benchmark, with its speed as a multiple of the last release's. */
+export interface RowSpeed {
+  readonly row: string;
+  readonly speed: number;
+}
+
+const MIN_SPEED = 0.95;
 const STEPS: readonly ReleaseType[] = ['patch', 'minor', 'major'];
 const MAX_FILES_SHOWN = 3;
 
@@ -73,9 +80,30 @@ function changeFaults({ changedFiles }: Tree): string[] {
   return [`a release is made from a clean work tree: commit or stash ${names}`];
 }
 
-function changelogFaults(version: string, { changelog }: Tree): string[] {
+function sectionOf(version: string, changelog: string): string | undefined {
   const [, ...sections] = changelog.split(/^## /m);
-  const section = sections.find((text) => text.split(/\s/, 1)[0] === version);
+  return sections.find((text) => text.split(/\s/, 1)[0] === version);
+}
+
+/** Lists the rows that are too far behind the last release, unless the changelog names them. */
+export function speedFaults(
+  version: string,
+  changelog: string,
+  rows: readonly RowSpeed[],
+): string[] {
+  if (rows.length === 0) return ['the benchmark has compared no row with the last release'];
+  const section = sectionOf(version, changelog) ?? '';
+  return rows
+    .filter(({ row, speed }) => speed < MIN_SPEED && !section.includes(`\`${row}\``))
+    .map(({ row, speed }) => {
+      const fact = `${row} has ${speed.toFixed(3)} of the last release's speed, below ${MIN_SPEED}`;
+      const remedy = `win it back, or name \`${row}\` under "## ${version}" in CHANGELOG.md`;
+      return `${fact}: ${remedy}. If the machine was busy, try again`;
+    });
+}
+
+function changelogFaults(version: string, { changelog }: Tree): string[] {
+  const section = sectionOf(version, changelog);
   if (section !== undefined && section.trim() !== section.split('\n', 1)[0]) return [];
   const remedy = `add "## ${version}" with what users gain and must know`;
   return [`CHANGELOG.md has to tell of each release: ${remedy}`];

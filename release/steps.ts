@@ -5,6 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { ExitError } from '../src/cli/exit.ts';
 import { outputOf, run } from './commands.ts';
+import { checkSpeed } from './speed.ts';
 
 export interface Step {
   readonly title: string;
@@ -38,6 +39,7 @@ export function stepsOf(version: string, leavesChecks: boolean): Step[] {
     ...checks.map((name) => {
       return { title: `npm run ${name}`, run: () => run(['npm', 'run', '--silent', name]) };
     }),
+    { title: 'compare its speed with the last release', run: () => checkSpeed(version) },
     { title: `pack ${file}`, run: () => pack(file) },
     { title: 'install it in an empty project, and use it', run: () => tryOut(file, version) },
   ];

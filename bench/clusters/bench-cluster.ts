@@ -5,6 +5,7 @@ import { fileURLToPath } from 'node:url';
 import { DiskShim, setShimFault } from '../../jepsen-lite/real/disk-shim/shim.ts';
 import { ProcessCluster } from '../../jepsen-lite/real/process-cluster.ts';
 import { statusOf, type EndpointStatus } from '../../src/client/index.ts';
+import type { EarlierBuild } from '../earlier-build.ts';
 import { setApart } from '../measure/cores.ts';
 import { PROBING, StallReports } from '../measure/stalls.ts';
 import { cpuMsOf, usageOf, type Usage } from '../measure/usage.ts';
@@ -15,6 +16,8 @@ export type StoreKind = 'sqlite' | 'level' | 'file' | 'memory';
 export interface BenchClusterOptions {
   readonly store: StoreKind;
   readonly nodes: number;
+  /** By default the nodes run this checkout. */
+  readonly build?: EarlierBuild | undefined;
   /** Values for `--set` of `holdfast serve`, as `name=value`. */
   readonly settings?: readonly string[];
   /** The directory in which every node writes a CPU profile when it ends. */
@@ -80,7 +83,7 @@ export class BenchCluster {
         ...settings.flatMap((setting) => ['--set', setting]),
         ...(options.servesEtcd === true ? ['--etcd', 'on'] : []),
       ],
-      cliOf: () => HOLDFAST,
+      cliOf: () => options.build?.cli ?? HOLDFAST,
       nodeArguments: [...heap, ...probing, ...profiling],
       environmentOf: () => environment,
       onLog: (id, line) => reports.read(`node ${id}`, line),

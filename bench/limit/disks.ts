@@ -1,10 +1,13 @@
 /** The disks of the bare pipeline, with as few calls as each driver allows. */
 import { fdatasyncSync, mkdirSync, openSync, writevSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
-import Database from 'better-sqlite3';
-import { ClassicLevel } from 'classic-level';
+import type Sqlite from 'better-sqlite3';
+import type * as Level from 'classic-level';
 import { unreachable } from '../../src/base/index.ts';
 import type { DiskKind } from './limit-spec.ts';
+
+const loadDriver = createRequire(import.meta.url);
 
 /** Calls `done` when all entries are durable; one write at a time. */
 export type Disk = (entries: readonly Uint8Array[], done: () => void) => void;
@@ -44,6 +47,7 @@ function plainFile(path: string): Disk {
 
 /** Uses the journal and checkpoints of `SqliteLogStore`; SQLite itself does all syncs. */
 function rowPerEntry(path: string): Disk {
+  const Database: typeof Sqlite = loadDriver('better-sqlite3');
   const db = new Database(path);
   db.pragma('locking_mode = EXCLUSIVE');
   db.pragma('journal_mode = WAL');
@@ -68,8 +72,13 @@ async function reportWhenDone(written: Promise<void>, done: () => void): Promise
   done();
 }
 
+function openLevel(path: string): Level.ClassicLevel<string, Uint8Array> {
+  const { ClassicLevel }: typeof Level = loadDriver('classic-level');
+  return new ClassicLevel(path, { valueEncoding: 'view' });
+}
+
 function recordPerEntry(path: string): Disk {
-  const db = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' });
+  const db = openLevel(path);
   let position = 0;
   return (entries, done) => {
     const batch = db.batch();
@@ -79,7 +88,7 @@ function recordPerEntry(path: string): Disk {
 }
 
 function blockPerBatch(path: string): Disk {
-  const db = new ClassicLevel<string, Uint8Array>(path, { valueEncoding: 'view' });
+  const db = openLevel(path);
   let position = 0;
   return (entries, done) => {
     const key = String(++position).padStart(16, '0');

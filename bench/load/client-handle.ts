@@ -1,6 +1,7 @@
 /** A client process, as the measuring process controls it. */
 import { fork, type ChildProcess } from 'node:child_process';
 import { fileURLToPath } from 'node:url';
+import type { EarlierBuild } from '../earlier-build.ts';
 import type { Figures } from '../measure/figures.ts';
 import { latencyFigures } from '../measure/figures.ts';
 import { cpuMsOf } from '../measure/usage.ts';
@@ -19,8 +20,10 @@ export class ClientProcess {
   readonly #child: ChildProcess;
   #listener: (reply: LoadReply) => void = () => {};
 
-  constructor() {
-    this.#child = adopt(fork(PROGRAM, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }));
+  /** @param build has the client library; by default this checkout */
+  constructor(build?: EarlierBuild) {
+    const entry = build === undefined ? [] : [build.client];
+    this.#child = adopt(fork(PROGRAM, entry, { stdio: ['ignore', 'inherit', 'inherit', 'ipc'] }));
     this.#child.on('message', (reply: LoadReply) => this.#listener(reply));
     this.#child.on('exit', () => {
       this.#listener({ type: 'failed', message: 'the client process is gone' });

@@ -3,9 +3,9 @@
  * is closed.
  */
 import { messageOf } from '../../src/base/index.ts';
-import { op } from '../../src/client/index.ts';
 import { closedLoop } from './closed-loop.ts';
 import { Clients } from './clients.ts';
+import { library } from './library.ts';
 import {
   connectionsFor,
   keyAt,
@@ -18,6 +18,7 @@ import { loadOf } from './operations.ts';
 const FILL_BATCH = 100;
 const FILL_IN_FLIGHT = 32;
 const FILL_VALUE = new Uint8Array(256).fill(97);
+const { op } = library;
 const clients = new Clients();
 
 function reply(message: LoadReply): void {

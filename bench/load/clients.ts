@@ -3,7 +3,6 @@
  */
 import { RetryingLink } from '../../src/client/link/retrying-link.ts';
 import {
-  connect,
   systemClientEnvironment,
   type HoldfastClient,
   type Registry,
@@ -11,6 +10,7 @@ import {
 import { MemberCalls } from '../../src/client/link/member-calls.ts';
 import { RegistryClient } from '../../src/client/registry-client.ts';
 import { tcpEndpoints } from '../../src/client/link/tcp-endpoint.ts';
+import { library } from './library.ts';
 import type { LoadSpec } from './load-spec.ts';
 
 type Wanted = Pick<LoadSpec, 'endpoints' | 'route' | 'login'> & { readonly connections: number };
@@ -28,7 +28,7 @@ export class Clients {
     if (route === 'any') return this.#stayingAt(endpoints, connections);
     const following = login === undefined ? this.#guests : this.#users;
     while (following.length < connections) {
-      following.push(await connect({ endpoints, requestTimeout: TIMEOUT_MS, ...login }));
+      following.push(await library.connect({ endpoints, requestTimeout: TIMEOUT_MS, ...login }));
     }
     return following.slice(0, connections).map(({ registry }) => registry);
   }

@@ -1,13 +1,15 @@
 /** The calls of each kind of load. */
 import { unreachable } from '../../src/base/index.ts';
-import { compare, op, type Registry, type Session } from '../../src/client/index.ts';
+import type { Registry, Session } from '../../src/client/index.ts';
 import { percentiles } from '../measure/statistics.ts';
+import { library } from './library.ts';
 import { keyOf as keyOfMany, KEYS, type LoadFigures, type LoadSpec } from './load-spec.ts';
 
 /** Long enough that no client renews a session too late, even on a busy machine. */
 const SESSION_TTL_MS = 60_000;
 const MIXED_OF = 10;
 const CONTENDED = 'contended';
+const { compare, op } = library;
 
 export interface Load {
   readonly call: (sequence: number, worker: number) => Promise<unknown>;

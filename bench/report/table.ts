@@ -1,6 +1,7 @@
 /** Rows as text, with one table for each family, and the table of goals. */
 import { medians, nameOf, ratio, type Row } from '../measure/figures.ts';
 import type { Family } from '../rows/family.ts';
+import type { Change } from './against-earlier.ts';
 import { GOALS, verdictOf, type Goal } from './goals.ts';
 import { NOTHING, number } from './number.ts';
 
@@ -63,6 +64,13 @@ export function goalTable(rows: readonly Row[]): string {
   if (known.length === 0) return '';
   const lines = known.map((goal) => goalCells(goal, rows));
   return aligned([['', 'measured', 'must', 'goal', 'reached'], ...lines], 1);
+}
+
+export function changeTable(version: string, changes: readonly Change[]): string {
+  const lines = changes.map(({ row, store, speed, processorTime }) => {
+    return [row, store, number(speed, 2), number(processorTime, 2)];
+  });
+  return aligned([[`against ${version}`, '', 'x speed', 'x processor time'], ...lines], 2);
 }
 
 /** Makes columns as wide as their widest cell. The first `left` columns are aligned to the left. */

@@ -30,8 +30,9 @@ const FEWER_IN_FLIGHT = [1, 100, 1000];
 
 /** The values from the command line; without them `usual`, or all. */
 export function inFlightPoints(bench: Bench, usual?: readonly number[]): LoadPoint[] {
-  const { inFlight, quick, summary } = bench.options;
-  return (inFlight ?? usual ?? (quick || summary ? FEWER_IN_FLIGHT : IN_FLIGHT)).map(inFlightPoint);
+  const { inFlight, quick, summary, earlier } = bench.options;
+  const isShort = quick || summary || earlier !== undefined;
+  return (inFlight ?? usual ?? (isShort ? FEWER_IN_FLIGHT : IN_FLIGHT)).map(inFlightPoint);
 }
 
 function inFlightPoint(inFlight: number): LoadPoint {
@@ -60,7 +61,7 @@ export function ours(
   const { warmUpMs, measureMs, profileDirectory } = bench.options;
   return async () => {
     const running = await BenchCluster.start({ ...cluster, profileDirectory });
-    const client = new ClientProcess();
+    const client = new ClientProcess(cluster.build);
     const { endpoints } = running;
     await client.fill(endpoints, KEYS);
     const measure = ({ inFlight, valueBytes = VALUE_BYTES }: LoadPoint): Promise<Figures> => {
@@ -163,7 +164,8 @@ function limitSpec(disk: LimitSpec['disk'], kind: LimitKind, valueBytes: number)
 
 /**
  * The bare pipeline, one for each size of values. Returns none while profiles are taken, since
- * profiling slows the cluster and makes the comparison useless, and none for the summary.
+ * profiling slows the cluster and makes the comparison useless. Also returns none for the summary,
+ * and beside an earlier build.
  */
 export function limit(
   bench: Bench,
@@ -171,8 +173,8 @@ export function limit(
   disk: LimitSpec['disk'],
   kind: LimitKind = 'put',
 ): Entrant<LoadPoint>[] {
-  const { warmUpMs, measureMs, profileDirectory, summary } = bench.options;
-  if (profileDirectory !== undefined || summary) return [];
+  const { warmUpMs, measureMs, profileDirectory, summary, earlier } = bench.options;
+  if (profileDirectory !== undefined || summary || earlier !== undefined) return [];
   const start = async (): Promise<Contestant<LoadPoint>> => {
     const pipelines = new Map<number, Pipeline>();
     const measure = async (point: LoadPoint): Promise<Figures> => {

@@ -4,7 +4,6 @@ import { ClientProcess } from '../load/client-handle.ts';
 import { KEYS } from '../load/load-spec.ts';
 import type { Figures } from '../measure/figures.ts';
 import type { Contestant, Point } from '../measure/rounds.ts';
-import type { DurableStore } from '../options.ts';
 import { loadByGo } from '../peers/etcd-client.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import {
@@ -14,7 +13,8 @@ import {
   type EtcdServers,
   type LoadPoint,
 } from './contestants.ts';
-import { contest, ifEtcd, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
+import { contest, ifEtcd, LOAD_COLUMNS, variantsOf } from './family.ts';
+import type { Bench, Entrant, Family, Variant } from './family.ts';
 import { ETCD_GET, ETCD_PUT, isStore } from './loads.ts';
 
 const IN_FLIGHT = [100, 1000];
@@ -33,11 +33,11 @@ interface WatchPoint extends Point {
 type Measure<P> = (servers: EtcdServers, point: P) => Promise<Figures>;
 
 async function ours<P extends Point>(
-  store: DurableStore,
+  { name, store, build }: Variant,
   measure: Measure<P>,
 ): Promise<Contestant<P>> {
-  const cluster = await BenchCluster.start({ store, nodes: NODES, servesEtcd: true });
-  const filler = new ClientProcess();
+  const cluster = await BenchCluster.start({ store, nodes: NODES, build, servesEtcd: true });
+  const filler = new ClientProcess(build);
   await filler.fill(cluster.endpoints, KEYS);
   await filler.stop();
   const servers: EtcdServers = {
@@ -45,7 +45,7 @@ async function ours<P extends Point>(
     cpuMs: () => cluster.cpuMs(),
   };
   return {
-    name: store,
+    name,
     measure: (point) => measure(servers, point),
     stop: () => cluster.stop(),
   };
@@ -60,7 +60,7 @@ async function theirs<P extends Point>(
 }
 
 function entrants<P extends Point>(bench: Bench, measure: Measure<P>): readonly Entrant<P>[] {
-  const stores = bench.options.stores.map((store) => () => ours(store, measure));
+  const stores = variantsOf(bench).map((variant) => () => ours(variant, measure));
   return [...stores, ...ifEtcd(bench, (program) => theirs(program, measure))];
 }
 
@@ -75,9 +75,8 @@ function loads(
 ): Family {
   const run = (bench: Bench): Promise<void> => {
     const { warmUpMs, measureMs } = bench.options;
-    const clients: readonly ClientPoint['client'][] = bench.options.summary
-      ? ['h2load']
-      : ['h2load', 'Go'];
+    const isShort = bench.options.summary || bench.earlier !== undefined;
+    const clients: readonly ClientPoint['client'][] = isShort ? ['h2load'] : ['h2load', 'Go'];
     const points = inFlightPoints(bench, IN_FLIGHT).flatMap((point) =>
       clients.map((client): ClientPoint => ({
         ...point,

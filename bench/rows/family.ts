@@ -1,7 +1,8 @@
 /** A family of rows: one table with one kind of figures. */
+import type { EarlierBuild } from '../earlier-build.ts';
 import type { Figures, Row } from '../measure/figures.ts';
 import { inRounds, type Contestant, type Point } from '../measure/rounds.ts';
-import type { BenchOptions } from '../options.ts';
+import type { BenchOptions, DurableStore } from '../options.ts';
 import type { EtcdProgram } from '../peers/etcd.ts';
 
 /** A figure that the table shows. */
@@ -30,6 +31,8 @@ export interface Bench {
   readonly options: BenchOptions;
   /** It is undefined if the run does not compare with etcd. */
   readonly etcd: EtcdProgram | undefined;
+  /** It is undefined if the run does not compare with an earlier build. */
+  readonly earlier: EarlierBuild | undefined;
   readonly onRow: (row: Row) => void;
   readonly onFailure: (what: string, error: unknown) => void;
 }
@@ -43,6 +46,25 @@ export function ifEtcd<P extends Point>(
   start: (program: EtcdProgram) => Promise<Contestant<P>>,
 ): Entrant<P>[] {
   return etcd === undefined ? [] : [() => start(etcd)];
+}
+
+/** Holdfast with one store, from this checkout or from an earlier build. */
+export interface Variant {
+  readonly name: string;
+  readonly store: DurableStore;
+  readonly build?: EarlierBuild;
+}
+
+export function nameOfEarlier(store: string, version: string): string {
+  return `${store} ${version}`;
+}
+
+/** Returns each chosen store, followed by the same store of the earlier build. */
+export function variantsOf({ options, earlier: build }: Bench): Variant[] {
+  return options.stores.flatMap((store) => [
+    { name: store, store },
+    ...(build === undefined ? [] : [{ name: nameOfEarlier(store, build.version), store, build }]),
+  ]);
 }
 
 export interface ContestOptions<P extends Point> {

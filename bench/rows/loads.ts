@@ -17,7 +17,7 @@ import {
   type EtcdRequest,
   type LoadPoint,
 } from './contestants.ts';
-import { LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
+import { LOAD_COLUMNS, variantsOf, type Bench, type Entrant, type Family } from './family.ts';
 
 const NODES = 3;
 const FEWER_IN_FLIGHT = [1, 100, 1000];
@@ -77,8 +77,8 @@ export function limitsOfStores(
 }
 
 function ofStores(bench: Bench, operation: Operation): Entrant<LoadPoint>[] {
-  return bench.options.stores.map((store) =>
-    ours(bench, store, { store, nodes: NODES }, { operation }),
+  return variantsOf(bench).map(({ name, store, build }) =>
+    ours(bench, name, { store, nodes: NODES, build }, { operation }),
   );
 }
 

@@ -6,10 +6,10 @@ import { latencyFigures, type Figures } from '../measure/figures.ts';
 import type { Contestant } from '../measure/rounds.ts';
 import { Etcd, type EtcdProgram } from '../peers/etcd.ts';
 import { contended, uncontended, type EtcdLockLoad } from '../peers/etcd-lock.ts';
-import type { DurableStore } from '../options.ts';
 import { VALUE_BYTES, type LoadPoint } from './contestants.ts';
 import { isStore, LIMIT_OF_STORE, limitsOfStores } from './loads.ts';
-import { contest, ifEtcd, LOAD_COLUMNS, type Bench, type Entrant, type Family } from './family.ts';
+import { contest, ifEtcd, LOAD_COLUMNS, variantsOf } from './family.ts';
+import type { Bench, Entrant, Family, Variant } from './family.ts';
 
 interface LockPoint extends LoadPoint {
   readonly isContended: boolean;
@@ -21,11 +21,11 @@ const POINTS: readonly LockPoint[] = [
   { label: 'contended by 100', inFlight: 100, isContended: true },
 ];
 
-function ours(bench: Bench, store: DurableStore): Entrant<LockPoint> {
+function ours(bench: Bench, { name, store, build }: Variant): Entrant<LockPoint> {
   const { warmUpMs, measureMs, profileDirectory } = bench.options;
   return async () => {
-    const cluster = await BenchCluster.start({ store, nodes: 3, profileDirectory });
-    const client = new ClientProcess();
+    const cluster = await BenchCluster.start({ store, nodes: 3, build, profileDirectory });
+    const client = new ClientProcess(build);
     const measure = (point: LockPoint): Promise<Figures> =>
       client.load(
         {
@@ -43,7 +43,7 @@ function ours(bench: Bench, store: DurableStore): Entrant<LockPoint> {
       await client.stop();
       await cluster.stop();
     };
-    return { name: store, measure, stop };
+    return { name, measure, stop };
   };
 }
 
@@ -101,7 +101,7 @@ export const locks: Family = {
       'locks',
       POINTS,
       [
-        ...bench.options.stores.map((store) => ours(bench, store)),
+        ...variantsOf(bench).map((variant) => ours(bench, variant)),
         ...ifEtcd(bench, (program) => startEtcd(bench, program)),
         ...limits(bench),
       ],

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { earlierBuild } from '../../bench/earlier-build.ts';
 import { parseOptions, type RawOptions } from '../../bench/options.ts';
 import { chooseEtcd } from '../../bench/peers/choose-etcd.ts';
 
@@ -28,7 +29,7 @@ test('an invalid option is rejected with its name and the valid values', () => {
     [{ time: '3' }, /--time 3: from 100ms to 10m/],
     [{ time: '99ms' }, /--time 99ms/],
     [{ time: '11m' }, /--time 11m/],
-    [{ compare: 'consul' }, /--compare consul: the peers are etcd and bullmq/],
+    [{ compare: '0.3.0,0.4.0' }, /--compare 0.3.0,0.4.0: one run takes one release or commit/],
   ];
   for (const [raw, message] of cases) {
     assert.throws(() => parseOptions(raw, FAMILIES), message, JSON.stringify(raw));
@@ -53,6 +54,17 @@ test('--summary compares the file store with etcd, and --rows narrows it', () =>
   assert.deepEqual(parseOptions({ summary: true, rows: 'locks' }, all).rows, ['locks']);
 });
 
+test('--compare takes a release beside etcd, and names what it takes', () => {
+  const all = ['put', 'get', 'locks', 'idle', 'etcd-put'];
+  const { earlier, etcd, rows, stores } = parseOptions({ compare: 'release,etcd' }, all);
+  assert.deepEqual([earlier, etcd, stores], ['release', true, ['file']]);
+  assert.deepEqual(rows, ['put', 'get', 'locks', 'etcd-put']);
+  for (const name of ['consul', '', '--all']) {
+    const choices = /choose etcd, bullmq, release, 0\.1\.0, .* or a commit$/;
+    assert.throws(() => earlierBuild(name), choices);
+  }
+});
+
 test('--etcd asks for a comparison, and must name etcd', () => {
   assert.equal(parseOptions({ etcd: 'bin' }, FAMILIES).etcd, true);
   for (const path of ['no-such-file', 'docs', process.execPath]) {
@@ -65,6 +77,6 @@ test('a bad flag is one line on stderr and exit code 2; --help is help', async (
   assert.equal(bad.code, 2);
   assert.match(bad.err, /^bench: --rows: there is no 'nothing'[^\n]*\n$/);
   assert.equal(help.code, 0);
-  assert.match(help.out, /--compare <peer>/);
+  assert.match(help.out, /--compare <list>/);
   assert.equal(help.err, '');
 });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import type { Figures, Row } from '../../bench/measure/figures.ts';
+import { changesSince } from '../../bench/report/against-earlier.ts';
 import { COMPARISONS, comparisonsOf, comparisonTable } from '../../bench/report/comparisons.ts';
 import { GOALS, verdictOf } from '../../bench/report/goals.ts';
 import { page } from '../../bench/report/page.ts';
@@ -146,4 +147,21 @@ test('a plot leaves out what cannot be drawn, and names every line', () => {
   assert.match(svg, />one<\/text>/);
   assert.doesNotMatch(svg, />none<|NaN|Infinity/);
   assert.equal(plot({ title: 't', xTitle: 'x', yTitle: 'y', lines: [] }), '');
+});
+
+test('each row is compared with the same row of the earlier build, round by round', () => {
+  const run = (perSecond: number, p99Ms: number, serverMicros: number): Figures => {
+    return { perSecond, p99Ms, serverMicros, clientMicros: 10 };
+  };
+  const rows = [
+    row('file', 1, run(90, 4, 50), run(450, 4, 50), run(10, 4, 50)),
+    row('file 0.4.0', 1, run(100, 2, 30), run(500, 2, 30), run(100, 2, 30)),
+    row('file', 100, run(7, 7, 7)),
+    row('etcd', 1, run(7, 7, 7)),
+  ];
+  assert.deepEqual(changesSince('0.4.0', [put], rows), [
+    { row: 'put, 1 in flight', store: 'file', speed: 0.9, processorTime: 1.5 },
+  ]);
+  const [byLatency] = changesSince('0.4.0', [{ name: 'put', headline: 'p99Ms' }], rows);
+  assert.equal(byLatency!.speed, 0.5);
 });

@@ -5,7 +5,7 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import semver from 'semver';
-import { faultsOf, nextVersion, type Tree } from '../../release/rules.ts';
+import { faultsOf, nextVersion, speedFaults, type Tree } from '../../release/rules.ts';
 import { VERSION_FILES, versionsIn, withVersion } from '../../release/version-files.ts';
 import { LEVELS, RELEASE } from '../../src/base/index.ts';
 
@@ -118,4 +118,24 @@ test('a release needs a clean tree, a changelog, valid levels, and known release
   );
   const patch = { levels: [{ ...THIRD, release: '0.2.1' }], changelog: '## 0.2.1\n\n- Mended.' };
   assert.match(faultOf('0.2.1', patch), /^a patch brings no level, .*: release 0\.3\.0$/);
+});
+
+test('a row more than 5% behind stops a release, unless its changelog names that row', () => {
+  const rows = [
+    { row: 'put, 1 in flight', speed: 0.95 },
+    { row: 'put, 100 in flight', speed: 0.94 },
+  ];
+  const naming = (version: string, row: string): string =>
+    TREE.changelog.replace(`## ${version}\n`, `$&\n- \`${row}\` is slower.\n`);
+  assert.deepEqual(speedFaults('0.3.0', naming('0.3.0', 'put, 100 in flight'), rows), []);
+  for (const changelog of [
+    TREE.changelog,
+    naming('0.2.0', 'put, 100 in flight'),
+    naming('0.3.0', 'put, 1 in flight'),
+  ]) {
+    const faults = speedFaults('0.3.0', changelog, rows);
+    assert.equal(faults.length, 1);
+    assert.match(faults[0]!, /^put, 100 in flight has 0\.940 .* name `put, 100 in flight` under/);
+  }
+  assert.match(speedFaults('0.3.0', TREE.changelog, [])[0]!, /has compared no row/);
 });

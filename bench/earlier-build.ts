@@ -1,0 +1,40 @@
+/** The earlier build that `--compare` names: a release, or any commit for a bisection. */
+import { execFileSync } from 'node:child_process';
+import { usageError } from '../src/cli/exit.ts';
+import { buildOf, cliOf, clientEntryOf, isInHistory } from '../test/upgrade/builds.ts';
+import { RELEASES, type Release } from '../test/upgrade/releases.ts';
+
+export interface EarlierBuild {
+  /** The version of a release, or the start of a commit's hash. */
+  readonly version: string;
+  /** Its command `holdfast`. */
+  readonly cli: string;
+  /** Its module `holdfast/client`. */
+  readonly client: string;
+}
+
+const SHORT_HASH = 8;
+
+/** Compiles it from the history, or takes it from `dist/releases`. */
+export function earlierBuild(name: string): EarlierBuild {
+  const release =
+    name === 'release'
+      ? RELEASES.at(-1)!
+      : (RELEASES.find(({ version }) => version === name) ?? commitNamed(name));
+  if (!isInHistory(release)) {
+    throw usageError(`--compare ${name}: this clone lacks it; run \`git fetch --unshallow\``);
+  }
+  const build = buildOf(release, 'history');
+  return { version: release.version, cli: cliOf(build), client: clientEntryOf(build) };
+}
+
+function commitNamed(name: string): Release {
+  try {
+    const words = ['rev-parse', '--verify', '--quiet', '--end-of-options', `${name}^{commit}`];
+    const commit = execFileSync('git', words, { encoding: 'utf8', stdio: 'pipe' }).trim();
+    return { version: commit.slice(0, SHORT_HASH), commit };
+  } catch {
+    const versions = RELEASES.map(({ version }) => version).join(', ');
+    throw usageError(`--compare ${name}: choose etcd, bullmq, release, ${versions} or a commit`);
+  }
+}
