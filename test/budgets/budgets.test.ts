@@ -1,0 +1,34 @@
+/**
+ * What an operation costs on three nodes and its client together, counted on virtual time. A change
+ * that moves a figure by more than the tolerance edits it here, and says why in its commit.
+ */
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+
+/** Calls of functions in `src`, messages between nodes, syncs, and bytes written to the stores. */
+const BUDGETS = {
+  'put, alone': { calls: 4420, messages: 4, syncs: 3, bytes: 973 },
+  'put, under load': { calls: 1120, messages: 0.04, syncs: 0.03, bytes: 865 },
+  'get, alone': { calls: 1530, messages: 2.11, syncs: 0, bytes: 0 },
+  'get, under load': { calls: 389, messages: 0.02, syncs: 0, bytes: 0 },
+  'lock, alone': { calls: 9100, messages: 8.06, syncs: 6, bytes: 407 },
+  'lock, under load': { calls: 2300, messages: 0.088, syncs: 0.06, bytes: 173 },
+};
+/** It holds in both directions, so that a gain does not become room for a later loss. */
+const TOLERANCE = 0.03;
+
+test('a put, a get and a lock cost what their budgets say', async () => {
+  const program = fileURLToPath(new URL('count.js', import.meta.url));
+  const costs = JSON.parse((await promisify(execFile)(process.execPath, [program])).stdout);
+  assert.deepEqual(Object.keys(costs), Object.keys(BUDGETS));
+  const moved = Object.entries(BUDGETS).flatMap(([name, budgets]) =>
+    Object.entries(budgets)
+      .filter(([figure, budget]) => !(Math.abs(costs[name][figure] - budget) <= TOLERANCE * budget))
+      .map(([figure, budget]) => `${name}: ${costs[name][figure]} ${figure}, budget ${budget}`),
+  );
+  const hint = "To see the calls of one case: node dist/test/budgets/count.js 'put, alone'";
+  assert.deepEqual(moved, [], `${moved.join('\n')}\n${hint}`);
+});

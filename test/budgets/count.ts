@@ -1,0 +1,66 @@
+/**
+ * Prints what each operation costs, as JSON. `node dist/test/budgets/count.js 'put, alone'` lists
+ * the functions that one case calls most often instead.
+ */
+import { Session } from 'node:inspector/promises';
+import type { Registry } from '../../src/client/index.ts';
+
+const LOADS = {
+  alone: { inFlight: 1, rounds: 100 },
+  'under load': { inFlight: 100, rounds: 5 },
+};
+const VALUE = new Uint8Array(256);
+const OPERATIONS: Record<string, (registry: Registry, key: string) => Promise<unknown>> = {
+  put: (registry, key) => registry.put(key, VALUE),
+  get: (registry, key) => registry.get(key),
+  lock: async (registry, key) => await (await registry.lock(key)).unlock(),
+};
+const LISTED = 40;
+
+// V8 counts the calls only of code that is loaded afterwards.
+const inspector = new Session();
+inspector.connect();
+await inspector.post('Profiler.enable');
+await inspector.post('Profiler.startPreciseCoverage', { callCount: true });
+const { startCluster, totals, world } = await import('./counted-cluster.ts');
+const registry = await startCluster();
+
+/** Returns the calls of each function in `src` since the last time. */
+async function takeCalls(): Promise<(readonly [name: string, calls: number])[]> {
+  const { result } = await inspector.post('Profiler.takePreciseCoverage');
+  return result.flatMap(({ url, functions }) => {
+    const [, file] = url.split('/dist/src/');
+    if (file === undefined) return [];
+    return functions.map((one) => [`${one.functionName} ${file}`, one.ranges[0]!.count] as const);
+  });
+}
+
+async function run(operation: string, inFlight: number, rounds: number): Promise<void> {
+  let running = inFlight;
+  const workers = Array.from({ length: inFlight }, async (_, worker) => {
+    for (let i = 0; i < rounds; i++) await OPERATIONS[operation]!(registry, `key/${worker}`);
+    running -= 1;
+  });
+  await Promise.all([...workers, world.until('all calls end', () => running === 0)]);
+}
+
+const costs: Record<string, Record<string, number>> = {};
+for (const operation of Object.keys(OPERATIONS)) {
+  for (const [load, { inFlight, rounds }] of Object.entries(LOADS)) {
+    await run(operation, inFlight, 2);
+    await takeCalls();
+    Object.assign(totals, { messages: 0, syncs: 0, bytes: 0 });
+    await run(operation, inFlight, rounds);
+    const functions = await takeCalls();
+    const each = (total: number): number => Number((total / inFlight / rounds).toPrecision(3));
+    const calls = functions.reduce((sum, [, count]) => sum + count, 0);
+    const name = `${operation}, ${load}`;
+    costs[name] = Object.fromEntries(
+      Object.entries({ calls, ...totals }).map(([figure, total]) => [figure, each(total)]),
+    );
+    if (name !== process.argv[2]) continue;
+    const most = functions.toSorted((a, b) => b[1] - a[1]).slice(0, LISTED);
+    for (const [what, count] of most) console.log(each(count), what);
+  }
+}
+if (process.argv[2] === undefined) console.log(JSON.stringify(costs));

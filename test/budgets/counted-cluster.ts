@@ -1,0 +1,98 @@
+/**
+ * Three nodes on virtual time, with a client in the leader's process. It counts messages between
+ * nodes, syncs and written bytes. Messages go through their codec, and entries into the blocks of
+ * the durable stores, but there is no socket and no file.
+ */
+import { registryApplication, type Service } from '../../jepsen-lite/simulation/application.ts';
+import { simulatedRegistry } from '../../jepsen-lite/simulation/client.ts';
+import { SimulatedDisk } from '../../jepsen-lite/simulation/disk.ts';
+import { SimulatedProcess } from '../../jepsen-lite/simulation/process-clock.ts';
+import { RandomSource } from '../../jepsen-lite/simulation/random.ts';
+import { simulatedStore } from '../../jepsen-lite/simulation/stores.ts';
+import { World } from '../../jepsen-lite/simulation/world.ts';
+import type { Registry } from '../../src/client/index.ts';
+import type { BlockChange } from '../../src/log-store/index.ts';
+import { createNode, defaultSettings, type NodeId, type RaftNode } from '../../src/node/index.ts';
+import type { PeerMessage } from '../../src/transport/index.ts';
+import { MemoryNetwork, MemoryTransport } from '../transport/support/memory-network.ts';
+
+const PEERS = new Map(['a', 'b', 'c'].map((id) => [id as NodeId, `${id}:1`]));
+const DISK = { minLatencyMs: 0.3, maxLatencyMs: 0.3, isSynchronous: false };
+const HOP_MS = 0.05;
+
+export const world: World = new World();
+/** Of all nodes together. */
+export const totals = { messages: 0, syncs: 0, bytes: 0 };
+
+class CountedDisk extends SimulatedDisk {
+  override commit(change: BlockChange): void {
+    totals.syncs += 1;
+    for (const { bytes } of [...change.records, ...change.added]) totals.bytes += bytes.length;
+    super.commit(change);
+  }
+
+  override putChunk(id: number, position: number, bytes: Uint8Array): void {
+    totals.bytes += bytes.length;
+    super.putChunk(id, position, bytes);
+  }
+}
+
+class CountedTransport extends MemoryTransport {
+  override send(message: PeerMessage): void {
+    totals.messages += 1;
+    super.send(message);
+  }
+}
+
+const wire = new SimulatedProcess(world, 'network');
+const network = new MemoryNetwork({
+  throughCodec: true,
+  environment: {
+    defer: (callback) => world.after(HOP_MS, callback),
+    setTimer: (delayMs, callback) => wire.setTimer(delayMs, callback),
+  },
+});
+
+function start(id: NodeId): { node: RaftNode; service: Service; life: SimulatedProcess } {
+  const life = new SimulatedProcess(world, id);
+  Object.assign(life, { logsDebug: false });
+  const application = registryApplication({});
+  const address = PEERS.get(id)!;
+  const node = createNode({
+    id,
+    address,
+    clusterName: 'simulated',
+    peers: PEERS,
+    store: simulatedStore(new CountedDisk(DISK, new RandomSource(() => 0)), life, world),
+    transport: new CountedTransport({ network, address }),
+    stateMachine: application.stateMachine,
+    notes: application.notes!(life),
+    environment: life,
+    settings: defaultSettings,
+    stateBudget: { heapBytes: 2 ** 30, totalBytes: 2 ** 31 },
+    onApplied: () => service.applied(),
+    isObserved: () => service.isObserved(),
+    onLeaderChanged: () => service.leaderChanged(),
+  });
+  const service: Service = application.serve!(node, life, () => undefined);
+  void node.start();
+  return { node, service, life };
+}
+
+export async function startCluster(): Promise<Registry> {
+  const all = Array.from(PEERS.keys(), start);
+  await world.run(5_000);
+  const { node, service, life } = all.find((one) => one.node.status().role === 'leader')!;
+  return simulatedRegistry({
+    incarnation: life,
+    endpoints: ['this node'],
+    open: (_address, events) => {
+      const channel = service.openChannel(events);
+      events.opened(node.status().id);
+      return channel;
+    },
+    options: {},
+    connectTimeoutMs: 1_000,
+    silenceMs: 0,
+  });
+}
