@@ -171,7 +171,7 @@ export class Engine {
       }),
     );
     this.notes = new LogNotes(raft, options.notes);
-    this.#part({ tick: () => void (raft.role === 'leader' && this.notes.tick(stamp())) });
+    this.#part({ tick: () => void (raft.role === 'leader' && this.#updateNote()) });
     this.comparisons = this.#part(this.#createComparisons(unavailable));
     this.snapshotSender = this.#part(new SnapshotSender(runtime, raft, store, transport));
     this.snapshotReceiver = this.#part(new SnapshotReceiver(runtime, raft, store));
@@ -314,6 +314,10 @@ export class Engine {
     this.proposals.skippedThrough(snapshot.index);
   }
 
+  #updateNote(): void {
+    this.notes.tick(this.clock.stamp(), this.clock.stalls);
+  }
+
   #createLeaderSide(stamp: () => number): LeaderSideRunner {
     const { options, runtime } = this.context;
     return new LeaderSideRunner(this.raft, {
@@ -330,7 +334,7 @@ export class Engine {
         this.level.tick();
         // Write the wall-clock date into a no-op entry: a new cluster needs it before its first
         // command.
-        if (isNew) this.notes.tick(stamp());
+        if (isNew) this.#updateNote();
       },
       machines: () => this.machines.ready(),
       isAgreed: () => this.peers.agree,

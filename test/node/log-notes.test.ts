@@ -49,9 +49,11 @@ test('[NODE-180] notes are distinguished from comparison marks, and terms withou
 test('[NODE-180] a note is repeated once it is outdated, at most once a second', () => {
   const leader = new Leader();
   leader.apply(noteAt(leader, leader, 0), 0);
-  leader.notes.tick(70_000);
+  leader.notes.tick(70_000, 0);
   assert.deepEqual(leader.marks, []);
   leader.outdated = true;
-  for (const time of [70_000, 70_020, 70_999, 71_000]) leader.notes.tick(time);
+  for (const time of [70_000, 70_020, 70_999, 71_000]) leader.notes.tick(time, 0);
   assert.deepEqual(leader.marks, ['at 70000', 'at 71000']);
+  for (const time of [71_300, 71_320]) leader.notes.tick(time, 1);
+  assert.deepEqual(leader.marks.slice(2), ['at 71300'], 'a stall does not wait for that second');
 });

@@ -8,7 +8,7 @@ import type { Entry, Raft } from '../../raft/index.ts';
 import type { LogNoteKeeper } from '../runtime/contract.ts';
 import { encodeNote, noteIn } from '../runtime/log-note.ts';
 
-/** The minimum time between two notes of one term. */
+/** The minimum time between two notes of one term, unless the leader has stalled. */
 const MIN_GAP_MS = 1_000;
 
 export class LogNotes {
@@ -16,6 +16,7 @@ export class LogNotes {
   readonly #keeper: LogNoteKeeper | undefined;
   /** Cluster time of the last note. That note is usually in the first entry of the term. */
   #lastTime = -Infinity;
+  #stalls = 0;
 
   constructor(raft: Raft, keeper: LogNoteKeeper | undefined) {
     this.#raft = raft;
@@ -36,10 +37,14 @@ export class LogNotes {
     return true;
   }
 
-  /** On the leader, appends a new note if the last one is outdated. */
-  tick(time: number): void {
-    if (this.#keeper === undefined || time < this.#lastTime + MIN_GAP_MS) return;
-    if (!this.#keeper.isOutdated(time)) return;
+  /**
+   * On the leader, appends a new note if the last one is outdated. After a stall (see
+   * `ClusterClock.stalls`) it does so at once, or the next commands would get a date from before it.
+   */
+  tick(time: number, stalls: number): void {
+    const mayWrite = stalls !== this.#stalls || time >= this.#lastTime + MIN_GAP_MS;
+    this.#stalls = stalls;
+    if (!mayWrite || this.#keeper?.isOutdated(time) !== true) return;
     const note = noteAt(this.#keeper, this.#raft, time);
     if (note.length > 0 && this.#raft.mark(note, time)) this.#lastTime = time;
   }

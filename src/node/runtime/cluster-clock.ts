@@ -19,6 +19,8 @@ export class ClusterClock {
   readonly #longestMs: () => number;
   #time = 0;
   #countedAt = 0;
+  /** The number of intervals that were not counted in full. */
+  stalls = 0;
   /** The term in which this node last stamped an entry as the leader. */
   #ledTerm: Term | undefined;
   /** The last entry of the log when this node last heard a leader. */
@@ -59,7 +61,9 @@ export class ClusterClock {
    */
   #count(from: number | undefined): void {
     const now = this.#now();
-    this.#time = from ?? this.#time + Math.min(now - this.#countedAt, this.#longestMs());
+    const countedMs = Math.min(now - this.#countedAt, this.#longestMs());
+    if (countedMs < now - this.#countedAt) this.stalls += 1;
+    this.#time = from ?? this.#time + countedMs;
     this.#countedAt = now;
     this.#raft.timeReached(Math.floor(this.#time));
   }
