@@ -20,6 +20,10 @@ export function reconcile(queues: Queues, name: string, isCleanStop = false): vo
   } else if (newest.rule === undefined) schedules.delete(name);
   else if (JSON.stringify(before?.rule) === JSON.stringify(newest.rule)) {
     if (before!.isRetired === true) schedules.set(name, { ...before!, isRetired: undefined });
+  } else if (newest.rule.missed === 'once' && nextDate(queues, name) <= queues.date) {
+    // This date stands for all that pass until a worker asks. The newest may be dead, too.
+    schedules.set(name, { ...before!, rule: newest.rule, isRetired: undefined });
+    queues.wake(name);
   } else {
     // A date of the old rule that has passed is not lost by the change.
     fire(queues, name);

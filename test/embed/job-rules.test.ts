@@ -351,3 +351,18 @@ test('[JOB-20] damaged commands are rejected without a change, or keep the state
   reader.finish()();
   assert.deepEqual([copy.snapshot, copy.machine.heapBytes], [rig.snapshot, rig.machine.heapBytes]);
 });
+
+test('[JOB-11] missed dates lead to one run, although the rule changes as dead workers expire', () => {
+  const rig = new Rig();
+  const policy = { ...POLICY, rule: RULE };
+  rig.sync(1, { policy });
+  const { dateRequest } = rig.sync(2, { policy: { ...POLICY, rule: { ...RULE, cron: '@daily' } } });
+  const due = rig.date + 1_000;
+  rig.sync(2, { plan: [dateRequest!.serial, due] });
+  rig.date += 15_000;
+  rig.closed.add(2);
+  rig.sweep();
+  rig.date += 600_000;
+  const claims = rig.sync(3, { policy });
+  assert.deepEqual([claims.runs[0]![3], claims.dateRequest!.after], [due, rig.date]);
+});
