@@ -13,8 +13,8 @@ const bugs: readonly Mutant[] = [
     id: 'hold-unfenced',
     breaks: 'the former holder of a lock changes its key',
     file: 'src/client/locks/fences.js',
-    text: 'if (isOfSession)',
-    replacement: 'if (false)',
+    text: 'const isOfSession = ref === undefined ?',
+    replacement: 'const isOfSession = true ? false : ref === undefined ?',
   },
   {
     id: 'leader-unleased',

@@ -66,10 +66,12 @@ export const datesFollowRules: Rule<JobsView> = inEachSchedule((schedule, view) 
 });
 
 /** Unless `overlap` allows it, a date does not run before an earlier one has finished. */
-export const datesKeepOrder: Rule<JobsView> = inEachSchedule(({ declarations, runs }) =>
+export const datesKeepOrder: Rule<JobsView> = inEachSchedule(({ declarations, runs }, view) =>
   first(declarations[0]!.overlap === 'allow' ? [] : runs.slice(1), (run) => {
     const before = runs[runs.indexOf(run) - 1]!;
-    if (before.due <= run.due) return undefined;
+    // A date that ran ahead of its time came from a wrong clock. A reset leads back to earlier ones.
+    const wasAhead = !view.hasTrueDates && before.due > before.date + DATE_ERROR_MS;
+    if (before.due <= run.due || wasAhead) return undefined;
     return about(`${nameOf(before)} began before ${nameOf(run)}, of an earlier date`, before, run);
   }),
 );

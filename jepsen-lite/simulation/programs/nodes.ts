@@ -29,17 +29,21 @@ export interface HostedParts {
   readonly connect: ClientNodeEnvironment['connect'];
 }
 
-/** Opens in-process channels to the node. Their events may settle promises. */
-export function channelsTo({ node, thread: { world } }: HostedParts): OpenChannel {
+/**
+ * Opens in-process channels to the node. Their events may settle promises. Once faults have ended,
+ * a node outlives its program, whose client must then get nothing more.
+ */
+export function channelsTo({ node, thread }: HostedParts): OpenChannel {
+  const { world } = thread;
   return (events) =>
     node.openChannel!({
       response: (response) => {
         world.wakeFully();
-        events.response(response);
+        if (!thread.over) events.response(response);
       },
       closed: (reason) => {
         world.wakeFully();
-        events.closed(reason);
+        if (!thread.over) events.closed(reason);
       },
     });
 }
