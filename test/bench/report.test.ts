@@ -149,10 +149,11 @@ test('a plot leaves out what cannot be drawn, and names every line', () => {
   assert.equal(plot({ title: 't', xTitle: 'x', yTitle: 'y', lines: [] }), '');
 });
 
+function run(perSecond: number, p99Ms: number, serverMicros: number): Figures {
+  return { perSecond, p99Ms, serverMicros, clientMicros: 10 };
+}
+
 test('each row is compared with the same row of the earlier build, round by round', () => {
-  const run = (perSecond: number, p99Ms: number, serverMicros: number): Figures => {
-    return { perSecond, p99Ms, serverMicros, clientMicros: 10 };
-  };
   const rows = [
     row('file', 1, run(90, 4, 50), run(450, 4, 50), run(10, 4, 50)),
     row('file 0.4.0', 1, run(100, 2, 30), run(500, 2, 30), run(100, 2, 30)),
