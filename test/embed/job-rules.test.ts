@@ -352,7 +352,7 @@ test('[JOB-20] damaged commands are rejected without a change, or keep the state
   assert.deepEqual([copy.snapshot, copy.machine.heapBytes], [rig.snapshot, rig.machine.heapBytes]);
 });
 
-test('[JOB-11] missed dates lead to one run, although the rule changes as dead workers expire', () => {
+test('[JOB-11] missed dates lead to one run, even if expiring workers change the rule', () => {
   const rig = new Rig();
   const policy = { ...POLICY, rule: RULE };
   rig.sync(1, { policy });

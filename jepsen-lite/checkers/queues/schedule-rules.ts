@@ -69,7 +69,7 @@ export const datesFollowRules: Rule<JobsView> = inEachSchedule((schedule, view) 
 export const datesKeepOrder: Rule<JobsView> = inEachSchedule(({ declarations, runs }, view) =>
   first(declarations[0]!.overlap === 'allow' ? [] : runs.slice(1), (run) => {
     const before = runs[runs.indexOf(run) - 1]!;
-    // A date that ran ahead of its time came from a wrong clock. A reset leads back to earlier ones.
+    // A date that ran ahead of its time came from a wrong clock. Earlier ones follow a reset.
     const wasAhead = !view.hasTrueDates && before.due > before.date + DATE_ERROR_MS;
     if (before.due <= run.due || wasAhead) return undefined;
     return about(`${nameOf(before)} began before ${nameOf(run)}, of an earlier date`, before, run);

@@ -39,7 +39,7 @@ export class LogNotes {
 
   /**
    * On the leader, appends a new note if the last one is outdated. After a stall (see
-   * `ClusterClock.stalls`) it does so at once, or the next commands would get a date from before it.
+   * `ClusterClock.stalls`) it does so at once, or commands would get a date from before it.
    */
   tick(time: number, stalls: number): void {
     const mayWrite = stalls !== this.#stalls || time >= this.#lastTime + MIN_GAP_MS;
