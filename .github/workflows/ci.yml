@@ -46,7 +46,7 @@ jobs:
         run: apt-get update && apt-get install --yes iproute2
       - run: .ci/run ${{ matrix.part }}
 
-  # The cases that the part `debian` runs under Wine, on the real systems.
+  # The cases that run under Wine on Linux, on the real systems.
   systems:
     name: ${{ matrix.os }}
     strategy:

@@ -139,8 +139,11 @@ async function lockedProcesses(t) {
   });
 }
 
-// Wine lets a named pipe listen twice, so it cannot show the store's lock.
-const isSkipped = (name) => isWine && name.includes('a directory is open once');
+/** Wine lets a named pipe listen twice, so it cannot show the store's lock. */
+const NEEDS_LOCK = /a directory is open once/;
+/** These make thousands of system calls, or start many processes: minutes under Wine. */
+const SLOW = /long log|every index|100,000 entries|random work|the space of|a kill in any write/;
+const isSkipped = (name) => isWine && (NEEDS_LOCK.test(name) || SLOW.test(name));
 
 await describe('the installed package', { concurrency: 3 }, () => {
   void test(
@@ -149,7 +152,7 @@ await describe('the installed package', { concurrency: 3 }, () => {
     lockedProcesses,
   );
   void test('a replica runs a job, and hands over without SIGTERM', OPTIONS, replicas);
-  void describe('the file store conforms', { concurrency: 1 }, () => {
+  void describe('the file store conforms', { concurrency: 2 }, () => {
     testLogStore({
       test: (name, body) => test(name, { ...OPTIONS, skip: isSkipped(name) }, body),
       create: createStore,

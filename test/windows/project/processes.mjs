@@ -55,15 +55,22 @@ export function isRunning(pid) {
 /** Ports below those that systems give to outgoing connections, so that they stay free. */
 let nextPort = 10_000 + Math.floor(Math.random() * 9_000);
 
-export async function freeAddresses(count) {
-  const addresses = [];
-  while (addresses.length < count) {
-    const port = nextPort++;
-    const server = createServer().listen(port, '127.0.0.1');
-    const isFree = await once(server, 'listening').catch(() => false);
-    if (isFree === false) continue;
+async function isFree(port) {
+  const server = createServer().listen(port, '127.0.0.1');
+  try {
+    await once(server, 'listening');
     await once(server.close(), 'close');
-    addresses.push(`127.0.0.1:${port}`);
+    return true;
+  } catch {
+    return false;
   }
-  return addresses;
+}
+
+/** Returns addresses with consecutive ports. */
+export async function freeAddresses(count) {
+  for (;;) {
+    const ports = Array.from({ length: count }, () => nextPort++);
+    const free = await Promise.all(ports.map(isFree));
+    if (!free.includes(false)) return ports.map((port) => `127.0.0.1:${port}`);
+  }
 }

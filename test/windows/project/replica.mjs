@@ -1,7 +1,7 @@
 /** A replica with a worker of jobs. It runs the functions below for its parent. */
 import { FileLogStore, Holdfast } from 'holdfast';
 
-const [listen, ...discover] = process.argv.slice(2);
+const [listen, discover] = process.argv.slice(2);
 process.once('disconnect', () => process.exit(1));
 const node = await Holdfast.start({
   discover,
